@@ -5,8 +5,8 @@ use crate::admin_certificate::AdminCertificateRenewal;
 use crate::questions::ServerQuestion;
 use crate::restore;
 use replication_ledger::{
-    BindingKey, Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, MemberId,
-    Outcome, Role, Timestamp, VpnAddress,
+    Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, MemberId, Outcome, Role,
+    Timestamp, VpnAddress,
 };
 use replication_member::{MemberView, Mode, PartnerDownCase};
 use replication_raft::{
@@ -106,9 +106,7 @@ impl AdminBackend for RunningMember {
     ) -> Result<Vec<VpnAddress>, ReplicationError> {
         let ledger = self.member.ledger();
         let index = match sub_option {
-            RelaySubOption::RemoteId => {
-                return Ok(ledger.addresses_of(&BindingKey::RemoteId(value.into())));
-            }
+            RelaySubOption::RemoteId => IndexKey::RemoteId,
             RelaySubOption::CircuitId => IndexKey::CircuitId,
             RelaySubOption::SubscriberId => IndexKey::SubscriberId,
             RelaySubOption::RelayId => IndexKey::RelayId,

@@ -56,7 +56,7 @@ const STOP_DEADLINE: Duration = Duration::from_secs(5);
 const HAND_OVER_DEADLINE: Duration = Duration::from_secs(1);
 /// The interval at which samples of histograms are merged. Without this they would fill the memory
 /// while nobody reads `/metrics`.
-const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
 /// The shortest time between two starts of a member that has no free file descriptor.
 const DESCRIPTORS_RETRY: Duration = Duration::from_secs(60);
 const LEADER_WATCH_INTERVAL: Duration = Duration::from_millis(250);

@@ -17,8 +17,9 @@ use crate::image::address_key;
 use crate::{StorageError, encoding};
 use replication_ledger::{
     ClientKey, Event, EventId, HardwareAddress, Holding, Timestamp, Version, VpnAddress,
+    relay_sub_option,
 };
-use rocksdb::{DB, DBCompressionType, Direction, IteratorMode, Options, WriteBatch, WriteOptions};
+use rocksdb::{DB, DBCompressionType, Direction, IteratorMode, WriteBatch, WriteOptions};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -60,7 +61,7 @@ pub enum HistoryKey {
 impl HistoryKey {
     /// True if the holding has this key.
     pub fn matches(&self, holding: &Holding) -> bool {
-        let sub_option = |code| HistoryKey::sub_option(&holding.relay_agent_information, code);
+        let sub_option = |code| relay_sub_option(&holding.relay_agent_information, code);
         match self {
             HistoryKey::Address(address) => holding.address == *address,
             HistoryKey::Hardware(hardware) => holding.hardware == *hardware,
@@ -69,19 +70,6 @@ impl HistoryKey {
             HistoryKey::RemoteId(value) => sub_option(2) == Some(&value[..]),
             HistoryKey::HostName(name) => holding.host_name[..] == name[..],
         }
-    }
-
-    /// The value of a sub-option of option 82, by its code.
-    pub fn sub_option(information: &[u8], code: u8) -> Option<&[u8]> {
-        let mut rest = information;
-        while let [this, len, tail @ ..] = rest {
-            let value = tail.get(..usize::from(*len))?;
-            if *this == code {
-                return Some(value);
-            }
-            rest = &tail[usize::from(*len)..];
-        }
-        None
     }
 
     /// The kind of the key, and a hash of its value. Other values may have the same hash.
@@ -100,9 +88,8 @@ impl HistoryKey {
     }
 
     fn all_of(holding: &Holding) -> Vec<HistoryKey> {
-        let sub_option = |code| {
-            HistoryKey::sub_option(&holding.relay_agent_information, code).map(<[u8]>::to_vec)
-        };
+        let sub_option =
+            |code| relay_sub_option(&holding.relay_agent_information, code).map(<[u8]>::to_vec);
         let name = Some(holding.host_name.to_vec()).filter(|name| !name.is_empty());
         let client = holding.client.identifier().map(|_| holding.client.clone());
         let optional = [
@@ -143,15 +130,17 @@ impl History {
     /// If the database cannot be opened.
     pub fn open(data_dir: &Path, now: Timestamp) -> Result<History, StorageError> {
         let path = data_dir.join(DATABASE);
-        let mut options = Options::default();
-        options.create_if_missing(true);
-        options.create_missing_column_families(true);
+        let mut options = crate::schema::common_options();
         options.set_compression_type(DBCompressionType::Lz4);
-        options.set_max_open_files(crate::OPEN_FILES_MAX);
-        options.set_max_background_jobs(2);
-        options.set_keep_log_file_num(4);
-        options.set_write_buffer_size(16 << 20);
-        let families = [(DEFAULT, options.clone()), (EVENTS, options.clone())];
+        options.set_block_based_table_factory(&crate::schema::block_options());
+        options.set_write_buffer_size(8 << 20);
+        // A start reads the whole write-ahead log again.
+        options.set_max_total_wal_size(16 << 20);
+        // Events are written in the order of their keys, so small files cause no further
+        // compaction.
+        let mut of_events = options.clone();
+        of_events.set_write_buffer_size(4 << 20);
+        let families = [(DEFAULT, options.clone()), (EVENTS, of_events)];
         let db = DB::open_cf_with_opts(&options, &path, families).map_err(|source| {
             StorageError::Open { database: DATABASE, path, source: Arc::new(source) }
         })?;

@@ -10,7 +10,7 @@ use replication_ledger::{
     Binding, BindingKey, Globals, Host, HostTable, LogTime, NameEntry, NameTable, Version,
     VpnAddress,
 };
-use rocksdb::{ColumnFamily, DB, IteratorMode, WriteBatch, WriteOptions};
+use rocksdb::{ColumnFamily, DB, IteratorMode, ReadOptions, WriteBatch, WriteOptions};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -31,8 +31,8 @@ pub(crate) struct ImageHeader {
 #[derive(Default)]
 pub(crate) struct Records {
     bindings: Vec<(VpnAddress, Vec<u8>)>,
-    /// Index, key, and whether the key is added or deleted.
-    index_changes: Vec<(IndexKey, Vec<u8>, bool)>,
+    /// Keys of the index by Relay-ID, and whether each is added or deleted.
+    index_changes: Vec<(Vec<u8>, bool)>,
 }
 
 impl Records {
@@ -42,10 +42,9 @@ impl Records {
         self.bindings.len().max(self.index_changes.len()) >= SORTED_LEN
     }
 
-    /// Adds the index keys of a binding that the database gets in another way.
-    pub(crate) fn add_keys(&mut self, binding: &Binding) {
-        self.index_changes
-            .extend(index_keys(binding).into_iter().map(|(index, key)| (index, key, true)));
+    /// Adds the index key of a binding that the database gets in another way.
+    pub(crate) fn add_key(&mut self, binding: &Binding) {
+        self.index_changes.extend(index_key_of(binding).map(|key| (key, true)));
     }
 
     pub(crate) fn add(
@@ -57,23 +56,22 @@ impl Records {
     ) -> Result<(), StorageError> {
         let address = binding.address;
         self.bindings.push((address, encoding::encode_binding(version, binding)));
-        if replaces == Replaces::SameKeys {
+        if replaces == Replaces::SameRelayId {
             return Ok(());
         }
-        let mut old_keys = Vec::new();
-        if replaces == Replaces::OtherKeys {
+        let mut old_key = None;
+        if replaces == Replaces::OtherRelayId {
             let old = db
                 .get_pinned_cf(column_family(db, schema::BINDINGS)?, address_key(address))
                 .map_err(|e| StorageError::read(DATABASE, "a binding", e))?
                 .ok_or(StorageError::Corrupt { what: "a binding that the image should have" })?;
-            old_keys = index_keys(&encoding::decode_binding(&old)?);
+            old_key = index_key_of(&encoding::decode_binding(&old)?);
         }
-        let keys = index_keys(binding);
-        let deleted: Vec<_> = old_keys.iter().filter(|entry| !keys.contains(entry)).collect();
-        let deleted = deleted.into_iter().cloned().map(|(index, key)| (index, key, false));
-        self.index_changes.extend(deleted);
-        let added = keys.into_iter().filter(|entry| !old_keys.contains(entry));
-        self.index_changes.extend(added.map(|(index, key)| (index, key, true)));
+        let key = index_key_of(binding);
+        if key != old_key {
+            self.index_changes.extend(old_key.map(|key| (key, false)));
+            self.index_changes.extend(key.map(|key| (key, true)));
+        }
         Ok(())
     }
 
@@ -83,11 +81,9 @@ impl Records {
         for (address, value) in &self.bindings {
             batch.put_cf(bindings, address_key(*address), value);
         }
-        self.index_changes.sort_unstable_by(|(one, key, _), (other, than, _)| {
-            (*one as u8, key).cmp(&(*other as u8, than))
-        });
-        for (index, key, is_added) in &self.index_changes {
-            let index = column_family(db, index.column_family())?;
+        self.index_changes.sort_unstable();
+        let index = column_family(db, schema::BY_RELAY_ID)?;
+        for (key, is_added) in &self.index_changes {
             match is_added {
                 true => batch.put_cf(index, key, []),
                 false => batch.delete_cf(index, key),
@@ -97,15 +93,9 @@ impl Records {
     }
 }
 
-pub(crate) fn index_keys(binding: &Binding) -> Vec<(IndexKey, Vec<u8>)> {
-    IndexKey::ALL
-        .iter()
-        .filter_map(|index| Some((*index, index_key_of(*index, binding)?)))
-        .collect()
-}
-
-pub(crate) fn index_key_of(index: IndexKey, binding: &Binding) -> Option<Vec<u8>> {
-    let mut key = schema::index_prefix(index.value_of(binding)?);
+/// Returns the key of a binding in the index by Relay-ID.
+pub(crate) fn index_key_of(binding: &Binding) -> Option<Vec<u8>> {
+    let mut key = schema::index_prefix(IndexKey::RelayId.value_of(binding)?);
     key.extend_from_slice(&address_key(binding.address));
     Some(key)
 }
@@ -114,10 +104,18 @@ pub(crate) fn index_key_of(index: IndexKey, binding: &Binding) -> Option<Vec<u8>
 pub(crate) fn read_bindings(
     db: &DB,
 ) -> Result<impl Iterator<Item = Result<Binding, StorageError>>, StorageError> {
-    let records = db.iterator_cf(column_family(db, schema::BINDINGS)?, IteratorMode::Start);
-    Ok(records.map(|record| {
-        let (_, value) = record.map_err(|e| StorageError::read(DATABASE, "a binding", e))?;
-        encoding::decode_binding(&value)
+    let mut options = ReadOptions::default();
+    options.fill_cache(false);
+    // The raw iterator does not copy keys and values.
+    let mut records = db.raw_iterator_cf_opt(column_family(db, schema::BINDINGS)?, options);
+    records.seek_to_first();
+    Ok(std::iter::from_fn(move || {
+        let Some(binding) = records.value().map(encoding::decode_binding) else {
+            let failure = records.status().err()?;
+            return Some(Err(StorageError::read(DATABASE, "a binding", failure)));
+        };
+        records.next();
+        Some(binding)
     }))
 }
 

@@ -6,32 +6,68 @@
 //! since the search began are listed at the end, and the caller looks at each of them. A snapshot
 //! replaces the whole index, so the search begins again.
 
-use crate::LedgerStore;
 use crate::table::{Place, Table};
-use replication_ledger::{Binding, BindingKey, LedgerView, VpnAddress};
-use std::convert::Infallible;
+use crate::{IndexKey, LedgerStore, StorageError};
+use replication_ledger::{Binding, BindingKey, HardwareAddress, LedgerView, VpnAddress};
 
 /// Bindings that are read under one lock. This takes less than 0.1 ms.
 const PORTION_LEN: usize = 256;
 
+/// A key by which bindings are found.
+#[derive(Clone, Copy)]
+pub(crate) enum SearchKey<'a> {
+    Hardware(&'a HardwareAddress),
+    ClientIdentifier(&'a [u8]),
+    SubOption(IndexKey, &'a [u8]),
+}
+
+impl<'a> From<&'a BindingKey> for SearchKey<'a> {
+    fn from(key: &'a BindingKey) -> SearchKey<'a> {
+        match key {
+            BindingKey::Hardware(hardware) => SearchKey::Hardware(hardware),
+            BindingKey::ClientIdentifier(value) => SearchKey::ClientIdentifier(value),
+            BindingKey::RemoteId(value) => SearchKey::SubOption(IndexKey::RemoteId, value),
+            BindingKey::RelayId(value) => SearchKey::SubOption(IndexKey::RelayId, value),
+        }
+    }
+}
+
+impl SearchKey<'_> {
+    fn matches(self, binding: &Binding) -> bool {
+        match self {
+            SearchKey::Hardware(hardware) => binding.hardware == *hardware,
+            SearchKey::ClientIdentifier(value) => binding.client.identifier() == Some(value),
+            SearchKey::SubOption(key, value) => key.value_of(binding) == Some(value),
+        }
+    }
+}
+
 impl LedgerStore {
-    /// Returns the addresses of all bindings that have this key now, ascending. It cannot find a
-    /// Relay-ID, for which [`LedgerStore::addresses_by`] is.
-    pub fn addresses_of(&self, key: &BindingKey) -> Vec<VpnAddress> {
+    /// Returns the addresses of all bindings that have this sub-option now, ascending.
+    ///
+    /// # Errors
+    /// [`StorageError::Write`] or [`StorageError::Read`], because Relay-IDs are found on disk.
+    pub fn addresses_by(
+        &self,
+        key: IndexKey,
+        value: &[u8],
+    ) -> Result<Vec<VpnAddress>, StorageError> {
+        if key == IndexKey::RelayId {
+            return self.past()?.read_relay(value, None, usize::MAX);
+        }
         let index = self.view().globals().applied_index;
-        let binding_now = |address| Ok::<_, Infallible>(self.view().binding(address).cloned());
-        let Ok(addresses) = self.addresses_at(key, index, binding_now);
-        addresses
+        let binding_now = |address| Ok(self.view().binding(address).cloned());
+        self.addresses_at(SearchKey::SubOption(key, value), index, binding_now)
     }
 
     /// Returns the addresses of all bindings that had this key at this log index, ascending.
     /// `binding_at` returns a binding that changed later as it was at that index.
-    pub(crate) fn addresses_at<E>(
+    pub(crate) fn addresses_at(
         &self,
-        key: &BindingKey,
+        key: SearchKey<'_>,
         index: u64,
-        binding_at: impl Fn(VpnAddress) -> Result<Option<Binding>, E>,
-    ) -> Result<Vec<VpnAddress>, E> {
+        binding_at: impl Fn(VpnAddress) -> Result<Option<Binding>, StorageError>,
+    ) -> Result<Vec<VpnAddress>, StorageError> {
         let mut search = KeySearch { key, index, last: None, addresses: Vec::new() };
         while search.read_portion(&self.view()) {}
         let mut addresses = search.addresses;
@@ -66,7 +102,7 @@ impl LedgerStore {
 
 /// Lists the bindings that have a key, and that did not change after a log index.
 struct KeySearch<'a> {
-    key: &'a BindingKey,
+    key: SearchKey<'a>,
     index: u64,
     /// The table that was read last, and the last place in its index.
     last: Option<(u64, Place)>,
@@ -110,7 +146,7 @@ mod tests {
         numbers.clone().for_each(|number| fill(&mut before, number));
         numbers.clone().rev().for_each(|number| fill(&mut after, number));
         let mut search =
-            KeySearch { key: &key, index: u64::MAX, last: None, addresses: Vec::new() };
+            KeySearch { key: (&key).into(), index: u64::MAX, last: None, addresses: Vec::new() };
         assert!(search.read_portion(&before));
         while search.read_portion(&after) {}
         search.addresses.sort_unstable();

@@ -28,17 +28,17 @@ use crate::generations::{
 use crate::history::History;
 use crate::host_revisions::write_host_revisions;
 use crate::image::{
-    DATABASE, ImageHeader, Records, address_of, audit_hosts, audit_names, column_family,
-    flush_database, index_key_of, open_database, read_bindings, read_hosts, read_meta, read_names,
-    without_wal, write_hosts, write_identifiers, write_meta, write_names,
+    DATABASE, ImageHeader, Records, audit_hosts, audit_names, column_family, flush_database,
+    index_key_of, open_database, read_bindings, read_hosts, read_meta, read_names, without_wal,
+    write_hosts, write_identifiers, write_meta, write_names,
 };
 use crate::revisions::write_revisions;
 use crate::schema::ledger as schema;
 use crate::snapshot::{Filling, SnapshotReader};
 use crate::table::Table;
-use crate::{IndexKey, StorageError, encoding, metrics};
+use crate::{StorageError, encoding, metrics};
 use parking_lot::{Condvar, MappedRwLockReadGuard, Mutex, RwLock, RwLockReadGuard};
-use replication_ledger::{Binding, BindingKey, EventId, LedgerView, LogTime, VpnAddress};
+use replication_ledger::{Binding, EventId, LedgerView, LogTime};
 use rocksdb::{DB, IteratorMode, SstFileWriter, WriteBatch};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -219,33 +219,6 @@ impl LedgerStore {
         self.inner.history.forget_events(now.at)
     }
 
-    /// Returns the addresses of all present bindings with `value` in this index, ascending.
-    ///
-    /// # Errors
-    /// [`StorageError::Write`] or [`StorageError::Read`].
-    pub fn addresses_by(
-        &self,
-        index: IndexKey,
-        value: &[u8],
-    ) -> Result<Vec<VpnAddress>, StorageError> {
-        let db = self.with_image(|db| Ok(Arc::clone(db)))?;
-        let prefix = schema::index_prefix(value);
-        let family = column_family(&db, index.column_family())?;
-        let mode = IteratorMode::From(&prefix, rocksdb::Direction::Forward);
-        let mut addresses = Vec::new();
-        for entry in db.iterator_cf(family, mode) {
-            let (key, _) = entry.map_err(|e| StorageError::read(DATABASE, "an index", e))?;
-            let Some(address) = key.strip_prefix(&prefix[..]) else { break };
-            addresses.push(address_of(address)?);
-        }
-        // Records may have changed since the image, so each address is checked in memory.
-        let view = self.view();
-        let still = |address: &VpnAddress| {
-            view.binding(*address).and_then(|b| index.value_of(b)) == Some(value)
-        };
-        Ok(addresses.into_iter().filter(still).collect())
-    }
-
     /// The history of all addresses, complete up to the last applied entry.
     ///
     /// # Errors
@@ -276,8 +249,7 @@ impl LedgerStore {
         self.write_image(&database)?;
         let view = self.view();
         let db = &database.db;
-        let identifiers = column_family(db, schema::IDENTIFIERS)?;
-        let mut expected: Vec<Vec<Vec<u8>>> = vec![Vec::new(); IndexKey::ALL.len()];
+        let mut expected = Vec::new();
         let mut records = 0;
         let family = column_family(db, schema::BINDINGS)?;
         for record in db.iterator_cf(family, IteratorMode::Start) {
@@ -286,16 +258,7 @@ impl LedgerStore {
             if view.binding(binding.address) != Some(&binding) {
                 return Err(StorageError::Corrupt { what: "a binding that differs from memory" });
             }
-            for (keys, index) in expected.iter_mut().zip(IndexKey::ALL) {
-                keys.extend(index_key_of(index, &binding));
-            }
-            for key in
-                BindingKey::remembered_of(&binding).filter_map(|k| schema::identifier_key(&k))
-            {
-                if !matches!(db.get_pinned_cf(identifiers, key), Ok(Some(_))) {
-                    return Err(StorageError::Corrupt { what: "an identifier that was forgotten" });
-                }
-            }
+            expected.extend(index_key_of(&binding));
             records += 1;
         }
         if records != view.bindings_len() {
@@ -303,17 +266,12 @@ impl LedgerStore {
         }
         audit_names(db, view.names())?;
         audit_hosts(db, view.hosts())?;
-        for (keys, index) in expected.iter_mut().zip(IndexKey::ALL) {
-            keys.sort();
-            let family = column_family(db, index.column_family())?;
-            let found = db.iterator_cf(family, IteratorMode::Start);
-            let found: Result<Vec<Vec<u8>>, _> =
-                found.map(|entry| entry.map(|(key, _)| key.into_vec())).collect();
-            if found.map_err(|e| StorageError::read(DATABASE, "an index", e))? != *keys {
-                return Err(StorageError::Corrupt {
-                    what: "an index that differs from its records",
-                });
-            }
+        expected.sort();
+        let found = db.iterator_cf(column_family(db, schema::BY_RELAY_ID)?, IteratorMode::Start);
+        let found: Result<Vec<Vec<u8>>, _> =
+            found.map(|entry| entry.map(|(key, _)| key.into_vec())).collect();
+        if found.map_err(|e| StorageError::read(DATABASE, "an index", e))? != expected {
+            return Err(StorageError::Corrupt { what: "an index that differs from its records" });
         }
         Ok(())
     }

@@ -1,6 +1,8 @@
 use super::*;
 use crate::EntryContent;
+use crate::IndexKey;
 use crate::snapshot_summary;
+use replication_ledger::VpnAddress;
 use replication_ledger::{
     AddressRange, Batch, Bind, BindingState, ClientKey, Command, DnsNames, HardwareAddress,
     MemberId, Prefix, Proposal, RequestedNames, Role, Session, Settings, Subnet, Timestamp,
@@ -216,16 +218,10 @@ fn bindings_are_found_by_every_key_as_of_now() {
         let expected: Vec<VpnAddress> = expected.iter().map(|offset| at(*offset)).collect();
         assert_eq!(store.addresses_by(index, value).expect("read"), expected, "{index:?}");
     };
-    let check_memory = |key: BindingKey, expected: &[u32]| {
-        let expected: Vec<VpnAddress> = expected.iter().map(|offset| at(*offset)).collect();
-        assert_eq!(store.addresses_of(&key), expected, "{key:?}");
-    };
     check(IndexKey::CircuitId, &[5], &[1, 2]);
     check(IndexKey::SubscriberId, &[5], &[]);
-    check_memory(BindingKey::RemoteId([9, 6][..].into()), &[3]);
-    check_memory(BindingKey::RemoteId([9][..].into()), &[]);
-    check_memory(BindingKey::ClientIdentifier([0, 0, 0, 2][..].into()), &[2]);
-    check_memory(BindingKey::Hardware(HardwareAddress::new(1, &[0, 0, 0, 3])), &[3]);
+    check(IndexKey::RemoteId, &[9, 6], &[3]);
+    check(IndexKey::RemoteId, &[9], &[]);
     store.apply_all(vec![entry(4, vec![bind(2, 2, 6)])]).expect("applied");
     check(IndexKey::CircuitId, &[5], &[1]);
     check(IndexKey::CircuitId, &[6], &[3, 2]);

@@ -45,6 +45,5 @@ pub use log_store::{
 };
 pub use past::Past;
 pub use schema::OPEN_FILES_MAX;
-pub use schema::ledger::IndexKey;
 pub use snapshot::{SnapshotSummary, snapshot_summary};
-pub use table::Table;
+pub use table::{IndexKey, Table};

@@ -12,7 +12,7 @@
 use crate::generations::OpenDatabase;
 use crate::image::{DATABASE, ImageHeader, address_key, address_of, column_family};
 use crate::schema::ledger as schema;
-use crate::{IndexKey, LedgerStore, StorageError, encoding};
+use crate::{LedgerStore, StorageError, encoding};
 use parking_lot::Mutex;
 use replication_ledger::{Binding, BindingKey, PastUnreadable, PastView, VpnAddress};
 use rocksdb::{Direction, IteratorMode, ReadOptions, Snapshot};
@@ -80,7 +80,9 @@ impl Past {
         let mut found = self.found.lock();
         let addresses = match found.take() {
             Some((known, addresses)) if known == *key => addresses,
-            _ => self.store.addresses_at(key, self.index, |changed| self.read_binding(changed))?,
+            _ => self
+                .store
+                .addresses_at(key.into(), self.index, |changed| self.read_binding(changed))?,
         };
         let start = addresses.partition_point(|address| Some(*address) <= after);
         let page = addresses.iter().skip(start).take(limit).copied().collect();
@@ -90,14 +92,14 @@ impl Past {
 
     /// Returns the addresses of bindings with this Relay-ID. A relay agent may have a million of
     /// them, so they are read from disk page by page.
-    fn read_relay(
+    pub(crate) fn read_relay(
         &self,
         relay_id: &[u8],
         after: Option<VpnAddress>,
         limit: usize,
     ) -> Result<Vec<VpnAddress>, StorageError> {
         let (db, snapshot) = (self.snapshot.borrow_owner(), self.snapshot.borrow_dependent());
-        let family = column_family(db, IndexKey::RelayId.column_family())?;
+        let family = column_family(db, schema::BY_RELAY_ID)?;
         let prefix = schema::index_prefix(relay_id);
         let key_of = |address: VpnAddress| [&prefix[..], &address_key(address)].concat();
         let first = match after.map(|after| after.to_bits().checked_add(1)) {
@@ -120,9 +122,10 @@ impl Past {
     }
 
     fn read_knows(&self, key: &BindingKey) -> Result<bool, StorageError> {
-        let Some(identifier) = schema::identifier_key(key) else {
-            return self.read_addresses(key, None, 1).map(|found| !found.is_empty());
-        };
+        if !self.read_addresses(key, None, 1)?.is_empty() {
+            return Ok(true);
+        }
+        let Some(identifier) = schema::identifier_key(key) else { return Ok(false) };
         let (db, snapshot) = (self.snapshot.borrow_owner(), self.snapshot.borrow_dependent());
         snapshot
             .get_pinned_cf(column_family(db, schema::IDENTIFIERS)?, identifier)

@@ -1,6 +1,6 @@
 use super::*;
 use crate::ledger_store::tests::{bind, entry, open, preamble, reopen_when_free};
-use crate::{CommittedEntry, EntryContent};
+use crate::{CommittedEntry, EntryContent, IndexKey};
 use proptest::prelude::*;
 use replication_ledger::{Command, HardwareAddress, LedgerView, ReferencePast, ReferenceTable};
 
@@ -123,7 +123,8 @@ fn a_line_with_a_thousand_addresses_is_listed_completely_while_they_change() {
     let key = |remote_id: u8| BindingKey::RemoteId(vec![remote_id].into());
     assert_eq!(pages(&past, &key(1), 128).len(), ADDRESSES as usize);
     assert_eq!(pages(&past, &key(2), 128), []);
-    assert_eq!([1, 2].map(|remote_id| store.addresses_of(&key(remote_id)).len()), [600, 400]);
+    let now = |remote_id| store.addresses_by(IndexKey::RemoteId, &[remote_id]).expect("read");
+    assert_eq!([now(1).len(), now(2).len()], [600, 400]);
 }
 
 #[test]

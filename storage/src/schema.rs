@@ -7,6 +7,27 @@
 /// they are read. RocksDB has some more files open that it does not count here.
 pub const OPEN_FILES_MAX: i32 = 200;
 
+/// Returns the options that all three databases have.
+pub(crate) fn common_options() -> rocksdb::Options {
+    let mut options = rocksdb::Options::default();
+    options.create_if_missing(true);
+    options.create_missing_column_families(true);
+    options.set_max_open_files(OPEN_FILES_MAX);
+    options.set_max_background_jobs(2);
+    // RocksDB reports every flush in a text file, which would grow for as long as a member runs.
+    options.set_max_log_file_size(4 << 20);
+    options.set_keep_log_file_num(4);
+    options
+}
+
+/// Returns options with a cache for one database. It is small, because most blocks are read once,
+/// and the system caches the files.
+pub(crate) fn block_options() -> rocksdb::BlockBasedOptions {
+    let mut options = rocksdb::BlockBasedOptions::default();
+    options.set_block_cache(&rocksdb::Cache::new_lru_cache(2 << 20));
+    options
+}
+
 /// The log's database: entries, journal records and marks.
 pub(crate) mod log {
     use super::OPEN_FILES_MAX;
@@ -123,19 +144,21 @@ pub(crate) mod log {
     }
 }
 
-/// The ledger's database: an image of the applied state, and the indexes that only listings and
-/// bulk leasequeries need.
+/// The ledger's database: an image of the applied state, and an index for bulk leasequeries.
 pub(crate) mod ledger {
-    use super::OPEN_FILES_MAX;
-    use replication_ledger::{Binding, BindingKey};
+    use replication_ledger::BindingKey;
     use rocksdb::{BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType, Options};
 
     /// Version of this layout and of the stored values. A ledger with another version is refused.
-    pub(crate) const FORMAT_VERSION: u32 = 8;
+    pub(crate) const FORMAT_VERSION: u32 = 9;
 
     /// Column family: address (see [`crate::image::address_key`]) → binding.
     pub(crate) const BINDINGS: &str = "bindings";
-    /// Column family: identifier (see [`identifier_key`]) → nothing. Keys are never deleted.
+    /// Column family: `length (2), Relay-ID, address (8)` → nothing. The length keeps a Relay-ID
+    /// apart from longer ones that begin with it. All other indexes exist only in memory.
+    pub(crate) const BY_RELAY_ID: &str = "by-relay-id";
+    /// Column family: identifier that a binding has lost (see [`identifier_key`]) → nothing. Keys
+    /// are never deleted.
     pub(crate) const IDENTIFIERS: &str = "identifiers";
     /// Column family: address (see [`crate::image::address_key`]) → DNS names.
     pub(crate) const NAMES: &str = "names";
@@ -156,44 +179,6 @@ pub(crate) mod ledger {
     pub(crate) const GLOBALS: &[u8] = b"globals";
     /// Key in [`META`]: log index, log time and membership of the image.
     pub(crate) const HEADER: &[u8] = b"head";
-
-    /// Sub-options of option 82 by which bindings are found on disk. Each has a column family with
-    /// keys `length (2), value, address (8)` and without values. The length keeps a value apart from
-    /// longer ones that begin with it. All other indexes exist only in memory.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum IndexKey {
-        /// Agent Circuit ID (RFC 3046 §3.1).
-        CircuitId,
-        /// Subscriber-ID (RFC 3993).
-        SubscriberId,
-        /// Relay-ID (RFC 6925).
-        RelayId,
-    }
-
-    impl IndexKey {
-        /// Every index.
-        pub const ALL: [IndexKey; 3] =
-            [IndexKey::CircuitId, IndexKey::SubscriberId, IndexKey::RelayId];
-
-        /// Name of the index's column family.
-        pub(crate) fn column_family(self) -> &'static str {
-            match self {
-                IndexKey::CircuitId => "by-circuit-id",
-                IndexKey::SubscriberId => "by-subscriber-id",
-                IndexKey::RelayId => "by-relay-id",
-            }
-        }
-
-        /// Returns the value by which this index finds a binding, or `None` if the binding has
-        /// none.
-        pub fn value_of(self, binding: &Binding) -> Option<&[u8]> {
-            binding.relay_sub_option(match self {
-                IndexKey::CircuitId => 1,
-                IndexKey::SubscriberId => 6,
-                IndexKey::RelayId => 12,
-            })
-        }
-    }
 
     /// Returns the first bytes of all keys that have `value`.
     pub(crate) fn index_prefix(value: &[u8]) -> Vec<u8> {
@@ -217,23 +202,17 @@ pub(crate) mod ledger {
     }
 
     pub(crate) fn database_options() -> Options {
-        let mut options = Options::default();
-        options.create_if_missing(true);
-        options.create_missing_column_families(true);
+        let mut options = super::common_options();
         // All column families are flushed together, so the disk always has one complete image.
         options.set_atomic_flush(true);
-        options.set_max_open_files(OPEN_FILES_MAX);
-        options.set_max_background_jobs(2);
-        options.set_keep_log_file_num(4);
-        options.set_db_write_buffer_size(64 << 20);
+        options.set_db_write_buffer_size(32 << 20);
         options
     }
 
     /// Returns the names of all column families except `default`, which is not used.
     pub(crate) fn all_names() -> impl Iterator<Item = &'static str> {
-        let indexes = IndexKey::ALL.iter().map(|index| index.column_family());
-        let others = [BINDINGS, IDENTIFIERS, NAMES, HOSTS, REVISIONS, HOST_REVISIONS, META];
-        others.into_iter().chain(indexes)
+        [BINDINGS, BY_RELAY_ID, IDENTIFIERS, NAMES, HOSTS, REVISIONS, HOST_REVISIONS, META]
+            .into_iter()
     }
 
     /// Returns the options for a file with all records of [`BINDINGS`].
@@ -244,7 +223,7 @@ pub(crate) mod ledger {
     }
 
     pub(crate) fn column_families() -> Vec<ColumnFamilyDescriptor> {
-        let cache = Cache::new_lru_cache(32 << 20);
+        let cache = Cache::new_lru_cache(8 << 20);
         let of = |name: &str| {
             let mut blocks = BlockBasedOptions::default();
             blocks.set_block_cache(&cache);
@@ -255,7 +234,9 @@ pub(crate) mod ledger {
             let mut options = Options::default();
             options.set_block_based_table_factory(&blocks);
             options.set_compression_type(DBCompressionType::Lz4);
-            options.set_write_buffer_size(16 << 20);
+            options.set_write_buffer_size(8 << 20);
+            // Each compaction rewrites older files, so it waits for 64 MiB of changes.
+            options.set_level_zero_file_num_compaction_trigger(8);
             ColumnFamilyDescriptor::new(name, options)
         };
         std::iter::once("default").chain(all_names()).map(of).collect()

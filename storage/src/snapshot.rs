@@ -39,7 +39,8 @@ const HOST_REVISIONS: u8 = 11;
 const HISTORY: u8 = 12;
 /// Records of the history that are written at once.
 const HOLDINGS_LEN: usize = 10_000;
-/// File in the directory of the database with all bindings of a snapshot, until the database has it.
+/// File in the directory of the database with all bindings of a snapshot, until the database has
+/// it.
 const BINDINGS_FILE: &str = "bindings-of-snapshot";
 /// Approximate size of a frame with records, in bytes.
 const FRAME_LEN: usize = 64 << 10;
@@ -424,7 +425,7 @@ impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, 
                     let key = address_key(found.address);
                     self.bindings.put(key, self.records.last_record()).map_err(not_written)?;
                     self.bindings_len += 1;
-                    self.indexes.add_keys(&found);
+                    self.indexes.add_key(&found);
                     binding = Some(*found);
                 }
                 SnapshotRecord::Identifier(key) => {

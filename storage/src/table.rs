@@ -5,37 +5,41 @@
 //!
 //! Records lie in a slab and never move. Pages of 1,024 addresses map each address to its slot. A
 //! bitmap in each page marks taken addresses, so the search for a free one checks 64 at once.
-//! Ordered sets find slots by client, hardware address and Remote-ID (see `slots_by_key`), and
-//! records by newest change. The addresses of each line are counted (see `sorted_indexes`).
+//! Hash tables find slots by client and hardware address (see `slots_by_key`), and by option 82
+//! (see `relay_indexes`). `change_order` lists records by their newest change.
 //! Promises that end are found by a timer wheel (see `wheel`). The table does not use the disk: it
 //! only lists the records that the next image needs (see `unsaved_records`).
 //!
-//! Only `apply` writes, through [`LedgerTable`]. [`Table::keep`] must precede every change of a
-//! record, and [`Table::reindex`] must follow it.
+//! Only `apply` writes, through [`LedgerTable`]. Every change of a record goes through
+//! [`Table::change`].
 
+use self::change_order::{ChangeOrder, change_key};
 use self::pages::{PAGE_LEN, Page, page_of};
-use self::slab::{Slab, Slot};
+pub use self::relay_indexes::IndexKey;
+use self::relay_indexes::{IndexedFields, RelayIndexes};
+use self::slab::{Slab, Slot, TimerSet};
 pub(crate) use self::slots_by_key::Place;
 use self::slots_by_key::{Age, SlotsByKey};
-use self::sorted_indexes::{Listed, REMOTE_ID, SortedIndexes};
 pub(crate) use self::unsaved_records::Replaces;
 use self::unsaved_records::UnsavedRecords;
+use crate::key_search::SearchKey;
 use replication_ledger::{
-    Binding, BindingKey, BindingState, ClassNumber, ClientKey, ConfigRevision, Event, Globals,
-    HardwareAddress, Host, HostRevision, HostTable, LedgerTable, LedgerView, Line, LineCounts,
-    LogTime, MemberId, NameEntry, NameTable, Ownership, VpnAddress, VpnNumber, VpnRange,
+    Binding, BindingState, ClassNumber, ClientKey, ConfigRevision, Event, Globals, HardwareAddress,
+    Host, HostRevision, HostTable, LedgerTable, LedgerView, Line, LineCounts, LogTime, MemberId,
+    NameEntry, NameTable, Ownership, VpnAddress, VpnNumber, VpnRange,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 
+mod change_order;
 mod counts_by_line;
 mod loading;
 mod pages;
 mod random_key;
+mod relay_indexes;
 mod slab;
 mod slots_by_key;
-mod sorted_indexes;
 mod unsaved_records;
 mod wheel;
 
@@ -58,7 +62,10 @@ pub struct Table {
     near_over: BTreeSet<VpnAddress>,
     /// Ended promises whose lease time has run out, by the log index of their end.
     ended: BTreeSet<(u64, VpnAddress)>,
-    sorted_indexes: SortedIndexes,
+    relay_indexes: RelayIndexes,
+    by_change: ChangeOrder,
+    /// Holds the option 82 of a record while the record changes.
+    information_buffer: Vec<u8>,
     /// Number of active promises in each class.
     in_classes: BTreeMap<ClassNumber, u64>,
     names: NameTable,
@@ -103,19 +110,18 @@ impl Table {
     /// be among them. Returns none for a Relay-ID, because only the disk has an index by it.
     pub(crate) fn bindings_of_key<'a>(
         &'a self,
-        key: &BindingKey,
+        key: SearchKey<'_>,
         after: Option<Place>,
     ) -> impl Iterator<Item = (Place, &'a Binding)> + use<'a> {
         let found = match key {
-            BindingKey::Hardware(hardware) => {
+            SearchKey::Hardware(hardware) => {
                 Some((&self.by_hardware, self.hash_hardware(hardware)))
             }
-            BindingKey::ClientIdentifier(identifier) => {
+            SearchKey::ClientIdentifier(identifier) => {
                 let client = ClientKey::from_identifier(identifier);
                 Some((&self.by_client, self.hash_client(&client)))
             }
-            BindingKey::RemoteId(remote_id) => Some(self.sorted_indexes.remote_id_index(remote_id)),
-            BindingKey::RelayId(_) => None,
+            SearchKey::SubOption(key, value) => self.relay_indexes.index(key, value),
         };
         let places = found
             .into_iter()
@@ -141,22 +147,33 @@ impl Table {
         self.by_hardware.remove(hardware, age, slot);
     }
 
-    /// Updates all indexes after a change of a slot's record, which was listed like this `before`.
-    /// `client_age` is the age under which the sets of its client and its hardware address have it,
-    /// if they do.
-    fn reindex(&mut self, slot: u32, before: Listed, client_age: Option<Age>) {
-        let relay_keys = self.sorted_indexes.update(slot, before, &self.slab);
-        let entry = self.slab.get_mut(slot);
-        if entry.relay_keys.information != relay_keys.information {
-            entry.save_state.keys_changed();
+    /// Changes a record, and updates all indexes except those by client and hardware address.
+    fn change<R>(&mut self, slot: u32, change: impl FnOnce(&mut Binding) -> R) -> R {
+        self.keep(slot);
+        self.count_in_classes(slot, -1);
+        self.move_to_set(slot, TimerSet::None);
+        let mut buffer = std::mem::take(&mut self.information_buffer);
+        let binding = &mut self.slab.get_mut(slot).binding;
+        let (key, fields) =
+            (change_key(binding), IndexedFields::of(binding).copy_into(&mut buffer));
+        let answer = change(binding);
+        let binding = &self.slab.get(slot).binding;
+        if key != change_key(binding) {
+            self.by_change.remove(slot, key, &self.slab);
+            self.by_change.insert(slot, &self.slab);
         }
-        entry.relay_keys = relay_keys;
-        if client_age != Some(self.slab.age(slot)) {
-            if let Some(before) = client_age {
-                self.unindex_client(slot, before);
-            }
-            self.index_client(slot);
+        if fields != IndexedFields::of(binding) {
+            self.relay_indexes.remove(slot, fields, &self.slab);
+            self.relay_indexes.insert(slot, &self.slab);
+            self.list_former_identifiers(slot, fields);
         }
+        self.information_buffer = buffer;
+        self.register(slot);
+        answer
+    }
+
+    /// Enters a new or changed record into its classes, the next image, its page and the timers.
+    fn register(&mut self, slot: u32) {
         let now = self.globals.log_time.at;
         let binding = &self.slot(slot).binding;
         let (address, is_taken) = (binding.address, binding.state != BindingState::Free);
@@ -225,23 +242,22 @@ impl LedgerView for Table {
         &'a self,
         remote_id: &'a [u8],
     ) -> impl Iterator<Item = &'a Binding> + 'a {
-        let slots = self.sorted_indexes.slots_of_remote_id(remote_id);
+        let index = self.relay_indexes.index(IndexKey::RemoteId, remote_id);
+        let slots = index.into_iter().flat_map(|(index, hash)| index.find(hash));
         slots
             .map(|slot| &self.slot(slot).binding)
-            .filter(move |b| b.relay_sub_option(REMOTE_ID) == Some(remote_id))
+            .filter(move |b| IndexKey::RemoteId.value_of(b) == Some(remote_id))
     }
 
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts {
-        self.sorted_indexes.counts_of_line(vpn, line)
+        self.relay_indexes.counts_of_line(vpn, line, &self.slab)
     }
 
     fn bindings_changed_after(
         &self,
         after: (u64, VpnAddress),
     ) -> impl Iterator<Item = &Binding> + '_ {
-        self.sorted_indexes
-            .addresses_changed_after(after)
-            .filter_map(|address| self.binding(address))
+        self.by_change.after(after, &self.slab).map(|slot| &self.slot(slot).binding)
     }
 
     fn bindings_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
@@ -295,18 +311,17 @@ impl LedgerTable for Table {
     }
 
     fn put(&mut self, binding: Binding) {
-        let (slot, before) = match self.slot_of(binding.address) {
-            Some(slot) => {
-                self.keep(slot);
-                self.count_in_classes(slot, -1);
-                let before = Listed::of(&self.slot(slot).binding);
-                self.unindex_client(slot, before.age);
-                self.slot_mut(slot).binding = binding;
-                (slot, before)
-            }
-            None => (self.new_slot(binding), Listed::NEW),
-        };
-        self.reindex(slot, before, None);
+        if let Some(slot) = self.slot_of(binding.address) {
+            self.unindex_client(slot, self.slab.age(slot));
+            self.change(slot, |record| *record = binding);
+            self.index_client(slot);
+        } else {
+            let slot = self.new_slot(binding);
+            self.index_client(slot);
+            self.relay_indexes.insert(slot, &self.slab);
+            self.by_change.insert(slot, &self.slab);
+            self.register(slot);
+        }
     }
 
     fn amend<R>(
@@ -315,12 +330,12 @@ impl LedgerTable for Table {
         change: impl FnOnce(&mut Binding) -> R,
     ) -> Option<R> {
         let slot = self.slot_of(address)?;
-        self.keep(slot);
-        self.count_in_classes(slot, -1);
-        let entry = self.slot_mut(slot);
-        let before = Listed::of(&entry.binding);
-        let answer = change(&mut entry.binding);
-        self.reindex(slot, before, Some(before.age));
+        let age = self.slab.age(slot);
+        let answer = self.change(slot, change);
+        if age != self.slab.age(slot) {
+            self.unindex_client(slot, age);
+            self.index_client(slot);
+        }
         Some(answer)
     }
 

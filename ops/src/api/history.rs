@@ -171,7 +171,7 @@ fn present<R: AdminBackend>(backend: &R, key: &HistoryKey) -> Result<Vec<Holding
 
 pub(super) fn shown(holding: &Holding, globals: &Globals) -> HeldLease {
     let sub_option = |code| {
-        let value = storage::HistoryKey::sub_option(&holding.relay_agent_information, code);
+        let value = replication_ledger::relay_sub_option(&holding.relay_agent_information, code);
         value.and_then(dto::relay_identifier)
     };
     HeldLease {

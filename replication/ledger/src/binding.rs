@@ -102,15 +102,7 @@ impl Binding {
     /// The value of a sub-option of the stored option 82, by its code (RFC 3046 §2.0). None if the
     /// sub-option is missing or truncated.
     pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
-        let mut rest: &[u8] = &self.relay_agent_information;
-        while let [this, len, tail @ ..] = rest {
-            let value = tail.get(..usize::from(*len))?;
-            if *this == code {
-                return Some(value);
-            }
-            rest = &tail[usize::from(*len)..];
-        }
-        None
+        relay_sub_option(&self.relay_agent_information, code)
     }
 
     /// Moves to the state that [`TRANSITIONS`] has for this event. Returns false if there is none.
@@ -126,6 +118,19 @@ impl Binding {
         }
         true
     }
+}
+
+/// Like [`Binding::relay_sub_option`], for any value of option 82.
+pub fn relay_sub_option(information: &[u8], code: u8) -> Option<&[u8]> {
+    let mut rest = information;
+    while let [this, len, tail @ ..] = rest {
+        let value = tail.get(..usize::from(*len))?;
+        if *this == code {
+            return Some(value);
+        }
+        rest = &tail[usize::from(*len)..];
+    }
+    None
 }
 
 /// An event that changes the state of a binding.

@@ -62,7 +62,7 @@ mod vpn;
 
 pub use apply::{ConfigPreview, apply, may_bind};
 pub use batch::{Batch, Proposal};
-pub use binding::{Binding, BindingEvent, BindingState, TRANSITIONS, Transition};
+pub use binding::{Binding, BindingEvent, BindingState, TRANSITIONS, Transition, relay_sub_option};
 pub use buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use checksum::Checksum;
 pub use classes::{

@@ -235,7 +235,7 @@ pub mod contract {
             sorted(table.bindings_of_hardware(hardware).map(|b| b.address).collect()),
             sorted(model.bindings_of_hardware(hardware).map(|b| b.address).collect()),
         );
-        let remote_id = [random.below(9) as u8];
+        let remote_id = [random.identifier()];
         assert_eq!(
             sorted(table.bindings_of_remote_id(&remote_id).map(|b| b.address).collect()),
             sorted(model.bindings_of_remote_id(&remote_id).map(|b| b.address).collect()),
@@ -292,6 +292,12 @@ pub mod contract {
             (self.0 % end as u64) as usize
         }
 
+        /// A Remote-ID or a Relay-ID: one that many records have, or one that only a few have.
+        fn identifier(&mut self) -> u8 {
+            let end = [9, 100][self.below(2)];
+            self.below(end) as u8
+        }
+
         /// A random subset of two classes.
         fn classes(&mut self) -> LimitedClasses {
             let drawn = self.below(4) as u32;
@@ -315,7 +321,7 @@ pub mod contract {
             let mut octets = if circuit_id < 7 { vec![1, 1, circuit_id] } else { Vec::new() };
             for code in [2, 12] {
                 if self.below(4) > 0 {
-                    octets.extend([code, 1, self.below(9) as u8]);
+                    octets.extend([code, 1, self.identifier()]);
                 }
             }
             octets.into()

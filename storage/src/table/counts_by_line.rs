@@ -4,7 +4,7 @@
 //! counts of one. A single hash table would stop the member for tens of milliseconds whenever it
 //! grows. So there are 1,024 small hash tables, which grow one at a time. The keys are random
 //! already and are not hashed again. Lines without addresses have no entry, and those with one
-//! active address, which are most, have no counts.
+//! active address, which are most, have no counts. `relay_indexes` says which lines are counted.
 
 use super::random_key::KeyAsHash;
 use replication_ledger::LineCounts;
@@ -37,12 +37,6 @@ impl Default for CountsByLine {
 impl CountsByLine {
     pub(super) fn get(&self, line: u64) -> LineCounts {
         self.shards[shard_of(line)].get(line)
-    }
-
-    /// Changes many counts, one table after the other, so that each is in the processor's cache.
-    pub(super) fn change_all<C: FnOnce(&mut LineCounts)>(&mut self, mut changes: Vec<(u64, C)>) {
-        changes.sort_unstable_by_key(|(line, _)| shard_of(*line));
-        changes.into_iter().for_each(|(line, change)| self.change(line, change));
     }
 
     pub(super) fn change(&mut self, line: u64, change: impl FnOnce(&mut LineCounts)) {

@@ -6,8 +6,8 @@
 //! together, sorted by the small hash tables of the index.
 
 use super::Table;
+use super::change_order::ChangeOrder;
 use super::slots_by_key::SlotsByKey;
-use super::sorted_indexes::RelayKeys;
 use super::unsaved_records::{SaveState, UnsavedRecords};
 use replication_ledger::{Binding, BindingState, Globals, Host, NameEntry};
 use std::io;
@@ -49,10 +49,8 @@ impl Table {
     /// Adds a record to everything but the indexes.
     fn load(&mut self, binding: Binding) {
         let (address, is_taken) = (binding.address, binding.state != BindingState::Free);
-        let relay_keys = self.sorted_indexes.hasher().relay_keys(&RelayKeys::NEW, &binding);
         let slot = self.new_slot(binding);
-        let entry = self.slab.get_mut(slot);
-        (entry.relay_keys, entry.save_state) = (relay_keys, SaveState::LOADED);
+        self.slab.get_mut(slot).save_state = SaveState::LOADED;
         self.count_in_classes(slot, 1);
         self.set_taken(address, is_taken);
         self.reschedule(slot, self.globals.log_time.at);
@@ -60,21 +58,21 @@ impl Table {
 
     fn index_loaded(&mut self) -> io::Result<()> {
         let [mut by_client, mut by_hardware] = [SlotsByKey::default(), SlotsByKey::default()];
-        let mut sorted_indexes = take(&mut self.sorted_indexes);
+        let mut relay_indexes = take(&mut self.relay_indexes);
         let (table, slab) = (&*self, &self.slab);
         let fill = |index: &mut SlotsByKey, hash: fn(&Table, &Binding) -> u64| {
             let keys = slab.all().map(|(slot, record)| (hash(table, &record.binding), slot));
             index.insert_all(keys.collect(), slab);
         };
-        thread::scope(|scope| {
-            let sort = || sorted_indexes.load(slab);
+        self.by_change = thread::scope(|scope| {
+            let sort = || relay_indexes.load(slab);
             thread::Builder::new().name("ledger-indexes".to_owned()).spawn_scoped(scope, sort)?;
             fill(&mut by_client, |table, binding| table.hash_client(&binding.client));
             fill(&mut by_hardware, |table, binding| table.hash_hardware(&binding.hardware));
-            io::Result::Ok(())
+            io::Result::Ok(ChangeOrder::load(slab))
         })?;
         (self.by_client, self.by_hardware) = (by_client, by_hardware);
-        self.sorted_indexes = sorted_indexes;
+        self.relay_indexes = relay_indexes;
         Ok(())
     }
 

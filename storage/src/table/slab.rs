@@ -2,14 +2,11 @@
 
 use super::NONE;
 use super::slots_by_key::Age;
-use super::sorted_indexes::RelayKeys;
 use super::unsaved_records::SaveState;
 use replication_ledger::Binding;
 
 /// Records in one block.
 const BLOCK_LEN: usize = 4096;
-/// Stands for "not in `ended`" in slots. No log reaches this index.
-pub(super) const NOT_ENDED: u64 = u64::MAX;
 
 /// All records, by the number of their slot.
 #[derive(Default)]
@@ -22,19 +19,20 @@ pub(super) struct Slot {
     pub(super) binding: Binding,
     /// Second in which the wheel has the slot; [`NONE`] if the wheel does not have it.
     pub(super) wheel_second: u32,
-    /// Log index under which `ended` has the slot; [`NOT_ENDED`] if `ended` does not have it.
-    pub(super) ended_index: u64,
-    pub(super) relay_keys: RelayKeys,
     pub(super) save_state: SaveState,
-    pub(super) near: Near,
+    pub(super) timer_set: TimerSet,
 }
 
-/// The set that has a slot in the present second: `near_due`, `near_over` or neither.
+// Each further octet takes a megabyte for a million subscribers.
+const _: () = assert!(size_of::<Slot>() <= 168);
+
+/// The set that has a slot: `near_due`, `near_over`, `ended` or none of them.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Near {
-    Neither,
+pub(super) enum TimerSet {
+    None,
     Due,
     Over,
+    Ended,
 }
 
 impl Slab {
@@ -70,10 +68,8 @@ impl Slab {
         block.push(Slot {
             binding,
             wheel_second: NONE,
-            ended_index: NOT_ENDED,
-            relay_keys: RelayKeys::NEW,
             save_state: SaveState::NEW,
-            near: Near::Neither,
+            timer_set: TimerSet::None,
         });
         slot
     }

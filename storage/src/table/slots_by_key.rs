@@ -7,7 +7,7 @@
 //! Most keys have one record, whose slot stands in a hash table itself. If several records share a
 //! key, the hash table refers to an ordered set with the age and the slot of each. Promises and
 //! quarantines have the lowest age, and older records a higher one. So a search for a promise does
-//! not read old records. There are 1,024 small hash tables, because a large one would stop the
+//! not read old records. There are many small hash tables, because a large one would stop the
 //! member whenever it grows.
 //!
 //! Other keys may have the same hash, so readers must compare the values. A record must be removed
@@ -24,8 +24,9 @@ use std::num::NonZeroU32;
 use std::ops::Bound::{Excluded, Unbounded};
 use std::ops::RangeBounds;
 
-/// Number of small hash tables; a power of two.
-const SHARDS_LEN: usize = 1024;
+/// Number of small hash tables. Each doubles at its 897th key. With 1,024 of them, that would
+/// happen just before a million subscribers, for whom the server is made.
+const SHARDS_LEN: usize = 1280;
 
 /// Slots by the hash of a key of their records.
 pub(super) struct SlotsByKey {
@@ -46,6 +47,14 @@ enum Slots {
     One(u32),
     /// The position in [`SlotsByKey::shared`].
     Several(u32),
+}
+
+/// How many records have a hash.
+pub(super) enum Holders {
+    Nobody,
+    /// The slot of the only record.
+    One(u32),
+    Several,
 }
 
 impl PackedSlots {
@@ -87,9 +96,6 @@ impl Place {
 }
 
 impl Age {
-    /// The age of a record that no index has yet.
-    pub(super) const NEW: Age = Age(NonZeroU32::MAX);
-
     pub(super) fn of(binding: &Binding) -> Age {
         if binding.is_held() {
             return Age(NonZeroU32::MIN);
@@ -123,12 +129,13 @@ impl Default for SlotsByKey {
 }
 
 impl SlotsByKey {
-    /// Inserts a record under its present age.
-    pub(super) fn insert(&mut self, hash: u64, slot: u32, slab: &Slab) {
+    /// Inserts a record under its present age. Returns the other records with this hash.
+    pub(super) fn insert(&mut self, hash: u64, slot: u32, slab: &Slab) -> Holders {
         let place = |slot| Place(slab.age(slot), slot);
         match self.shards[shard_of(hash)].entry(hash as u32) {
             Entry::Vacant(entry) => {
                 entry.insert(Slots::One(slot).into());
+                Holders::Nobody
             }
             Entry::Occupied(mut entry) => match entry.get().get() {
                 Slots::One(other) => {
@@ -140,9 +147,11 @@ impl SlotsByKey {
                     });
                     self.shared[position as usize] = both;
                     entry.insert(Slots::Several(position).into());
+                    Holders::One(other)
                 }
                 Slots::Several(position) => {
                     self.shared[position as usize].insert(place(slot));
+                    Holders::Several
                 }
             },
         }
@@ -153,18 +162,21 @@ impl SlotsByKey {
         records.sort_unstable_by_key(|(hash, _)| shard_of(*hash));
         for records in records.chunk_by(|(one, _), (next, _)| shard_of(*one) == shard_of(*next)) {
             self.shards[shard_of(records[0].0)].reserve(records.len());
-            records.iter().for_each(|(hash, slot)| self.insert(*hash, *slot, slab));
+            for (hash, slot) in records {
+                self.insert(*hash, *slot, slab);
+            }
         }
     }
 
-    /// Removes a record that was inserted under this age.
-    pub(super) fn remove(&mut self, hash: u64, age: Age, slot: u32) {
+    /// Removes a record that was inserted under this age. Returns the other records with this hash.
+    pub(super) fn remove(&mut self, hash: u64, age: Age, slot: u32) -> Holders {
         let Entry::Occupied(mut entry) = self.shards[shard_of(hash)].entry(hash as u32) else {
-            return;
+            return Holders::Nobody;
         };
         match entry.get().get() {
             Slots::One(_) => {
                 entry.remove();
+                Holders::Nobody
             }
             Slots::Several(position) => {
                 let records = &mut self.shared[position as usize];
@@ -174,9 +186,24 @@ impl SlotsByKey {
                 {
                     entry.insert(Slots::One(slot).into());
                     self.unused.push(position);
+                    return Holders::One(slot);
                 }
+                Holders::Several
             }
         }
+    }
+
+    pub(super) fn holders(&self, hash: u64) -> Holders {
+        match self.find_all(hash) {
+            (Some(slot), _) => Holders::One(slot),
+            (_, Some(_)) => Holders::Several,
+            (None, None) => Holders::Nobody,
+        }
+    }
+
+    /// Returns the slots that share their hash with others.
+    pub(super) fn sharing_slots(&self) -> Vec<u32> {
+        self.shared.iter().flatten().map(|place| place.slot()).collect()
     }
 
     /// Returns the slots with this hash, those with the lowest age first. A few others may be among
@@ -186,7 +213,8 @@ impl SlotsByKey {
         one.into_iter().chain(several.into_iter().flatten().map(|place| place.slot()))
     }
 
-    /// Continues [`SlotsByKey::find`] after this place, so that a long list can be read in portions.
+    /// Continues [`SlotsByKey::find`] after this place, so that a long list can be read in
+    /// portions.
     pub(super) fn find_after(
         &self,
         hash: u64,

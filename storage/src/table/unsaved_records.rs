@@ -10,6 +10,7 @@
 //! a slot. Records count as written as soon as their image begins. So if an image cannot be
 //! finished, the table must not be used for another one.
 
+use super::relay_indexes::{IndexKey, IndexedFields};
 use super::{NONE, Table};
 use replication_ledger::{
     Binding, BindingKey, ConfigRevision, Event, EventId, Globals, Host, HostRevision, NameEntry,
@@ -18,18 +19,32 @@ use replication_ledger::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Round of slots that are in no list. The first round has the next number.
-const NO_ROUND: u32 = 0;
+/// Only the present round and the one before have slots, so two names are enough.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Round {
+    #[default]
+    Even,
+    Odd,
+}
+
+impl Round {
+    fn other(self) -> Round {
+        if self == Round::Even { Round::Odd } else { Round::Even }
+    }
+}
 
 /// Records that the images on disk do not have yet.
+#[derive(Default)]
 pub(super) struct UnsavedRecords {
-    round: u32,
+    round: Round,
     /// Slots that changed in this round.
     changed: Vec<u32>,
     /// Slots of the round before that the image has not taken yet.
     untaken: Vec<u32>,
     /// Copies of records that changed again before the image took them, by slot.
     kept: BTreeMap<u32, ImagedRecord>,
+    /// Remote-IDs and Relay-IDs that records have lost.
+    former_identifiers: BTreeSet<BindingKey>,
     globals_changed: bool,
     /// Addresses whose DNS names changed.
     names_changed: BTreeSet<VpnAddress>,
@@ -49,18 +64,18 @@ pub(super) struct UnsavedRecords {
 #[derive(Clone, Copy)]
 pub(super) struct SaveState {
     /// Round in whose list the slot is.
-    round: u32,
+    round: Option<Round>,
     /// True if an image has a record of this address, or will have it when it is finished.
     imaged: bool,
-    /// True if the record may have other index keys than the one in the image.
-    keys_changed: bool,
+    /// True if the record may have another Relay-ID than the one in the image.
+    relay_id_changed: bool,
 }
 
 /// Contents of an image except its records, as they were when the image began.
 pub(crate) struct ImageBeginning {
     /// Version in which the image is written.
     pub(crate) version: Version,
-    /// Remote-IDs and Relay-IDs that records got since the image before. The disk may have them
+    /// Remote-IDs and Relay-IDs that records lost since the image before. The disk may have them
     /// already.
     pub(crate) identifiers: BTreeSet<BindingKey>,
     /// Encoded globals without their settings, if they changed.
@@ -92,28 +107,10 @@ pub(crate) struct ImagedRecord {
 pub(crate) enum Replaces {
     /// The disk has no record of this address.
     Nothing,
-    /// The old record has the same index keys, as in most renewals. No index changes.
-    SameKeys,
-    /// The old record may have other index keys.
-    OtherKeys,
-}
-
-impl Default for UnsavedRecords {
-    fn default() -> UnsavedRecords {
-        UnsavedRecords {
-            round: NO_ROUND + 1,
-            changed: Vec::new(),
-            untaken: Vec::new(),
-            kept: BTreeMap::new(),
-            globals_changed: false,
-            names_changed: BTreeSet::new(),
-            hosts_changed: BTreeSet::new(),
-            events: Vec::new(),
-            revisions: Vec::new(),
-            host_revisions: BTreeMap::new(),
-            settings_revision: 0,
-        }
-    }
+    /// The old record has the same Relay-ID, so the index stays as it is.
+    SameRelayId,
+    /// The old record may have another Relay-ID.
+    OtherRelayId,
 }
 
 impl UnsavedRecords {
@@ -153,22 +150,17 @@ impl UnsavedRecords {
 impl SaveState {
     /// State of a slot that no image has.
     pub(super) const NEW: SaveState =
-        SaveState { round: NO_ROUND, imaged: false, keys_changed: false };
+        SaveState { round: None, imaged: false, relay_id_changed: false };
     /// State of a slot that was loaded from an image.
     pub(super) const LOADED: SaveState = SaveState { imaged: true, ..SaveState::NEW };
-
-    /// Notes that the record may have other index keys than before.
-    pub(super) fn keys_changed(&mut self) {
-        self.keys_changed = true;
-    }
 
     /// Marks the record as written, and returns what it replaces on disk.
     fn enter_image(&mut self) -> Replaces {
         let before = std::mem::replace(self, SaveState::LOADED);
-        match (before.imaged, before.keys_changed) {
+        match (before.imaged, before.relay_id_changed) {
             (false, _) => Replaces::Nothing,
-            (true, false) => Replaces::SameKeys,
-            (true, true) => Replaces::OtherKeys,
+            (true, false) => Replaces::SameRelayId,
+            (true, true) => Replaces::OtherRelayId,
         }
     }
 }
@@ -185,9 +177,8 @@ impl Table {
     pub(crate) fn begin_image(&mut self) -> ImageBeginning {
         let Table { unsaved, globals, names, hosts, .. } = self;
         std::mem::swap(&mut unsaved.changed, &mut unsaved.untaken);
-        // With 10 images a second, the numbers last for 13 years.
-        unsaved.round += 1;
-        let identifiers = self.sorted_indexes.take_fresh();
+        unsaved.round = unsaved.round.other();
+        let identifiers = std::mem::take(&mut unsaved.former_identifiers);
         let changed = std::mem::take(&mut unsaved.names_changed);
         let names = changed.into_iter().map(|address| (address, names.get(address).cloned()));
         let names = names.collect();
@@ -245,9 +236,9 @@ impl Table {
     /// Copies a slot's record if the image has not taken it yet. This must precede every change of
     /// the record.
     pub(super) fn keep(&mut self, number: u32) {
-        let of_image = self.unsaved.round - 1;
+        let of_image = Some(self.unsaved.round.other());
         let slot = self.slot_mut(number);
-        if slot.save_state.round != of_image || of_image == NO_ROUND {
+        if slot.save_state.round != of_image {
             return;
         }
         let replaces = slot.save_state.enter_image();
@@ -255,10 +246,25 @@ impl Table {
         self.unsaved.kept.insert(number, record);
     }
 
+    /// Lists the Remote-ID and the Relay-ID that a record had `before` its change, if it has lost
+    /// them. They must be remembered even if no image had them (draft-dtv §7.3).
+    pub(super) fn list_former_identifiers(&mut self, number: u32, before: IndexedFields<'_>) {
+        let (slot, former) = (self.slab.get_mut(number), &mut self.unsaved.former_identifiers);
+        let remote_id = before.value(IndexKey::RemoteId);
+        if remote_id != IndexKey::RemoteId.value_of(&slot.binding) {
+            former.extend(remote_id.map(|value| BindingKey::RemoteId(value.into())));
+        }
+        let relay_id = before.value(IndexKey::RelayId);
+        if relay_id != IndexKey::RelayId.value_of(&slot.binding) {
+            former.extend(relay_id.map(|value| BindingKey::RelayId(value.into())));
+            slot.save_state.relay_id_changed = true;
+        }
+    }
+
     /// Lists a slot for the next image. This must follow every change of its record.
     pub(super) fn list_changed(&mut self, number: u32) {
         debug_assert_ne!(number, NONE);
-        let round = self.unsaved.round;
+        let round = Some(self.unsaved.round);
         let slot = self.slot_mut(number);
         if slot.save_state.round != round {
             slot.save_state.round = round;
@@ -283,7 +289,7 @@ mod tests {
         let amended = table.amend(address, |binding| {
             binding.until = Timestamp(value);
             if value.is_multiple_of(3) {
-                binding.relay_agent_information = vec![1, 1, value as u8].into();
+                binding.relay_agent_information = vec![12, 1, value as u8].into();
             }
         });
         if amended.is_none() || value.is_multiple_of(7) {
@@ -312,14 +318,14 @@ mod tests {
                 let taken = table.take_imaged(limit);
                 for record in &taken {
                     let older = disk.insert(record.binding.address, record.binding.clone());
-                    let keys = |b: &Binding| b.relay_agent_information.clone();
+                    let keys = |b: &Binding| IndexKey::RelayId.value_of(b).map(<[u8]>::to_vec);
                     let replaced = match &older {
                         None => Replaces::Nothing,
-                        Some(older) if keys(older) == keys(&record.binding) => Replaces::SameKeys,
-                        Some(_) => Replaces::OtherKeys,
+                        Some(old) if keys(old) == keys(&record.binding) => Replaces::SameRelayId,
+                        Some(_) => Replaces::OtherRelayId,
                     };
                     // Keys that changed and changed back count as other keys.
-                    prop_assert!(replaced == record.replaces || record.replaces == Replaces::OtherKeys);
+                    prop_assert!([replaced, Replaces::OtherRelayId].contains(&record.replaces));
                 }
                 if limit > 0 && taken.is_empty() {
                     let on_disk: Vec<Binding> = disk.values().cloned().collect();

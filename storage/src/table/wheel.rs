@@ -3,7 +3,7 @@
 //! A renewal does not change the wheel. When the old end comes, the slot moves to the second of the
 //! new end.
 
-use super::slab::{NOT_ENDED, Near, Slot};
+use super::slab::TimerSet;
 use super::{NONE, Table};
 use replication_ledger::{Binding, BindingState, LedgerView, Timestamp, VpnAddress};
 
@@ -11,27 +11,21 @@ impl Table {
     /// Puts a slot into the wheel, or into `near_due`, `near_over` or `ended` if its time has come
     /// or comes within the present second.
     pub(super) fn reschedule(&mut self, slot: u32, now: Timestamp) {
-        let Slot { binding, ended_index, .. } = self.slot(slot);
-        let (address, until) = (binding.address, binding.until);
-        let (was_ended, is_ended) = (*ended_index, binding.state.is_ended());
-        let ended_index = if is_ended && until <= now { binding.end_index } else { NOT_ENDED };
-        if was_ended != ended_index {
-            self.ended.remove(&(was_ended, address));
-            if ended_index != NOT_ENDED {
-                self.ended.insert((ended_index, address));
-            }
-            self.slot_mut(slot).ended_index = ended_index;
+        let binding = &self.slot(slot).binding;
+        let (until, is_ended) = (binding.until, binding.state.is_ended());
+        if is_ended && until <= now {
+            return self.move_to_set(slot, TimerSet::Ended);
         }
-        let waits = binding_waits(&self.slot(slot).binding, now);
+        let waits = binding_waits(binding, now);
         let due_second = if waits { wheel_second_of(until) } else { NONE };
-        let near = match due_second > wheel_second_of(now) {
-            true => Near::Neither,
-            false if is_ended => Near::Over,
-            false => Near::Due,
+        let set = match due_second > wheel_second_of(now) {
+            true => TimerSet::None,
+            false if is_ended => TimerSet::Over,
+            false => TimerSet::Due,
         };
-        self.set_near(slot, near);
+        self.move_to_set(slot, set);
         let slot_now = self.slot_mut(slot);
-        if near != Near::Neither {
+        if set != TimerSet::None {
             slot_now.wheel_second = NONE;
         } else if due_second < slot_now.wheel_second {
             slot_now.wheel_second = due_second;
@@ -39,21 +33,26 @@ impl Table {
         }
     }
 
-    fn set_near(&mut self, slot: u32, near: Near) {
+    /// Moves a slot into this set. It must leave `ended` before the `end_index` of its record
+    /// changes.
+    pub(super) fn move_to_set(&mut self, slot: u32, set: TimerSet) {
         let slot = self.slot_mut(slot);
-        let (address, before) = (slot.binding.address, std::mem::replace(&mut slot.near, near));
-        if before == near {
+        let Binding { address, end_index, .. } = slot.binding;
+        let before = std::mem::replace(&mut slot.timer_set, set);
+        if before == set {
             return;
         }
         match before {
-            Near::Neither => false,
-            Near::Due => self.near_due.remove(&address),
-            Near::Over => self.near_over.remove(&address),
+            TimerSet::None => false,
+            TimerSet::Due => self.near_due.remove(&address),
+            TimerSet::Over => self.near_over.remove(&address),
+            TimerSet::Ended => self.ended.remove(&(end_index, address)),
         };
-        match near {
-            Near::Neither => false,
-            Near::Due => self.near_due.insert(address),
-            Near::Over => self.near_over.insert(address),
+        match set {
+            TimerSet::None => false,
+            TimerSet::Due => self.near_due.insert(address),
+            TimerSet::Over => self.near_over.insert(address),
+            TimerSet::Ended => self.ended.insert((end_index, address)),
         };
     }
 
