@@ -20,6 +20,7 @@ use crate::{StorageError, log_format};
 use bytes::Bytes;
 use parking_lot::{Condvar, Mutex, RwLock};
 use rocksdb::{ColumnFamily, DB, WriteBatch, WriteOptions};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -100,7 +101,7 @@ pub trait LogStore: Send + Sync + 'static {
     /// Returns the vote that was stored last.
     fn vote(&self) -> Option<Bytes>;
 
-    /// Stores a mark under a key. Without `on_durable` it becomes durable with any later sync.
+    /// Stores a mark under a key. Without `on_durable` it becomes durable with the next operation.
     fn put_mark(
         &self,
         key: &str,
@@ -164,6 +165,9 @@ pub trait LogStore: Send + Sync + 'static {
 pub struct RocksLogStore {
     pub(crate) shared: Arc<Shared>,
     flusher: Mutex<Option<JoinHandle<()>>>,
+    /// Marks for which nobody waits, by their keys in the database. The next write takes them
+    /// along, because there is such a mark for every commit.
+    unwritten_marks: Mutex<BTreeMap<Vec<u8>, Bytes>>,
 }
 
 impl RocksLogStore {
@@ -219,7 +223,11 @@ impl RocksLogStore {
                 path: directory.to_owned(),
                 source: Arc::new(source),
             })?;
-        Ok(RocksLogStore { shared, flusher: Mutex::new(Some(flusher)) })
+        Ok(RocksLogStore {
+            shared,
+            flusher: Mutex::new(Some(flusher)),
+            unwritten_marks: Mutex::default(),
+        })
     }
 
     pub(crate) fn column_family(&self, name: &'static str) -> &ColumnFamily {
@@ -229,10 +237,13 @@ impl RocksLogStore {
     pub(crate) fn write(
         &self,
         operation: &'static str,
-        batch: WriteBatch,
+        mut batch: WriteBatch,
     ) -> Result<(), StorageError> {
         if let Some(failed) = &self.shared.queue.lock().failed {
             return Err(failed.clone());
+        }
+        for (key, value) in std::mem::take(&mut *self.unwritten_marks.lock()) {
+            batch.put_cf(self.column_family(schema::MARKS), key, value);
         }
         // The state is locked, so there is one write at a time. RocksDB writes to memory, but waits
         // if the disk is far behind.
@@ -247,6 +258,7 @@ impl RocksLogStore {
     pub(crate) fn enqueue(&self, last: Option<u64>, on_durable: OnDurable) {
         let mut queue = self.shared.queue.lock();
         queue.waiting.push(QueuedOperation { last, on_durable, since: Instant::now() });
+        drop(queue);
         self.shared.wake.notify_one();
     }
 
@@ -395,16 +407,20 @@ impl LogStore for RocksLogStore {
         on_durable: Option<OnDurable>,
     ) -> Result<(), StorageError> {
         let state = self.shared.state.write();
-        let mut batch = WriteBatch::default();
-        batch.put_cf(self.column_family(schema::MARKS), schema::mark_key(key), value);
-        self.write("mark", batch)?;
+        self.unwritten_marks.lock().insert(schema::mark_key(key), value);
         if let Some(on_durable) = on_durable {
+            self.write("mark", WriteBatch::default())?;
             self.enqueue(state.bounds.last, on_durable);
         }
         Ok(())
     }
 
     fn mark(&self, key: &str) -> Result<Option<Bytes>, StorageError> {
+        // The lock keeps a mark from being on its way into the database.
+        let _state = self.shared.state.read();
+        if let Some(value) = self.unwritten_marks.lock().get(&schema::mark_key(key)) {
+            return Ok(Some(value.clone()));
+        }
         let value = self
             .shared
             .db
@@ -465,6 +481,10 @@ impl LogStore for RocksLogStore {
 impl Drop for RocksLogStore {
     /// Syncs the waiting operations and stops the flusher.
     fn drop(&mut self) {
+        if !self.unwritten_marks.get_mut().is_empty() {
+            // If this fails, the marks are lost as in a crash.
+            drop(self.write("mark", WriteBatch::default()));
+        }
         self.shared.queue.lock().stopping = true;
         self.shared.wake.notify_one();
         if let Some(flusher) = self.flusher.lock().take() {
