@@ -224,6 +224,48 @@ fn copy_directory(from: &Path) -> tempfile::TempDir {
     }
 }
 
+#[test]
+fn a_mark_for_which_nobody_waits_is_durable_with_the_next_operation() {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let store = RocksLogStore::open(directory.path()).expect("opens");
+    let mark_in =
+        |path: &Path| RocksLogStore::open(path).and_then(|log| log.mark("a")).expect("reads");
+    store.put_mark("a", bytes("first"), None).expect("writes");
+    assert_eq!(store.mark("a").expect("reads"), Some(bytes("first")));
+    append(&store, 0..1);
+    assert_eq!(mark_in(copy_directory(directory.path()).path()), Some(bytes("first")));
+    store.put_mark("a", bytes("last"), None).expect("writes");
+    drop(store);
+    assert_eq!(mark_in(directory.path()), Some(bytes("last")));
+}
+
+/// Returns a valid record of RocksDB's write-ahead log, with an empty batch that is long outdated.
+fn forged_record() -> Vec<u8> {
+    let kind_and_batch = [&[1][..], &1_u64.to_le_bytes(), &0_u32.to_le_bytes()].concat();
+    let checksum = crc32c::crc32c(&kind_and_batch).rotate_right(15).wrapping_add(0xa282_ead8);
+    [&checksum.to_le_bytes()[..], &12_u16.to_le_bytes(), &kind_and_batch].concat()
+}
+
+/// Clients choose most octets of an entry. A recycled file would still have such octets after its
+/// last record, and a start would read them as the next one.
+#[test]
+fn octets_of_clients_are_never_read_as_records_after_a_crash() {
+    const LARGE_ENTRIES: u64 = 110;
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let store = RocksLogStore::open(directory.path()).expect("opens");
+    // Large entries fill several files. Then small ones end at every position of a forged record.
+    for index in 0..LARGE_ENTRIES + 40 {
+        let is_large = index < LARGE_ENTRIES;
+        let entry = vec![(index, forged_record().repeat(if is_large { 3000 } else { 1 }).into())];
+        durably(|done| store.append(entry, done).expect("appends")).expect("durable");
+        if !is_large {
+            let crashed = copy_directory(directory.path());
+            let reopened = RocksLogStore::open(crashed.path()).expect("opens after the crash");
+            assert!(indexes(&reopened, 0..u64::MAX).into_iter().eq(0..=index), "at {index}");
+        }
+    }
+}
+
 /// Whole files may be deleted only when the mark of their purge is durable.
 #[test]
 fn a_crash_in_a_purge_leaves_a_log_that_opens() {

@@ -30,13 +30,12 @@ pub(crate) fn block_options() -> rocksdb::BlockBasedOptions {
 
 /// The log's database: entries, journal records and marks.
 pub(crate) mod log {
-    use super::OPEN_FILES_MAX;
     use crate::StorageError;
     use bytes::Bytes;
     use rocksdb::{ColumnFamilyDescriptor, DBCompressionType, Options};
 
     /// Version of this layout and of the stored values. A log with another version is refused.
-    pub(crate) const FORMAT_VERSION: u32 = 8;
+    pub(crate) const FORMAT_VERSION: u32 = 9;
 
     /// Column family: index (u64) → entry.
     pub(crate) const ENTRIES: &str = "entries";
@@ -57,11 +56,16 @@ pub(crate) mod log {
     /// Purged entries and old journal records are deleted in blocks of at least this many.
     pub(crate) const PURGE_BLOCK_ENTRIES: u64 = 1024;
     /// The newest entries stay in memory for replication, up to this many bytes.
-    pub(crate) const RECENT_BYTES_MAX: usize = 16 << 20;
+    pub(crate) const RECENT_BYTES_MAX: usize = 4 << 20;
 
-    const MEMTABLE_BYTES: usize = 16 << 20;
-    const WAL_BYTES_MAX: u64 = 128 << 20;
-    const RECYCLED_WAL_FILES: usize = 4;
+    /// Small, because replication has its own copy of the newest entries.
+    const MEMTABLE_BYTES: usize = 2 << 20;
+    /// Writes wait for the disk if so many memtables are full.
+    const MEMTABLES_MAX: i32 = 16;
+    /// Writes are slowed down if so many small files wait for their compaction, and stop at twice
+    /// as many. All databases share one thread for that, and the ledger may need it for many
+    /// seconds.
+    const UNCOMPACTED_FILES_MAX: i32 = 160;
 
     pub(crate) fn entry_key(index: u64) -> [u8; 8] {
         index.to_be_bytes()
@@ -111,36 +115,27 @@ pub(crate) mod log {
     }
 
     pub(crate) fn database_options() -> Options {
-        let mut options = Options::default();
-        options.create_if_missing(true);
-        options.create_missing_column_families(true);
+        let mut options = super::common_options();
         // The write-ahead log stays in memory until the flusher writes and syncs it.
         options.set_manual_wal_flush(true);
-        // A recycled file already has its blocks, so a sync needs no metadata write.
-        options.set_recycle_log_file_num(RECYCLED_WAL_FILES);
-        options.set_max_open_files(OPEN_FILES_MAX);
-        options.set_max_total_wal_size(WAL_BYTES_MAX);
-        options.set_max_background_jobs(2);
-        options.set_keep_log_file_num(4);
+        // Never recycle files. Old entries would follow the last record, and after a crash RocksDB
+        // would accept a record that a client has forged in one of its options.
+        options.set_recycle_log_file_num(0);
+        // A file can be deleted only when the marks in it are flushed, too.
+        options.set_atomic_flush(true);
         options
     }
 
     pub(crate) fn column_families() -> Vec<ColumnFamilyDescriptor> {
-        let mut entries = Options::default();
-        entries.set_compression_type(DBCompressionType::None);
-        entries.set_write_buffer_size(MEMTABLE_BYTES);
-        let mut journal = Options::default();
-        journal.set_compression_type(DBCompressionType::None);
-        journal.set_write_buffer_size(MEMTABLE_BYTES);
-        let mut marks = Options::default();
-        marks.set_compression_type(DBCompressionType::None);
-        marks.set_write_buffer_size(1 << 20);
-        vec![
-            ColumnFamilyDescriptor::new("default", Options::default()),
-            ColumnFamilyDescriptor::new(ENTRIES, entries),
-            ColumnFamilyDescriptor::new(JOURNAL, journal),
-            ColumnFamilyDescriptor::new(MARKS, marks),
-        ]
+        let mut options = Options::default();
+        options.set_compression_type(DBCompressionType::None);
+        options.set_write_buffer_size(MEMTABLE_BYTES);
+        options.set_block_based_table_factory(&super::block_options());
+        options.set_max_write_buffer_number(MEMTABLES_MAX);
+        options.set_level_zero_slowdown_writes_trigger(UNCOMPACTED_FILES_MAX);
+        options.set_level_zero_stop_writes_trigger(2 * UNCOMPACTED_FILES_MAX);
+        let of = |name| ColumnFamilyDescriptor::new(name, options.clone());
+        ["default", ENTRIES, JOURNAL, MARKS].map(of).into()
     }
 }
 
