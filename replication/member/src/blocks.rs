@@ -13,10 +13,17 @@
 //! Marks may bar too much, but never too little:
 //!
 //! - A crash between mark and proposal bars a block without need, which is harmless.
+//! - If a member has used many blocks of a subnet in a row, it marks the next ones ahead. Otherwise
+//!   every few batches of a rush of new clients would wait for two syncs instead of one.
 //! - The member does not wait for the deletion of marks, so old ones may be left after a crash.
 
 use replication_ledger::{Command, LedgerView, VpnAddress, VpnRange};
 use std::collections::BTreeSet;
+
+/// One block is marked ahead for so many marked blocks in a row before a new one.
+const MARKED_PER_AHEAD: usize = 8;
+/// The most blocks that are marked ahead.
+const AHEAD_MAX: usize = 32;
 
 /// The blocks from which a member has proposed promises.
 #[derive(Clone, Debug)]
@@ -58,13 +65,24 @@ impl Blocks {
         let new: BTreeSet<u64> = addresses
             .filter(|address| !self.durable.contains(&self.block_of(*address)))
             .filter(|address| view.is_free(*address))
-            .map(|address| self.block_of(address))
+            .flat_map(|address| self.block_of(address)..=self.last_ahead_of(address, view))
             .collect();
         if new.is_empty() {
             return None;
         }
         self.all.extend(&new);
         Some(BlockMarks { all: self.all.clone(), new, returns: self.returns })
+    }
+
+    /// Returns the last block that is marked together with that of this address.
+    fn last_ahead_of(&self, address: VpnAddress, view: &impl LedgerView) -> u64 {
+        let block = self.block_of(address);
+        let Some(subnet) = view.globals().settings.subnet_of(address) else { return block };
+        let earlier = self.block_of(subnet.first_address())..block;
+        let before = self.durable.range(earlier.clone()).rev().zip(earlier.rev());
+        let in_a_row = before.take_while(|(marked, neighbour)| *marked == neighbour);
+        let ahead = in_a_row.take(AHEAD_MAX * MARKED_PER_AHEAD).count() / MARKED_PER_AHEAD;
+        (block + ahead as u64).min(self.block_of(subnet.range().last_address()))
     }
 
     /// Notes that these marks are durable. Returns false if the member has returned meanwhile: the
@@ -112,7 +130,7 @@ impl Blocks {
 mod tests {
     use super::*;
     use crate::test_support::{bind, ip};
-    use replication_ledger::{ReferenceTable, VpnNumber};
+    use replication_ledger::{LedgerTable, Prefix, ReferenceTable, Subnet, VpnNumber};
 
     fn in_vpn(vpn: u32, address: &str) -> VpnAddress {
         VpnAddress { vpn: VpnNumber(vpn), ..ip(address) }
@@ -139,6 +157,26 @@ mod tests {
         assert!(!after_crash.is_barred(ip("10.0.0.200")));
         assert!(!after_crash.marked(marks), "a mark from before the return may be deleted by now");
         assert!(after_crash.mark(&commands, &view).is_some());
+    }
+
+    #[test]
+    fn a_rush_of_new_clients_needs_few_marks_and_bars_little_more_than_it_uses() {
+        let mut view = ReferenceTable::default();
+        let prefix = Prefix { address: ip("10.0.0.0").ip, len: 14 };
+        view.globals_mut().settings.subnets.push(Subnet::new(prefix));
+        let (mut blocks, mut writes) = (Blocks::load(8, BTreeSet::new()), 0);
+        let mut on_disk = BTreeSet::new();
+        for used in 1..1024 {
+            let address = VpnAddress::global((0x0a00_0000 + (used << 8)).into());
+            if let Some(marks) = blocks.mark(&[bind(address)], &view) {
+                (on_disk, writes) = (marks.all.clone(), writes + 1);
+                blocks.marked(marks);
+            }
+            assert!(Blocks::load(8, on_disk.clone()).is_barred(address));
+            assert!(on_disk.len() as u32 <= used + (used / 8).min(32));
+        }
+        assert!(writes < 70, "{writes} writes for 1023 blocks");
+        assert!(!Blocks::load(8, on_disk).is_barred(ip("10.4.0.0")), "another subnet");
     }
 
     #[test]
