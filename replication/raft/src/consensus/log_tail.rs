@@ -12,6 +12,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use replication_ledger::{Command, MemberId};
 use replication_member::Narrowing;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use storage::encoding::CommittedBatch;
@@ -27,7 +28,11 @@ pub(crate) struct LogTail {
 /// The part of an entry that restricts an isolated member.
 enum TailEntry {
     Blank,
-    Batch(Bytes),
+    /// The members that it marks as lost or removed are read when they are first needed.
+    Batch {
+        bytes: Bytes,
+        losses: OnceCell<Vec<MemberId>>,
+    },
     Voters(Vec<BTreeSet<MemberId>>),
 }
 
@@ -83,7 +88,7 @@ impl LogTail {
         applied_index: u64,
     ) -> Result<(), StorageError> {
         for (_, entry) in self.entries.lock().range(applied_index + 1..) {
-            if let TailEntry::Batch(bytes) = entry
+            if let TailEntry::Batch { bytes, .. } = entry
                 && let Some(batch) = CommittedBatch::decode(bytes).in_any_version()?
             {
                 narrowing.by_log(batch.proposals.iter().flat_map(|proposal| &proposal.commands));
@@ -92,15 +97,15 @@ impl LogTail {
         Ok(())
     }
 
-    /// Returns the members that an entry marks as lost or removed. This decodes all entries, so the
+    /// Returns the members that an entry marks as lost or removed. This decodes new entries, so the
     /// driver calls it only while this member does not serve with a quorum.
     pub(crate) fn losses(&self) -> BTreeSet<MemberId> {
         let entries = self.entries.lock();
         let losses = entries.values().map(|entry| match entry {
-            TailEntry::Batch(bytes) => losses_in(bytes),
-            _ => Vec::new(),
+            TailEntry::Batch { bytes, losses } => &losses.get_or_init(|| losses_in(bytes))[..],
+            _ => &[],
         });
-        losses.flatten().collect()
+        losses.flatten().copied().collect()
     }
 
     /// Returns the voter sets of every membership after this index.
@@ -118,7 +123,9 @@ impl TailEntry {
     fn from_payload(payload: &Payload) -> TailEntry {
         match payload {
             Payload::Blank => TailEntry::Blank,
-            Payload::Normal(batch) => TailEntry::Batch(batch.0.clone()),
+            Payload::Normal(batch) => {
+                TailEntry::Batch { bytes: batch.0.clone(), losses: OnceCell::new() }
+            }
             Payload::Membership(membership) => TailEntry::Voters(voter_sets(membership)),
         }
     }
