@@ -34,6 +34,12 @@ pub const FORWARDS_IN_FLIGHT_MAX: usize = 8;
 
 /// Timeout for the leader's answer that it has taken proposals.
 pub const FORWARD_TIMEOUT: Duration = Duration::from_millis(500);
+/// After such an answer, proposals of clients need none for this time, in milliseconds. That ends
+/// earlier if one of them waits so long for its outcome.
+pub const ONE_WAY_MILLIS: i64 = 50;
+/// A follower's answer to the notice of a commit waits this long for the next answer, so that both
+/// leave together.
+pub const COMMIT_ANSWER_DELAY: Duration = Duration::from_millis(50);
 /// Timeout for a membership change or another command of an operator.
 pub const LEADER_REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
 /// Timeout for each of the two calls to a member before it is asserted to be down.

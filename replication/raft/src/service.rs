@@ -139,6 +139,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     async fn serve_requests(self: Arc<Self>, sender: MemberId, mut connection: Connection) {
         let mut last_heartbeat: Option<RT::Instant> = None;
         while let Some(frame) = self.next_frame(&mut connection).await {
+            if frame.kind == kind::FORWARD_ONE_WAY {
+                let Ok(proposals) = encoded_proposal::decode_forwarded(frame.body) else { return };
+                self.take_proposals(sender, proposals);
+                continue;
+            }
             if frame.kind == kind::APPEND {
                 let now = RT::Instant::now();
                 if let Some(last) = last_heartbeat.replace(now) {
@@ -250,9 +255,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             if let Some(before) = current.take_if(|entries| entries.id != id) {
                 before.end().await;
             }
+            // The first request of a stream may test where the logs match, and the leader waits for
+            // that.
+            let is_commit_notice = request.entries.is_empty() && current.is_some();
             let entries = current
                 .get_or_insert_with(|| self.start_entry_stream(id, connection.outgoing.clone()));
-            let is_noted = entries.headers.send(header).await.is_ok();
+            let is_noted = entries.headers.send((header, is_commit_notice)).await.is_ok();
             if is_noted {
                 // Sending fails if the stream has ended with a conflict. The peer gets the answer
                 // that says so.
@@ -264,7 +272,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     fn start_entry_stream(&self, id: u64, outgoing: mpsc::Sender<Frame>) -> EntryStream<RT> {
         let (requests, to_append) = mpsc::channel(limits::APPENDS_IN_FLIGHT_MAX * 2);
         let (headers, mut to_answer) =
-            mpsc::channel::<RequestHeader>(limits::APPENDS_IN_FLIGHT_MAX * 4);
+            mpsc::channel::<(RequestHeader, bool)>(limits::APPENDS_IN_FLIGHT_MAX * 4);
         let input = stream::unfold(to_append, async |mut requests: mpsc::Receiver<_>| {
             requests.recv().await.map(|request| (request, requests))
         });
@@ -272,8 +280,18 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let answering = RT::spawn(async move {
             let results = raft.stream_append(Box::pin(input));
             let mut results = std::pin::pin!(results);
-            while let Some(result) = results.next().await {
-                let Some(header) = to_answer.recv().await else { return };
+            let mut early = None;
+            loop {
+                let next = match early.take() {
+                    Some(next) => next,
+                    None => results.next().await,
+                };
+                let Some(result) = next else { return };
+                let Some((header, is_commit_notice)) = to_answer.recv().await else { return };
+                if is_commit_notice && matches!(result, Ok(Ok(_))) {
+                    // This answer tells the leader nothing new, so it need not wake the leader.
+                    early = RT::timeout(limits::COMMIT_ANSWER_DELAY, results.next()).await.ok();
+                }
                 let answer = result.map_err(text);
                 let answer = answer.map(|result| messages::encode_stream_result(&result));
                 if outgoing.send(header.answer(answer)).await.is_err() {
@@ -329,7 +347,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let mut snapshot = spool.finish().map_err(text)?;
         let mark = snapshot.prepare().map_err(text)?;
         let meta = codec::decode_mark(mark).map_err(text)?;
-        tracing::info!(event = "snapshot_arrived", last = ?meta.last_log_id);
+        tracing::info!(event = "snapshot_arrived", index = meta.last_log_id.map(|id| id.index));
         let snapshot = Snapshot { meta, snapshot };
         let answer = self.raft.install_full_snapshot(vote, snapshot).await.map_err(text)?;
         Ok(codec::encode(|writer| {
@@ -364,7 +382,8 @@ impl OpenLanes {
 struct EntryStream<RT: AsyncRuntime> {
     id: u64,
     requests: mpsc::Sender<AppendEntriesRequest<Types<RT>>>,
-    headers: mpsc::Sender<RequestHeader>,
+    /// Each with true if the request only announces a commit.
+    headers: mpsc::Sender<(RequestHeader, bool)>,
     answering: RT::JoinHandle<()>,
 }
 

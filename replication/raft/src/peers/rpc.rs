@@ -149,6 +149,15 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
         Ok(pending)
     }
 
+    /// Queues a message that has no answer. Returns false if no connection is open or its queue is
+    /// full.
+    pub(crate) fn try_send_one_way(&self, kind: u8, body: Bytes) -> bool {
+        let frame = Frame { kind, version: self.inner.introduce.version(), sequence: 0, body };
+        self.inner.state.lock().channel.as_ref().is_some_and(|channel| {
+            !channel.answers.lock().closed && channel.outgoing.try_send(frame).is_ok()
+        })
+    }
+
     /// Closes the connection. The next request opens a new one.
     pub(crate) fn give_up(&self) {
         if let Some(channel) = self.inner.state.lock().channel.take() {

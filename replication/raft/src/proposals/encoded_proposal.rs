@@ -17,6 +17,8 @@ pub(crate) struct EncodedProposal {
     /// True if a command marks a member as lost or removed, or asserts partner-down. While such an
     /// entry is being written, the leader confirms no member's contact.
     pub(crate) names_loss: bool,
+    /// True if all commands come from messages of clients.
+    pub(crate) is_of_clients: bool,
 }
 
 impl AsRef<[u8]> for EncodedProposal {
@@ -40,7 +42,11 @@ fn with_facts(version: Version, bytes: Bytes, proposal: &Proposal) -> EncodedPro
             Command::ContactLost { .. } | Command::Remove { .. } | Command::AssertPartnerDown(_)
         )
     });
-    EncodedProposal { bytes, version, commands_len: proposal.commands.len(), names_loss }
+    let is_of_clients = proposal.commands.iter().all(|command| {
+        matches!(command, Command::Bind(_) | Command::Release { .. } | Command::Decline { .. })
+    });
+    let commands_len = proposal.commands.len();
+    EncodedProposal { bytes, version, commands_len, names_loss, is_of_clients }
 }
 
 /// The leader's check of a proposal that another member sent. Only what passes may enter the log.

@@ -1,5 +1,9 @@
 //! Two tasks. One sends this member's proposals to the leader. The other packs proposals into log
 //! entries while this member leads.
+//!
+//! The leader answers whether it has taken proposals. Under load each answer would wake a thread,
+//! so most proposals of clients are sent one way. If such a proposal is refused or
+//! lost, the gate sends it again after 500 ms, or at once to a new leader.
 
 use super::encoded_proposal::{self, EncodedProposal};
 use super::entry_builder::{BuiltEntry, EntryBuilder};
@@ -14,12 +18,15 @@ use crate::limits;
 use crate::peers::network::{Peer, Peers};
 use crate::peers::transport::{Lane, kind};
 use crate::published::Publication;
+use bytes::Bytes;
 use openraft::async_runtime::Select3;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::ClientWriteError;
 use openraft::raft::ClientWriteResult;
 use openraft::{AsyncRuntime, ServerState};
+use parking_lot::Mutex;
 use replication_ledger::{LedgerView, LogTime};
+use replication_member::BootTime;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -43,6 +50,14 @@ enum Route {
     Nowhere,
     Here { term: u64 },
     To { term: u64, leader: u64, address: String },
+}
+
+/// The messages with proposals on one route.
+#[derive(Default)]
+struct Forwards {
+    unanswered: AtomicUsize,
+    /// The time of the leader's last answer, if it took the proposals.
+    taken_at: Mutex<Option<BootTime>>,
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
@@ -71,15 +86,15 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
     pub(crate) async fn send_proposals(self: Arc<Self>) {
         const INTERVAL: Duration = Duration::from_millis(25);
         let mut leadership = self.raft.server_metrics();
-        let in_flight = Arc::new(AtomicUsize::new(0));
+        let mut forwards: Arc<Forwards> = Arc::default();
         let mut last = Route::Nowhere;
         while !self.lifecycle.is_stopping() {
             let route = self.route();
             if route != last {
                 self.gate.resend_all();
-                last = route.clone();
+                (last, forwards) = (route.clone(), Arc::default());
             }
-            self.send_to(&route, &in_flight);
+            self.send_to(&route, &forwards);
             let waited =
                 RT::select3(self.gate.unsent.notified(), leadership.changed(), RT::sleep(INTERVAL));
             if let Select3::Second(Err(_)) = waited.await {
@@ -91,9 +106,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
         }
     }
 
-    fn send_to(self: &Arc<Self>, route: &Route, in_flight: &Arc<AtomicUsize>) {
+    fn send_to(self: &Arc<Self>, route: &Route, forwards: &Arc<Forwards>) {
         loop {
-            let has_room = in_flight.load(Ordering::Acquire) < limits::FORWARDS_IN_FLIGHT_MAX;
+            let has_room =
+                forwards.unanswered.load(Ordering::Acquire) < limits::FORWARDS_IN_FLIGHT_MAX;
             if *route == Route::Nowhere || !has_room {
                 return;
             }
@@ -104,12 +120,21 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
             let (sequences, proposals): (Vec<u64>, Vec<EncodedProposal>) =
                 taken.into_iter().unzip();
             if let Route::To { leader, address, .. } = route {
-                in_flight.fetch_add(1, Ordering::AcqRel);
                 let peer = self.peers.peer(*leader, address);
-                let (this, in_flight) = (Arc::clone(self), Arc::clone(in_flight));
+                let body = encoded_proposal::encode_forwarded(&proposals);
+                if self.needs_no_answer(&proposals, forwards)
+                    && peer
+                        .lane(Lane::Proposals)
+                        .try_send_one_way(kind::FORWARD_ONE_WAY, body.clone())
+                {
+                    continue;
+                }
+                forwards.unanswered.fetch_add(1, Ordering::AcqRel);
+                let (this, forwards) = (Arc::clone(self), Arc::clone(forwards));
                 drop(RT::spawn(async move {
-                    let taken = forward(&peer, &proposals).await;
-                    in_flight.fetch_sub(1, Ordering::AcqRel);
+                    let taken = forward(&peer, body).await;
+                    *forwards.taken_at.lock() = taken.then(|| this.clocks.boot());
+                    forwards.unanswered.fetch_sub(1, Ordering::AcqRel);
                     this.resend_unless(taken, sequences).await;
                 }));
             } else if self.take_forwarded(proposals) {
@@ -120,6 +145,15 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
                 return;
             }
         }
+    }
+
+    /// True if the leader has just taken other proposals, and commits quickly. A slow leader must
+    /// answer, because copies of unanswered proposals would fill its queue.
+    fn needs_no_answer(&self, proposals: &[EncodedProposal], forwards: &Forwards) -> bool {
+        let is_recent = |at| self.clocks.boot().millis_since(at) < limits::ONE_WAY_MILLIS;
+        proposals.iter().all(|proposal| proposal.is_of_clients)
+            && forwards.taken_at.lock().is_some_and(is_recent)
+            && self.gate.oldest_promise_millis() < limits::ONE_WAY_MILLIS
     }
 
     async fn resend_unless(&self, taken: bool, sequences: Vec<u64>) {
@@ -219,8 +253,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Drop for EntryInFlight<RT, S> {
     }
 }
 
-async fn forward<RT: AsyncRuntime>(peer: &Peer<RT>, proposals: &[EncodedProposal]) -> bool {
-    let body = encoded_proposal::encode_forwarded(proposals);
+async fn forward<RT: AsyncRuntime>(peer: &Peer<RT>, body: Bytes) -> bool {
     let lane = peer.lane(Lane::Proposals);
     let answer = lane.call(kind::FORWARD, body, limits::FORWARD_TIMEOUT).await;
     answer.is_ok_and(|answer| answer[..] == [1])

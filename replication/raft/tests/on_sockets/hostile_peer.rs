@@ -231,6 +231,7 @@ async fn what_no_member_would_send_changes_nothing() {
         witness.greet(leader, PROPOSALS, witness.member).await.expect("is let in");
     let mut garbage = vec![0, 0, 0, 1, encoding::readable().end().0, 0, 0, 0, 11];
     garbage.extend([0xff; 11]);
+    send(&connection, kind::FORWARD_ONE_WAY, garbage.clone()).await;
     assert_eq!(ask(&mut connection, kind::FORWARD, garbage).await, Some(kind::ANSWER));
     all_serve(&members, 2).await;
 

@@ -85,6 +85,8 @@ pub mod kind {
     pub const NOTICE: u8 = 37;
     /// A question that the receiver answers from its own memory.
     pub const QUESTION: u8 = 38;
+    /// Proposals for the leader, to which it sends no answer.
+    pub const FORWARD_ONE_WAY: u8 = 39;
 }
 
 /// The use of a connection.
