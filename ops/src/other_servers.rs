@@ -36,7 +36,7 @@ pub(crate) fn find(interface: &Interface, xid: u32) -> io::Result<BTreeSet<Ipv4A
     let mut buffer = [0; BUFFER_LEN];
     while began.elapsed() < TIMEOUT {
         if Instant::now() >= next {
-            socket.send(&packet, None)?;
+            socket.send(&packet, None, true)?;
             next += REPEAT;
         }
         // This waits for a packet until the timeout of the socket.

@@ -141,9 +141,16 @@ impl PacketSocket {
     ///
     /// # Errors
     /// The interface is down or deleted, its queue is full, or the packet is longer than its MTU.
-    pub fn send(&self, packet: &[u8], to: Option<EthernetAddress>) -> io::Result<()> {
+    /// Unless it may wait: the buffer of the socket is full.
+    pub fn send(
+        &self,
+        packet: &[u8],
+        to: Option<EthernetAddress>,
+        may_wait: bool,
+    ) -> io::Result<()> {
         let to = link_address(self.index, ETHERTYPE_IPV4, to.unwrap_or(ETHERNET_BROADCAST));
-        self.socket.send_to(packet, &to).map(drop)
+        let flags = if may_wait { 0 } else { libc::MSG_DONTWAIT };
+        self.socket.send_to_with_flags(packet, &to, flags).map(drop)
     }
 }
 

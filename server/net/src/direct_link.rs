@@ -220,30 +220,39 @@ impl DirectLink {
     }
 
     /// Sends a reply on this link.
+    /// Returns false if the frame would have to wait for room in the socket, and may not.
     pub(crate) fn send(
         &self,
         outbox: &Outbox,
         reply: &OutgoingReply<Recipient>,
         received_at: Instant,
         counters: &mut ThreadCounters,
-    ) {
+        may_wait: bool,
+    ) -> bool {
         let open = self.open.read().clone();
-        let Some(open) = open else { return counters.dropped(DropReason::NoPath) };
+        let Some(open) = open else {
+            counters.dropped(DropReason::NoPath);
+            return true;
+        };
         let Recipient { to, hardware } = reply.to;
         let from = SocketAddrV4::new(open.address_beside(*to.ip()), BOOTP_PORT_SERVER);
         let mut packet = Vec::new();
         let written = frame::write(&mut packet, from, to, &outbox.octets[reply.octets.clone()]);
         let sent = match written {
-            true => open.socket.send(&packet, hardware),
+            true => open.socket.send(&packet, hardware, may_wait),
             false => Err(io::ErrorKind::InvalidInput.into()),
         };
         match sent {
-            Ok(()) => counters.sent(reply.message_type, received_at.elapsed()),
+            Err(error) if !may_wait && error.kind() == io::ErrorKind::WouldBlock => return false,
+            Ok(()) => {
+                counters.sent(reply.message_type, (received_at + reply.received_later).elapsed())
+            }
             Err(error) => {
                 tracing::debug!(interface = self.name, %to, %error, "dhcp.send_failed");
                 counters.dropped(DropReason::SendFailed);
             }
         }
+        true
     }
 }
 

@@ -24,7 +24,7 @@ use std::cell::Cell;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::Range;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// A received datagram.
 pub(crate) struct Datagram<'b> {
@@ -42,6 +42,8 @@ pub(crate) struct Outbox {
     pub(crate) replies: Vec<OutgoingReply<SocketAddrV4>>,
     /// Replies that are sent as frames, with the positions of their direct links.
     pub(crate) frames: Vec<(usize, OutgoingReply<Recipient>)>,
+    /// The value of [`OutgoingReply::received_later`] for the next replies.
+    pub(crate) received_later: Duration,
 }
 
 /// An encoded reply.
@@ -51,6 +53,8 @@ pub(crate) struct OutgoingReply<T> {
     pub(crate) to: T,
     /// `None` for a BOOTREPLY.
     pub(crate) message_type: Option<MessageType>,
+    /// The time between the oldest request of the outbox and the request for this reply.
+    pub(crate) received_later: Duration,
 }
 
 /// The recipient of a frame.
@@ -354,6 +358,13 @@ impl Outbox {
         self.post(start, route, message_type);
     }
 
+    /// Adds a reply of another outbox.
+    pub(crate) fn copy<T>(&mut self, from: &Outbox, reply: &OutgoingReply<T>, route: ReplyRoute) {
+        self.received_later = reply.received_later;
+        let octets = &from.octets[reply.octets.clone()];
+        self.put(route, reply.message_type, |buffer| buffer.extend_from_slice(octets));
+    }
+
     /// Adds the octets since `start` as a reply.
     pub(crate) fn post(
         &mut self,
@@ -361,11 +372,13 @@ impl Outbox {
         route: ReplyRoute,
         message_type: Option<MessageType>,
     ) {
-        let octets = start..self.octets.len();
+        let (octets, received_later) = (start..self.octets.len(), self.received_later);
         match route {
-            ReplyRoute::Ip(to) => self.replies.push(OutgoingReply { octets, to, message_type }),
+            ReplyRoute::Ip(to) => {
+                self.replies.push(OutgoingReply { octets, to, message_type, received_later })
+            }
             ReplyRoute::Frame(link, to) => {
-                self.frames.push((link, OutgoingReply { octets, to, message_type }))
+                self.frames.push((link, OutgoingReply { octets, to, message_type, received_later }))
             }
         }
     }

@@ -3,8 +3,8 @@
 //! One thread per socket receives datagrams in batches. For each batch it reads the ledger once and
 //! decides about every message. Replies that promise nothing are sent immediately. All other
 //! messages become commands, which are proposed in one call. Their DHCPACKs are encoded and kept.
-//! When the outcomes are known, another thread sends these DHCPACKs [AV-Q1]. So no thread waits for
-//! a commit. `dispatch.rs` and `transmit.rs` have the two halves.
+//! The thread that learns the outcomes sends these DHCPACKs [AV-Q1]. So no thread waits for a
+//! commit. `dispatch.rs` and `transmit.rs` have the two halves.
 //!
 //! A panic while a batch is processed drops that batch only. Its clients repeat their messages.
 //!

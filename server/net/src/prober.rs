@@ -26,6 +26,7 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::fd::AsRawFd;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -165,7 +166,7 @@ impl Prober {
 }
 
 /// The loop of the thread that makes all probes.
-pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Dispatcher<P>, stop: &AtomicBool) {
+pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &AtomicBool) {
     let prober = &dispatcher.service.prober;
     let mut open = None;
     let (output, counters) = (BatchOutput::default(), ThreadCounters::default());
@@ -206,7 +207,7 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Dispatcher<P>, stop: &AtomicBo
 
 /// Processes messages for the second time, after their probes.
 struct SecondDispatch<'s, P: LeaseBackend> {
-    dispatcher: &'s Dispatcher<P>,
+    dispatcher: &'s Arc<Dispatcher<P>>,
     output: BatchOutput,
     counters: ThreadCounters,
 }

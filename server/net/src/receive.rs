@@ -2,18 +2,18 @@
 
 use crate::backend::LeaseBackend;
 use crate::dispatch::{BatchOutput, Datagram, dispatch};
-use crate::limits::{BATCH_LEN_MAX, REQUEST_LEN_MAX};
+use crate::limits::{BATCH_LEN_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
 use crate::service::Service;
 use crate::sockets::{SocketId, Sockets};
-use crate::transmit::Completed;
+use crate::transmit::{Completed, Transmitter, transmit};
 use crate::udp;
+use parking_lot::Mutex;
 use std::net::SocketAddrV4;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::Sender;
 use std::time::Instant;
 
 /// The buffer for one datagram.
@@ -32,20 +32,13 @@ pub(crate) struct ReceivedDatagram {
 pub(crate) struct Dispatcher<P: LeaseBackend> {
     pub(crate) service: Arc<Service<P>>,
     pub(crate) sockets: Arc<Sockets>,
-    /// The queue of the transmitting thread.
-    pub(crate) sender: Sender<Completed<P::Error>>,
-}
-
-impl<P: LeaseBackend> Clone for Dispatcher<P> {
-    fn clone(&self) -> Self {
-        let (service, sockets) = (Arc::clone(&self.service), Arc::clone(&self.sockets));
-        Dispatcher { service, sockets, sender: self.sender.clone() }
-    }
+    /// It is locked before the offers.
+    pub(crate) transmitter: Mutex<Transmitter<P::Error>>,
 }
 
 /// Serves one socket until the packet path stops.
 pub(crate) fn receive<P: LeaseBackend>(
-    dispatcher: &Dispatcher<P>,
+    dispatcher: &Arc<Dispatcher<P>>,
     socket_id: SocketId,
     stop: &AtomicBool,
 ) {
@@ -74,19 +67,24 @@ pub(crate) fn receive<P: LeaseBackend>(
         });
         serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
     }
+    // The sockets stay open for the replies whose outcomes are pending.
+    let give_up_at = Instant::now() + STOP_WAIT_MAX;
+    while dispatcher.service.promises_in_flight() > 0 && Instant::now() < give_up_at {
+        std::thread::sleep(STOP_CHECK_EVERY);
+    }
 }
 
 /// Decides about a batch of datagrams from one socket. Sends the replies that are ready, and
 /// proposes the commands.
 pub(crate) fn serve_batch<'b, P: LeaseBackend>(
-    dispatcher: &Dispatcher<P>,
+    dispatcher: &Arc<Dispatcher<P>>,
     socket_id: SocketId,
     datagrams: impl ExactSizeIterator<Item = Datagram<'b>>,
     received_at: Instant,
     output: &mut BatchOutput,
     counters: &mut ThreadCounters,
 ) {
-    let Dispatcher { service, sockets, sender } = dispatcher;
+    let Dispatcher { service, sockets, .. } = &**dispatcher;
     let (received_on, count) = (sockets.received_on(socket_id), datagrams.len());
     // A message that causes a panic must not end the thread. Its batch is dropped, and the clients
     // repeat their messages.
@@ -98,18 +96,17 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend>(
         output.clear();
         return;
     }
-    sockets.send(socket_id, &output.outbox, received_at, counters);
+    sockets.send(socket_id, &output.outbox, received_at, counters, None);
     output.outbox.clear();
-    propose(service, socket_id, sender, output, received_at);
+    propose(dispatcher, socket_id, output, received_at);
     service.recent.add(&mut output.recent);
     counters.flush();
 }
 
 /// Proposes all commands of a batch at once.
 fn propose<P: LeaseBackend>(
-    service: &Arc<Service<P>>,
+    dispatcher: &Arc<Dispatcher<P>>,
     socket_id: SocketId,
-    sender: &Sender<Completed<P::Error>>,
     output: &mut BatchOutput,
     received_at: Instant,
 ) {
@@ -117,16 +114,19 @@ fn propose<P: LeaseBackend>(
     if commands.is_empty() {
         return;
     }
+    let service = &dispatcher.service;
     service.add_pending(commands.len());
     let (pending_outcomes, acks) =
         (std::mem::take(&mut output.pending_outcomes), std::mem::take(&mut output.acks));
     let messages = std::mem::take(&mut output.pending_messages);
-    let sender = sender.clone();
+    let dispatcher = Arc::downgrade(dispatcher);
     let done = move |outcomes| {
         let batch =
             Completed { socket_id, acks, pending_outcomes, messages, outcomes, received_at };
-        // If the transmitting thread has ended, the replies are dropped.
-        let _ = sender.send(batch);
+        // If the packet path has stopped, the replies are dropped.
+        if let Some(dispatcher) = dispatcher.upgrade() {
+            transmit(dispatcher, batch);
+        }
     };
     service.backend.propose_many(output.standing, commands, Box::new(done));
 }

@@ -7,6 +7,7 @@
 use crate::dispatch::{Outbox, OutgoingReply};
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
+use crate::sockets::ReplyRoute;
 use crate::udp::headers;
 use nix::errno::Errno;
 use nix::sys::socket::{ControlMessage, MsgFlags, SockaddrIn, sendmmsg, sendmsg};
@@ -32,6 +33,7 @@ pub(crate) fn send(
     outbox: &Outbox,
     received_at: Instant,
     counters: &mut ThreadCounters,
+    unsent: Option<&mut Outbox>,
 ) {
     let mut replies: Vec<&Reply> = outbox.replies.iter().collect();
     if replies.len() >= JOINED_MIN {
@@ -51,7 +53,7 @@ pub(crate) fn send(
         }
         replies = others;
     }
-    send_each(socket, outbox, &replies, received_at, counters);
+    send_each(socket, outbox, &replies, received_at, counters, unsent);
 }
 
 /// Sends replies of one length to one recipient. Returns false if the system cannot do that, for
@@ -62,7 +64,7 @@ fn send_joined(socket: &UdpSocket, outbox: &Outbox, replies: &[&Reply]) -> bool 
     let Ok(reply_len) = u16::try_from(replies[0].octets.len()) else { return false };
     let divided = [ControlMessage::UdpGsoSegments(&reply_len)];
     let to = SockaddrIn::from(replies[0].to);
-    sendmsg(socket.as_raw_fd(), &slices, &divided, MsgFlags::empty(), Some(&to)).is_ok()
+    sendmsg(socket.as_raw_fd(), &slices, &divided, MsgFlags::MSG_DONTWAIT, Some(&to)).is_ok()
 }
 
 fn send_each(
@@ -71,6 +73,7 @@ fn send_each(
     mut left: &[&Reply],
     received_at: Instant,
     counters: &mut ThreadCounters,
+    unsent: Option<&mut Outbox>,
 ) {
     while !left.is_empty() {
         let part = &left[..left.len().min(BATCH_LEN_MAX)];
@@ -80,7 +83,7 @@ fn send_each(
             part.iter().map(|reply| Some(SockaddrIn::from(reply.to))).collect();
         let none: [ControlMessage<'_>; 0] = [];
         let mut headers = headers(part.len());
-        let flags = MsgFlags::empty();
+        let flags = if unsent.is_some() { MsgFlags::MSG_DONTWAIT } else { MsgFlags::empty() };
         match sendmmsg(socket.as_raw_fd(), &mut headers, &slices, addresses, none, flags) {
             Ok(results) => {
                 let sent = results.count();
@@ -88,6 +91,7 @@ fn send_each(
                 left = &left[sent..];
             }
             Err(Errno::EINTR) => {}
+            Err(Errno::EAGAIN) if unsent.is_some() => break,
             Err(error) => {
                 tracing::debug!(to = %part[0].to, %error, "dhcp.send_failed");
                 counters.dropped(DropReason::SendFailed);
@@ -95,11 +99,16 @@ fn send_each(
             }
         }
     }
+    if let Some(unsent) = unsent {
+        left.iter().for_each(|reply| unsent.copy(outbox, reply, ReplyRoute::Ip(reply.to)));
+    }
 }
 
 fn count_sent(replies: &[&Reply], received_at: Instant, counters: &mut ThreadCounters) {
     let after = received_at.elapsed();
-    replies.iter().for_each(|reply| counters.sent(reply.message_type, after));
+    for reply in replies {
+        counters.sent(reply.message_type, after.saturating_sub(reply.received_later));
+    }
 }
 
 #[cfg(test)]
@@ -123,16 +132,12 @@ mod tests {
         let mut expected = [Vec::new(), Vec::new()];
         for number in 0..70u8 {
             for (to, len, _) in groups.into_iter().filter(|(.., count)| number < *count) {
-                let start = outbox.octets.len();
-                outbox.octets.resize(start + len, number);
-                let octets = start..outbox.octets.len();
-                let message_type = None;
-                outbox.replies.push(OutgoingReply { octets, to: agents[to].1, message_type });
+                outbox.put(ReplyRoute::Ip(agents[to].1), None, |out| out.extend(vec![number; len]));
                 expected[to].push((len, number));
             }
         }
         let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback");
-        send(&socket, &outbox, Instant::now(), &mut ThreadCounters::default());
+        send(&socket, &outbox, Instant::now(), &mut ThreadCounters::default(), None);
         for ((agent, _), mut expected) in agents.into_iter().zip(expected) {
             let mut buffer = vec![0; PAYLOAD_LEN_MAX];
             let mut received: Vec<(usize, u8)> = (0..expected.len())

@@ -55,6 +55,7 @@ pub struct Service<P> {
     pub(crate) prober: Prober,
     index: RwLock<Arc<NetworkIndex>>,
     pending_count: AtomicUsize,
+    pending_gauge: metrics::Gauge,
     pub(crate) rates: Rates,
     pub(crate) recent: Arc<RecentClientTable>,
 }
@@ -72,6 +73,7 @@ impl<P: LeaseBackend> Service<P> {
             prober: Prober::default(),
             index,
             pending_count: AtomicUsize::new(0),
+            pending_gauge: metrics::gauge!("leasehold_dhcp_acks_pending"),
             rates: Rates::default(),
             recent: Arc::default(),
         }
@@ -99,12 +101,12 @@ impl<P: LeaseBackend> Service<P> {
 
     pub(crate) fn add_pending(&self, count: usize) {
         let pending_count = self.pending_count.fetch_add(count, Ordering::Relaxed) + count;
-        metrics::gauge!("leasehold_dhcp_acks_pending").set(pending_count as f64);
+        self.pending_gauge.set(pending_count as f64);
     }
 
     pub(crate) fn remove_pending(&self, count: usize) {
         let pending_count = self.pending_count.fetch_sub(count, Ordering::Relaxed) - count;
-        metrics::gauge!("leasehold_dhcp_acks_pending").set(pending_count as f64);
+        self.pending_gauge.set(pending_count as f64);
     }
 
     /// Returns the index of these settings. The first call with a new revision makes a new index.

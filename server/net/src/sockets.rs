@@ -112,12 +112,14 @@ impl Sockets {
     }
 
     /// Sends all replies in the outbox. They answer datagrams that this socket has received.
+    /// Replies for which a socket has no room are added to `unsent`. Without it, this call waits.
     pub(crate) fn send(
         &self,
         socket_id: SocketId,
         outbox: &Outbox,
         received_at: Instant,
         counters: &mut ThreadCounters,
+        mut unsent: Option<&mut Outbox>,
     ) {
         let socket = match socket_id {
             SocketId::Udp(number) => self.udp.get(number),
@@ -126,11 +128,15 @@ impl Sockets {
             SocketId::Link(_) => self.udp.first(),
         };
         match socket {
-            Some(socket) => socket.send(outbox, received_at, counters),
+            Some(socket) => socket.send(outbox, received_at, counters, unsent.as_deref_mut()),
             None => counters.dropped_many(DropReason::NoPath, outbox.replies.len() as u64),
         }
         for (link, reply) in &outbox.frames {
-            self.links[*link].send(outbox, reply, received_at, counters);
+            if !self.links[*link].send(outbox, reply, received_at, counters, unsent.is_none())
+                && let Some(unsent) = &mut unsent
+            {
+                unsent.copy(outbox, reply, ReplyRoute::Frame(*link, reply.to));
+            }
         }
     }
 }

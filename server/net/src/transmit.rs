@@ -1,17 +1,24 @@
 //! Sends the replies that waited for the outcomes of their commands.
+//!
+//! This runs on the thread that learns the outcomes, because waking another one would cost more
+//! than sending. That thread also serves replication, so it must not wait for the network. If a
+//! socket is full, the thread `dhcp-overflow` gets the replies and waits.
 
 use crate::backend::LeaseBackend;
 use crate::dispatch::{Outbox, PendingOutcome};
-use crate::limits::{STOP_CHECK_EVERY, STOP_WAIT_MAX};
+use crate::limits::STOP_CHECK_EVERY;
 use crate::metrics::ThreadCounters;
+use crate::receive::Dispatcher;
 use crate::service::Service;
 use crate::sockets::{SocketId, Sockets};
 use replication_ledger::{Outcome, VpnAddress};
 use server_rules::{Answer, ClientMessage, DropReason, Offers, answer};
 use server_wire::MessageType;
 use std::net::Ipv4Addr;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::time::Instant;
 
 /// A batch whose outcomes are known.
@@ -28,36 +35,97 @@ pub(crate) struct Completed<E> {
     pub(crate) received_at: Instant,
 }
 
-/// Sends replies until the packet path stops and all outcomes are known.
-pub(crate) fn transmit<P: LeaseBackend>(
+/// The batches whose replies are due, and buffers and counters that are used again.
+pub(crate) struct Transmitter<E> {
+    due: Vec<Completed<E>>,
+    outbox: Outbox,
+    counters: ThreadCounters,
+    recent: Vec<ClientMessage>,
+    overflow: Sender<Overflow>,
+}
+
+impl<E> Transmitter<E> {
+    pub(crate) fn new(overflow: Sender<Overflow>) -> Self {
+        let (due, outbox, counters, recent) = Default::default();
+        Transmitter { due, outbox, counters, recent, overflow }
+    }
+}
+
+/// Replies for which a socket had no room. They count as pending, which limits their number.
+pub(crate) struct Overflow {
+    socket_id: SocketId,
+    outbox: Outbox,
+    received_at: Instant,
+}
+
+impl Overflow {
+    fn replies_len(&self) -> usize {
+        self.outbox.replies.len() + self.outbox.frames.len()
+    }
+}
+
+/// Sends replies as soon as their sockets have room, until the packet path stops.
+pub(crate) fn send_overflow<P: LeaseBackend>(
     service: &Service<P>,
     sockets: &Sockets,
-    completed: &Receiver<Completed<P::Error>>,
+    waiting: &Receiver<Overflow>,
     stop: &AtomicBool,
 ) {
-    let (mut outbox, mut counters) = (Outbox::default(), ThreadCounters::default());
-    let mut recent = Vec::new();
-    let mut give_up_at = None;
+    let mut counters = ThreadCounters::default();
     loop {
-        match completed.recv_timeout(STOP_CHECK_EVERY) {
-            Ok(batch) => {
-                add_replies(service, sockets, &batch, &mut outbox, &mut recent, &mut counters);
-                sockets.send(batch.socket_id, &outbox, batch.received_at, &mut counters);
-                outbox.clear();
-                service.recent.add(&mut recent);
+        match waiting.recv_timeout(STOP_CHECK_EVERY) {
+            Ok(next) => {
+                sockets.send(next.socket_id, &next.outbox, next.received_at, &mut counters, None);
                 counters.flush();
-                service.remove_pending(batch.pending_outcomes.len());
+                service.remove_pending(next.replies_len());
             }
-            Err(RecvTimeoutError::Timeout) if stop.load(Ordering::Acquire) => {
-                let give_up_at = *give_up_at.get_or_insert_with(|| Instant::now() + STOP_WAIT_MAX);
-                if service.promises_in_flight() == 0 || Instant::now() >= give_up_at {
-                    return;
-                }
-            }
-            Err(RecvTimeoutError::Timeout) => {}
-            Err(RecvTimeoutError::Disconnected) => return,
+            Err(RecvTimeoutError::Timeout) if !stop.load(Ordering::Acquire) => {}
+            Err(_) => return,
         }
     }
+}
+
+/// Sends the replies of a batch. One log entry has the outcomes of several batches, and replies
+/// cost less if they leave together. So if a task calls this, they are sent when that task pauses.
+pub(crate) fn transmit<P: LeaseBackend>(
+    dispatcher: Arc<Dispatcher<P>>,
+    batch: Completed<P::Error>,
+) {
+    dispatcher.transmitter.lock().due.push(batch);
+    match tokio::runtime::Handle::try_current() {
+        Ok(runtime) => drop(runtime.spawn(async move { send_due(&dispatcher) })),
+        Err(_) => send_due(&dispatcher),
+    }
+}
+
+fn send_due<P: LeaseBackend>(dispatcher: &Dispatcher<P>) {
+    let Dispatcher { service, sockets, transmitter } = dispatcher;
+    let Transmitter { due, outbox, counters, recent, overflow } = &mut *transmitter.lock();
+    let Some(oldest) = due.iter().map(|batch| batch.received_at).min() else { return };
+    for batches in due.chunk_by(|one, next| one.socket_id == next.socket_id) {
+        // A reply that causes a panic must not stop later ones.
+        let added = catch_unwind(AssertUnwindSafe(|| {
+            for batch in batches {
+                outbox.received_later = batch.received_at - oldest;
+                add_replies(service, sockets, batch, outbox, recent, counters);
+            }
+        }));
+        let socket_id = batches[0].socket_id;
+        let mut unsent = Overflow { socket_id, outbox: Outbox::default(), received_at: oldest };
+        match added {
+            Ok(()) => sockets.send(socket_id, outbox, oldest, counters, Some(&mut unsent.outbox)),
+            Err(_) => tracing::error!("dhcp.batch_panicked"),
+        }
+        outbox.clear();
+        if unsent.replies_len() > 0 {
+            service.add_pending(unsent.replies_len());
+            // If the packet path has stopped, the replies are dropped.
+            drop(overflow.send(unsent));
+        }
+    }
+    service.recent.add(recent);
+    counters.flush();
+    service.remove_pending(due.drain(..).map(|batch| batch.pending_outcomes.len()).sum());
 }
 
 /// Checks every outcome and puts the replies into the outbox.

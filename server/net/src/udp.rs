@@ -13,9 +13,10 @@ use crate::reply_address::Ports;
 use crate::send::send;
 use crate::service::Service;
 use crate::sockets::Sockets;
-use crate::transmit::transmit;
+use crate::transmit::{Transmitter, send_overflow};
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, setsockopt, sockopt};
+use parking_lot::Mutex;
 use server_link::InterfaceChanges;
 use server_link::PacketSocket;
 use server_rules::DropReason;
@@ -74,8 +75,7 @@ pub(crate) struct UdpEndpoint {
 #[derive(Debug)]
 pub struct PacketThreads {
     stop: Arc<AtomicBool>,
-    receivers: Vec<JoinHandle<()>>,
-    transmitter: Option<JoinHandle<()>>,
+    handles: Vec<JoinHandle<()>>,
 }
 
 impl Listeners {
@@ -122,7 +122,7 @@ impl Listeners {
 }
 
 /// Serves the sockets until [`PacketThreads::stop`]. Starts one thread for each socket, one that
-/// sends committed replies, one that probes addresses, and one that follows the interfaces if there
+/// waits for full sockets, one that probes addresses, and one that follows the interfaces if there
 /// are any.
 ///
 /// # Errors
@@ -133,23 +133,23 @@ pub fn run<P: LeaseBackend>(
 ) -> Result<PacketThreads, ListenError> {
     let Listeners { sockets, interface_changes } = listeners;
     let (sockets, stop) = (Arc::new(sockets), Arc::new(AtomicBool::new(false)));
-    let (sender, receiver) = channel();
-    let mut threads =
-        PacketThreads { stop: Arc::clone(&stop), receivers: Vec::new(), transmitter: None };
+    let mut threads = PacketThreads { stop: Arc::clone(&stop), handles: Vec::new() };
+    let (overflow, waiting) = channel();
     let (shared, all, stopping) = (Arc::clone(&service), Arc::clone(&sockets), Arc::clone(&stop));
-    threads.transmitter =
-        Some(spawn("dhcp-transmit", move || transmit(&shared, &all, &receiver, &stopping))?);
-    let dispatcher = Dispatcher { service, sockets: Arc::clone(&sockets), sender };
+    let body = move || send_overflow(&shared, &all, &waiting, &stopping);
+    threads.handles.push(spawn("dhcp-overflow", body)?);
+    let transmitter = Mutex::new(Transmitter::new(overflow));
+    let dispatcher = Arc::new(Dispatcher { service, sockets: Arc::clone(&sockets), transmitter });
     for socket_id in sockets.all() {
-        let (dispatcher, stop) = (dispatcher.clone(), Arc::clone(&stop));
+        let (dispatcher, stop) = (Arc::clone(&dispatcher), Arc::clone(&stop));
         let body = move || receive(&dispatcher, socket_id, &stop);
-        threads.receivers.push(spawn(&sockets.name(socket_id), body)?);
+        threads.handles.push(spawn(&sockets.name(socket_id), body)?);
     }
     let stopping = Arc::clone(&stop);
-    threads.receivers.push(spawn("dhcp-probe", move || probe(&dispatcher, &stopping))?);
+    threads.handles.push(spawn("dhcp-probe", move || probe(&dispatcher, &stopping))?);
     if let Some(interface_changes) = interface_changes {
         let body = move || link_watch::watch(&sockets, &interface_changes, &stop);
-        threads.receivers.push(spawn("dhcp-interfaces", body)?);
+        threads.handles.push(spawn("dhcp-interfaces", body)?);
     }
     Ok(threads)
 }
@@ -162,9 +162,8 @@ impl PacketThreads {
     }
 
     fn join(&mut self) {
-        // The transmitting thread ends when no outcome is pending, so it must be the last.
         self.stop.store(true, Ordering::Release);
-        for thread in self.receivers.drain(..).chain(self.transmitter.take()) {
+        for thread in self.handles.drain(..) {
             if thread.join().is_err() {
                 tracing::error!("dhcp.thread_panicked");
             }
@@ -247,8 +246,9 @@ impl UdpEndpoint {
         outbox: &Outbox,
         received_at: Instant,
         counters: &mut ThreadCounters,
+        unsent: Option<&mut Outbox>,
     ) {
-        send(&self.socket, outbox, received_at, counters);
+        send(&self.socket, outbox, received_at, counters, unsent);
     }
 }
 

@@ -55,7 +55,7 @@ impl AccessSockets {
         let destination = SocketAddrV4::new(to.ip, BOOTP_PORT_CLIENT);
         let mut packet = Vec::with_capacity(octets.len() + 28);
         let is_written = frame::write(&mut packet, from, destination, octets);
-        if let Some(Err(error)) = is_written.then(|| open.socket.send(&packet, to.hardware)) {
+        if let Some(Err(error)) = is_written.then(|| open.socket.send(&packet, to.hardware, true)) {
             tracing::debug!(event = "reply_not_sent", client = %to.ip, %error);
         }
     }
