@@ -11,6 +11,7 @@ use crate::request::{DecisionContext, RelayOptions, Request};
 use replication_ledger::{
     BindingState, BootpService, Class, ClientKey, LedgerView, Line, Subnet, VpnAddress,
 };
+use replication_member::Mode;
 
 /// True if this subnet serves the client.
 // [H-31] Administrative policy: a subnet may serve only known clients. Others are ignored.
@@ -116,8 +117,8 @@ fn has_hardware_enough<V: LedgerView>(
     context: &DecisionContext<'_, V>,
 ) -> bool {
     let max = subnet.clients.addresses_per_mac_max as usize;
-    // Some links have no hardware addresses (RFC 4390).
-    if request.hardware.octets().is_empty() {
+    // Some links have no hardware addresses (RFC 4390). The count below never reaches a high limit.
+    if request.hardware.octets().is_empty() || max > SAME_HARDWARE_MAX {
         return false;
     }
     let settings = context.settings();
@@ -129,7 +130,9 @@ fn has_hardware_enough<V: LedgerView>(
         })
     };
     let records = context.view.bindings_of_hardware(&request.hardware);
-    // Leased records come first. Faulty devices on many links may share one hardware address.
+    // Held records come first, unless the journal of an isolated member has changed some.
+    let records = records.take_while(|b| b.is_held() || context.mode == Mode::Isolated);
+    // Faulty devices on many links may share one hardware address.
     let held = records.take(SAME_HARDWARE_MAX).filter(|b| b.state == BindingState::Active);
     let others = held.filter(|b| b.client != request.client && on_link(b.address));
     others.take(max).count() >= max

@@ -312,10 +312,11 @@ impl Offers {
         }
     }
 
-    /// Drops the offers that have ended.
+    /// Drops the offers that have ended. Most end early, with their lease, and leave the queue
+    /// here.
     pub fn expire(&mut self, now: Timestamp) {
         while let Some((until, address)) = self.ending.front().copied()
-            && until <= now
+            && (until <= now || !self.by_address.contains_key(&address))
         {
             self.ending.pop_front();
             self.drop_if(address, until);
