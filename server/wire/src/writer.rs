@@ -52,6 +52,8 @@ pub struct MessageWriter<'b> {
     sname: HeaderField,
     /// Option 82, which is written last.
     relay_agent: Option<Cow<'b, [u8]>>,
+    /// The octets that are kept free for it.
+    relay_agent_len: usize,
     /// True if a vendor area without a cookie was written, so that options have no place.
     without_options: bool,
     present: OptionSet,
@@ -93,6 +95,7 @@ impl HeaderField {
     }
 
     /// Returns the octets that are free for options, without End.
+    #[inline]
     fn room(&self) -> usize {
         if self.taken { 0 } else { self.len - self.used - END_LEN }
     }
@@ -103,6 +106,7 @@ impl<'b> MessageWriter<'b> {
     /// contents of `buffer`. The limit is at least 300 octets: RFC 1542 section 2.1 permits readers
     /// to discard shorter messages, and RFC 2131 section 2 requires every client to accept longer
     /// ones. Until [`header`](Self::header) is called, the fields are those of a reply with zeros.
+    #[inline]
     pub fn new(buffer: &'b mut Vec<u8>, len_max: usize) -> Self {
         let base = buffer.len();
         buffer.resize(base + HEADER_LEN, 0);
@@ -117,6 +121,7 @@ impl<'b> MessageWriter<'b> {
             file: HeaderField::new(FILE_OFFSET, FILE_LEN),
             sname: HeaderField::new(SNAME_OFFSET, SNAME_LEN),
             relay_agent: None,
+            relay_agent_len: 0,
             without_options: false,
             present: OptionSet::default(),
             left_out: OptionSet::default(),
@@ -125,12 +130,14 @@ impl<'b> MessageWriter<'b> {
 
     /// Writes no options into `file` and `sname`, because a DHCPNAK must not have option 52 (RFC
     /// 2131 table 3). Must be called before any option.
+    #[inline]
     pub fn without_overload(mut self) -> Self {
         self.overload = Overload::Impossible;
         self
     }
 
     /// Leaves out the padding to 300 octets, which a TCP connection does not need.
+    #[inline]
     pub fn without_padding(mut self) -> Self {
         self.padded = false;
         self
@@ -144,6 +151,7 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Writes the fixed fields.
+    #[inline]
     pub fn header(&mut self, header: &Header) {
         let chaddr_len = header.chaddr().len() as u8;
         let out = &mut self.buffer[self.base..self.base + SNAME_OFFSET];
@@ -200,6 +208,7 @@ impl<'b> MessageWriter<'b> {
         }
         self.present.insert(code);
         // [O-03] It belongs into the options field, and never into file or sname.
+        self.relay_agent_len = encoded_len(raw.len());
         self.relay_agent = Some(raw);
         Ok(())
     }
@@ -209,6 +218,7 @@ impl<'b> MessageWriter<'b> {
     /// # Errors
     /// Nothing is written: there is no room, the option was written already, or it is Pad, End or
     /// Option Overload. Option 82 needs [`relay_agent_information`](Self::relay_agent_information).
+    #[inline(always)]
     pub fn option(&mut self, code: OptionCode, value: &[u8]) -> Result<(), NotWritten> {
         match code {
             OptionCode::PAD
@@ -231,6 +241,7 @@ impl<'b> MessageWriter<'b> {
     ///
     /// # Errors
     /// Those of [`option`](Self::option).
+    #[inline]
     pub fn option_u8(&mut self, code: OptionCode, value: u8) -> Result<(), NotWritten> {
         self.option(code, &[value])
     }
@@ -239,6 +250,7 @@ impl<'b> MessageWriter<'b> {
     ///
     /// # Errors
     /// Those of [`option`](Self::option).
+    #[inline]
     pub fn option_u16(&mut self, code: OptionCode, value: u16) -> Result<(), NotWritten> {
         self.option(code, &value.to_be_bytes())
     }
@@ -247,6 +259,7 @@ impl<'b> MessageWriter<'b> {
     ///
     /// # Errors
     /// Those of [`option`](Self::option).
+    #[inline]
     pub fn option_u32(&mut self, code: OptionCode, value: u32) -> Result<(), NotWritten> {
         self.option(code, &value.to_be_bytes())
     }
@@ -255,6 +268,7 @@ impl<'b> MessageWriter<'b> {
     ///
     /// # Errors
     /// Those of [`option`](Self::option).
+    #[inline]
     pub fn option_address(&mut self, code: OptionCode, value: Ipv4Addr) -> Result<(), NotWritten> {
         self.option(code, &value.octets())
     }
@@ -276,6 +290,7 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Ends the message and pads it to 300 octets.
+    #[inline]
     pub fn finish(mut self) -> Written<'b> {
         if !self.without_options {
             self.finish_options();
@@ -309,6 +324,7 @@ impl<'b> MessageWriter<'b> {
         self.without_options = true;
     }
 
+    #[inline]
     fn finish_options(&mut self) {
         let fields = [(&self.file, OVERLOAD_FILE), (&self.sname, OVERLOAD_SNAME)];
         let mut overload = 0;
@@ -349,6 +365,7 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Returns the free octets in the options field, without the room for option 52.
+    #[inline]
     fn room(&self) -> usize {
         let kept = if self.overload == Overload::Impossible { 0 } else { OVERLOAD_LEN };
         self.room_for_all().saturating_sub(kept)
@@ -359,9 +376,9 @@ impl<'b> MessageWriter<'b> {
         if self.overload == Overload::Used { 0 } else { self.room_for_all() }
     }
 
+    #[inline]
     fn room_for_all(&self) -> usize {
-        let relay_agent = self.relay_agent.as_ref().map_or(0, |raw| encoded_len(raw.len()));
-        (self.end_max - self.buffer.len()).saturating_sub(END_LEN + relay_agent)
+        (self.end_max - self.buffer.len()).saturating_sub(END_LEN + self.relay_agent_len)
     }
 
     /// Returns the longest part of a value that fills the options field. `file` and `sname` are
@@ -375,12 +392,19 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Writes a whole option into the first field that has room. Returns false if none has.
+    #[inline(always)]
     fn place(&mut self, code: OptionCode, value: &[u8]) -> bool {
         let len = encoded_len(value.len());
         if len <= self.room() {
             self.append(code, value);
             return true;
         }
+        self.place_in_full_message(code, value)
+    }
+
+    #[cold]
+    fn place_in_full_message(&mut self, code: OptionCode, value: &[u8]) -> bool {
+        let len = encoded_len(value.len());
         if self.overload != Overload::Impossible {
             // [O-34] Up to 255 octets stay in one piece, because the client may be unable to join
             // parts.
@@ -435,10 +459,15 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Writes to the options field, in parts of at most 255 octets.
+    #[inline(always)]
     fn append(&mut self, code: OptionCode, value: &[u8]) {
-        if value.is_empty() {
-            self.buffer.extend_from_slice(&[code.0, 0]);
-        }
+        let Ok(len) = u8::try_from(value.len()) else { return self.append_parts(code, value) };
+        self.buffer.extend_from_slice(&[code.0, len]);
+        self.buffer.extend_from_slice(value);
+    }
+
+    #[cold]
+    fn append_parts(&mut self, code: OptionCode, value: &[u8]) {
         for part in value.chunks(PART_LEN_MAX) {
             self.buffer.extend_from_slice(&[code.0, part.len() as u8]);
             self.buffer.extend_from_slice(part);
@@ -447,6 +476,7 @@ impl<'b> MessageWriter<'b> {
 }
 
 /// Returns the octets that a value needs in one field, split as in RFC 3396.
+#[inline]
 fn encoded_len(value_len: usize) -> usize {
     value_len + PART_OVERHEAD * value_len.div_ceil(PART_LEN_MAX).max(1)
 }

@@ -100,6 +100,7 @@ impl<'a> BindingOptions<'a> {
     /// Finds the binding's subnet and reservation.
     // The reservation is found by the address. So a reservation by option 82 counts here,
     // too.
+    #[inline]
     pub(crate) fn new(
         settings: &'a Settings,
         permitted: PermittedOptions,
@@ -126,7 +127,7 @@ impl<'a> BindingOptions<'a> {
     // They count from the last transaction, as at the client.
     fn time_left(&self, code: OptionCode) -> Option<u32> {
         let binding = self.binding;
-        let times = &self.parameters.filter(|_| self.is_leased())?.subnet.lease;
+        let times = &self.parameters.as_ref().filter(|_| self.is_leased())?.subnet.lease;
         let granted_times = GrantedTimes::new(
             times,
             binding.until.lease_seconds_left(binding.cltt),
@@ -166,6 +167,7 @@ pub(crate) fn is_leased(binding: &Binding, now: Timestamp) -> bool {
 /// Writes this option of the binding if it has a value. `finish` returns the options that do not
 /// fit. Option 82 comes last in a message, but must be written first here, so that the others leave
 /// room for it.
+#[inline]
 pub(crate) fn write_option<'b>(
     writer: &mut MessageWriter<'b>,
     options: &BindingOptions<'b>,
@@ -199,7 +201,7 @@ pub(crate) fn write_option<'b>(
 
 // This is the value that the client received, or else the one that it sent.
 fn write_parameter(writer: &mut MessageWriter<'_>, options: &BindingOptions<'_>, code: OptionCode) {
-    if let Some(parameters) = options.parameters {
+    if let Some(parameters) = &options.parameters {
         parameters.write(writer, code);
     }
     let from_client = match code {

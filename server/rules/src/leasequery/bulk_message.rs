@@ -218,6 +218,7 @@ impl Heading {
     }
 }
 
+#[inline]
 fn begin<'b>(buffer: &'b mut Vec<u8>, header: &Header) -> MessageWriter<'b> {
     let mut writer =
         MessageWriter::new(buffer, MESSAGE_LEN_MAX).without_padding().without_overload();
@@ -226,6 +227,7 @@ fn begin<'b>(buffer: &'b mut Vec<u8>, header: &Header) -> MessageWriter<'b> {
 }
 
 /// Writes the option if RFC 6926 defines it. Returns false otherwise.
+#[inline]
 fn write_state(
     writer: &mut MessageWriter<'_>,
     context: &AnswerContext<'_>,
