@@ -239,14 +239,23 @@ impl OldCommit {
 impl Lab {
     /// Makes the namespaces.
     pub(crate) fn up(state: &Path) -> Result<Self> {
+        // Every run has the same name, so that `up` deletes the namespaces of a killed run. Two
+        // runs at the same time need different names and folders.
+        Lab::named(std::env::var("LAB").unwrap_or_else(|_| "lhbench".to_owned()), state)
+    }
+
+    /// Makes further namespaces, in which another case can run at the same time.
+    pub(crate) fn second(&self) -> Result<Self> {
+        Lab::named(format!("{}2", self.name), &self.state)
+    }
+
+    fn named(name: String, state: &Path) -> Result<Self> {
         let own = std::env::current_exe().context("current executable")?;
         let folder = own.parent().context("no folder")?;
         let leasehold = std::env::var_os("LEASEHOLD_BIN")
             .map_or_else(|| folder.join("leasehold"), PathBuf::from);
         let lab = Lab {
-            // Every run has the same name, so that `up` deletes the namespaces of a killed run. Two
-            // runs at the same time need different names and folders.
-            name: std::env::var("LAB").unwrap_or_else(|_| "lhbench".to_owned()),
+            name,
             scripts: Path::new(env!("CARGO_MANIFEST_DIR")).join("namespaces"),
             state: state.to_owned(),
             leasehold,
@@ -350,13 +359,6 @@ impl Lab {
     /// Starts a case without any lease. It stops when the returned value is dropped.
     pub(crate) fn start<'a>(&'a self, case: &'a Case) -> Result<RunningCase<'a>> {
         self.start_with(case, &[])
-    }
-
-    /// Starts a case with the data of its last run.
-    pub(crate) fn start_again<'a>(&'a self, case: &'a Case) -> Result<RunningCase<'a>> {
-        let running = RunningCase { lab: self, case };
-        self.drive(case, &["start"])?;
-        Ok(running)
     }
 
     /// Like [`Lab::start`], with settings of the case's script.

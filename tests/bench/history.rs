@@ -3,8 +3,10 @@
 //!
 //! The ledger of a year is made in minutes. Clients get and release addresses until each address of
 //! the pool has belonged to one of them. Many more do so on one line with one hardware address.
-//! Then this member and one with an empty ledger are measured in turns.
+//! Then this member and one with an empty ledger run side by side and get short loads in turns.
+//! The speed of a virtual machine changes within seconds, so long loads could not be compared.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::time::Duration;
 
@@ -12,15 +14,16 @@ use anyhow::{Context, Result, ensure};
 
 use crate::bindings::{fill, written_at_rest};
 use crate::case::{Case, Lab, RunningCase};
-use crate::leasequery::median;
 use crate::measure::{self, Measure, Sample};
 
 /// One in so many of the former clients belongs to the line and the hardware address with a
 /// history.
 const SHARE_OF_LINE: u32 = 10;
-/// The first number of the clients that are measured. Those of the next round follow.
+/// The first number of the clients that are measured. Those of the next turn follow.
 const FIRST_CLIENT: u32 = 1_000_000_000;
 const CLIENTS_EACH: u32 = 10_000_000;
+/// The number of short loads into which each round is divided.
+const TURNS: u32 = 4;
 /// The number of releases in a second. Nothing answers them, so a closed loop would flood the
 /// member.
 const RELEASES: &str = "10000";
@@ -47,14 +50,8 @@ pub(crate) struct MessageCost {
     pub(crate) generator_us: f64,
 }
 
-/// The processor time of one kind of message in each round: of an empty member, of one with a
-/// history, and of the generator.
-struct Costs {
-    message: &'static str,
-    rounds: [Vec<f64>; 3],
-}
-
-/// Makes the history, and measures this number of rounds.
+/// Makes the history, and measures this number of rounds. Returns means, because medians would
+/// hide the compactions.
 pub(crate) fn measure(
     lab: &Lab,
     case: &Case,
@@ -66,39 +63,52 @@ pub(crate) fn measure(
     fs::write(&limits, LIMITS).context("limits.toml")?;
     let limits = limits.display().to_string();
     let settings = [("NETWORK_MORE", limits.as_str())];
-    let old = case.named("leasehold-single-year");
-    {
-        let running = lab.start_with(&old, &settings)?;
-        come_and_go(lab, &old, &running, former_clients, &[])?;
-        come_and_go(lab, &old, &running, former_clients / SHARE_OF_LINE, &ONE_LINE)?;
-    }
-    let mut costs: Vec<Costs> = Vec::new();
+    let (old_lab, old_case) = (lab.second()?, case.named("leasehold-single-year"));
+    let old = old_lab.start_with(&old_case, &settings)?;
+    come_and_go(&old_lab, &old_case, &old, former_clients, &[])?;
+    come_and_go(&old_lab, &old_case, &old, former_clients / SHARE_OF_LINE, &ONE_LINE)?;
+    let (_, id) = old.processes()?.first().cloned().context("no process")?;
+    written_at_rest(id)?;
+    let mut costs: BTreeMap<&str, Vec<MessageCost>> = BTreeMap::new();
+    // Half of the usual time is enough, and the pool has room for the clients of all rounds.
+    let duration = duration / 2 / TURNS;
     for round in 0..rounds {
-        for (at, is_old) in [false, true].into_iter().enumerate() {
-            let running = match is_old {
-                true => lab.start_again(&old)?,
-                false => lab.start_with(case, &settings)?,
-            };
-            let case = if is_old { &old } else { case };
-            for (message, sample) in messages(lab, case, &running, round, duration)? {
-                let Sample { server_us, generator_us, .. } = sample;
-                eprintln!("{:24} {message:36} {server_us:>6.1} us", case.name);
-                if !costs.iter().any(|costs| costs.message == message) {
-                    costs.push(Costs { message, rounds: Default::default() });
-                }
-                let all = costs.iter_mut().filter(|costs| costs.message == message);
-                for costs in all {
-                    costs.rounds[at].push(server_us);
-                    costs.rounds[2].push(generator_us);
-                }
+        let empty = lab.start_with(case, &settings)?;
+        for turn in round * TURNS..(round + 1) * TURNS {
+            let both = loads(&empty, turn).into_iter().zip(loads(&old, turn));
+            for ((message, for_empty), (_, for_old)) in both {
+                let take = |lab, case, running, arguments: &[String]| {
+                    let sample = measure::take_with(
+                        lab,
+                        case,
+                        running,
+                        Measure::Dora64,
+                        arguments,
+                        duration,
+                    )?;
+                    ensure!(
+                        sample.drop_percent < 1.0,
+                        "{message}: {:.1} % dropped",
+                        sample.drop_percent
+                    );
+                    Ok(sample)
+                };
+                let Sample { server_us: empty_us, generator_us, .. } =
+                    take(lab, case, &empty, &for_empty)?;
+                let year_us = take(&old_lab, &old_case, &old, &for_old)?.server_us;
+                let cost = MessageCost { message, empty_us, year_us, generator_us };
+                costs.entry(message).or_default().push(cost);
             }
         }
     }
-    let cost = |Costs { message, rounds }| {
-        let [empty_us, year_us, generator_us] = rounds.map(|each| median(&each));
-        MessageCost { message, empty_us, year_us, generator_us }
-    };
-    Ok(costs.into_iter().map(cost).collect())
+    let means = costs.into_iter().map(|(message, turns)| {
+        let mean =
+            |of: fn(&MessageCost) -> f64| turns.iter().map(of).sum::<f64>() / turns.len() as f64;
+        let (empty_us, year_us) = (mean(|cost| cost.empty_us), mean(|cost| cost.year_us));
+        eprintln!("{:24} {message:36} {year_us:.1} / {empty_us:.1} us", old_case.name);
+        MessageCost { message, empty_us, year_us, generator_us: mean(|cost| cost.generator_us) }
+    });
+    Ok(means.collect())
 }
 
 /// Gives an address to so many clients, which release it.
@@ -116,20 +126,11 @@ fn come_and_go(
     Ok(())
 }
 
-/// Measures each kind of message.
-fn messages(
-    lab: &Lab,
-    case: &Case,
-    running: &RunningCase<'_>,
-    round: u32,
-    duration: Duration,
-) -> Result<Vec<(&'static str, Sample)>> {
-    // The member has just started, and may still write the ledger that it has read.
-    let (_, id) = running.processes()?.first().cloned().context("no process")?;
-    written_at_rest(id)?;
+/// Returns each kind of message with the arguments of the generator.
+fn loads(running: &RunningCase<'_>, turn: u32) -> [(&'static str, Vec<String>); 7] {
     let acks = running.file("acks").display().to_string();
-    let first = (FIRST_CLIENT + 2 * round * CLIENTS_EACH).to_string();
-    let second = (FIRST_CLIENT + (2 * round + 1) * CLIENTS_EACH).to_string();
+    let first = (FIRST_CLIENT + 2 * turn * CLIENTS_EACH).to_string();
+    let second = (FIRST_CLIENT + (2 * turn + 1) * CLIENTS_EACH).to_string();
     let of_leases = |work| vec!["--leases", &acks, "--work", work];
     let loads = [
         ("new client", vec!["--first-client", &first, "--acks", &acks]),
@@ -143,12 +144,5 @@ fn messages(
             [&["--first-client", &*second][..], &COME_AND_GO, &ONE_LINE].concat(),
         ),
     ];
-    let mut samples = Vec::new();
-    for (message, arguments) in loads {
-        let arguments: Vec<String> = arguments.into_iter().map(str::to_owned).collect();
-        let sample = measure::take_with(lab, case, running, Measure::Dora64, &arguments, duration)?;
-        ensure!(sample.drop_percent < 1.0, "{message}: {:.1} % dropped", sample.drop_percent);
-        samples.push((message, sample));
-    }
-    Ok(samples)
+    loads.map(|(message, arguments)| (message, arguments.into_iter().map(str::to_owned).collect()))
 }
