@@ -151,6 +151,11 @@ pub mod contract {
     use crate::{BindingState, Ownership, ReferenceTable};
     use std::net::Ipv4Addr;
 
+    /// Number of Remote-IDs and Relay-IDs that many records share.
+    const COMMON_IDENTIFIERS: usize = 9;
+    /// Number of all of them. The others belong to a few records, to one, or to none.
+    const ALL_IDENTIFIERS: usize = 40;
+
     /// Applies the same random steps to `table`, which must be empty, and to a [`ReferenceTable`],
     /// and compares every answer. The steps depend only on `seed`.
     ///
@@ -178,7 +183,7 @@ pub mod contract {
                 4..=6 => {
                     let state = BindingState::ALL[random.below(6)];
                     let until = Timestamp(random.below(2000) as u64);
-                    let relay_agent_information = random.relay_agent_information();
+                    let relay_agent_information = random.relay_agent_information(ALL_IDENTIFIERS);
                     let giaddr = Ipv4Addr::from(random.below(2) as u32);
                     let classes = random.classes();
                     let change = |binding: &mut Binding| {
@@ -235,7 +240,7 @@ pub mod contract {
             sorted(table.bindings_of_hardware(hardware).map(|b| b.address).collect()),
             sorted(model.bindings_of_hardware(hardware).map(|b| b.address).collect()),
         );
-        let remote_id = [random.identifier()];
+        let remote_id = [random.below(ALL_IDENTIFIERS) as u8];
         assert_eq!(
             sorted(table.bindings_of_remote_id(&remote_id).map(|b| b.address).collect()),
             sorted(model.bindings_of_remote_id(&remote_id).map(|b| b.address).collect()),
@@ -292,12 +297,6 @@ pub mod contract {
             (self.0 % end as u64) as usize
         }
 
-        /// A Remote-ID or a Relay-ID: one that many records have, or one that only a few have.
-        fn identifier(&mut self) -> u8 {
-            let end = [9, 100][self.below(2)];
-            self.below(end) as u8
-        }
-
         /// A random subset of two classes.
         fn classes(&mut self) -> LimitedClasses {
             let drawn = self.below(4) as u32;
@@ -316,12 +315,12 @@ pub mod contract {
         }
 
         /// Option 82. In most cases it has a circuit-id, a remote-id and a relay-id.
-        fn relay_agent_information(&mut self) -> crate::Octets {
+        fn relay_agent_information(&mut self, identifiers: usize) -> crate::Octets {
             let circuit_id = self.below(9) as u8;
             let mut octets = if circuit_id < 7 { vec![1, 1, circuit_id] } else { Vec::new() };
             for code in [2, 12] {
                 if self.below(4) > 0 {
-                    octets.extend([code, 1, self.identifier()]);
+                    octets.extend([code, 1, self.below(identifiers) as u8]);
                 }
             }
             octets.into()
@@ -347,7 +346,7 @@ pub mod contract {
                 changed_index: step,
                 promised_by: MemberId(1),
                 giaddr: Ipv4Addr::UNSPECIFIED,
-                relay_agent_information: self.relay_agent_information(),
+                relay_agent_information: self.relay_agent_information(COMMON_IDENTIFIERS),
                 host_name: Vec::new().into(),
                 vendor_class_identifier: Vec::new().into(),
                 classes: self.classes(),
