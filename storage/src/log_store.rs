@@ -176,23 +176,16 @@ impl RocksLogStore {
     /// # Errors
     /// If the directory cannot be opened, is in use by another process, or has another format.
     pub fn open(directory: &Path) -> Result<RocksLogStore, StorageError> {
-        let open_error = |source: rocksdb::Error| StorageError::Open {
-            database: "log",
-            path: directory.to_owned(),
-            source: Arc::new(source),
-        };
-        std::fs::create_dir_all(directory).map_err(|source| StorageError::Open {
-            database: "log",
-            path: directory.to_owned(),
-            source: Arc::new(source),
-        })?;
+        let open_error =
+            |source| StorageError::Open { database: "log", path: directory.to_owned(), source };
+        std::fs::create_dir_all(directory).map_err(|source| open_error(Arc::new(source)))?;
         log_format::refuse_foreign(directory)?;
         let db = DB::open_cf_descriptors(
             &schema::database_options(),
             directory,
             schema::column_families(),
         )
-        .map_err(open_error)?;
+        .map_err(|source| open_error(Arc::new(source)))?;
         log_format::mark(&db, directory)?;
         let state = State::load(&db)?;
         let shared = Arc::new(Shared {
@@ -218,11 +211,7 @@ impl RocksLogStore {
                 let shared = Arc::clone(&shared);
                 move || flush_until_stopped(&shared)
             })
-            .map_err(|source| StorageError::Open {
-                database: "log",
-                path: directory.to_owned(),
-                source: Arc::new(source),
-            })?;
+            .map_err(|source| open_error(Arc::new(source)))?;
         Ok(RocksLogStore {
             shared,
             flusher: Mutex::new(Some(flusher)),

@@ -130,14 +130,12 @@ impl<'b> MessageWriter<'b> {
 
     /// Writes no options into `file` and `sname`, because a DHCPNAK must not have option 52 (RFC
     /// 2131 table 3). Must be called before any option.
-    #[inline]
     pub fn without_overload(mut self) -> Self {
         self.overload = Overload::Impossible;
         self
     }
 
     /// Leaves out the padding to 300 octets, which a TCP connection does not need.
-    #[inline]
     pub fn without_padding(mut self) -> Self {
         self.padded = false;
         self
@@ -250,7 +248,6 @@ impl<'b> MessageWriter<'b> {
     ///
     /// # Errors
     /// Those of [`option`](Self::option).
-    #[inline]
     pub fn option_u16(&mut self, code: OptionCode, value: u16) -> Result<(), NotWritten> {
         self.option(code, &value.to_be_bytes())
     }
@@ -376,7 +373,6 @@ impl<'b> MessageWriter<'b> {
         if self.overload == Overload::Used { 0 } else { self.room_for_all() }
     }
 
-    #[inline]
     fn room_for_all(&self) -> usize {
         (self.end_max - self.buffer.len()).saturating_sub(END_LEN + self.relay_agent_len)
     }
@@ -476,7 +472,6 @@ impl<'b> MessageWriter<'b> {
 }
 
 /// Returns the octets that a value needs in one field, split as in RFC 3396.
-#[inline]
 fn encoded_len(value_len: usize) -> usize {
     value_len + PART_OVERHEAD * value_len.div_ceil(PART_LEN_MAX).max(1)
 }
