@@ -1,6 +1,7 @@
 use super::*;
 use crate::EntryContent;
 use crate::IndexKey;
+use crate::key_search::SearchKey;
 use crate::snapshot_summary;
 use replication_ledger::VpnAddress;
 use replication_ledger::{
@@ -222,6 +223,9 @@ fn bindings_are_found_by_every_key_as_of_now() {
     check(IndexKey::SubscriberId, &[5], &[]);
     check(IndexKey::RemoteId, &[9, 6], &[3]);
     check(IndexKey::RemoteId, &[9], &[]);
+    let find = |key: SearchKey<'_>| store.addresses_at(key, 3, |_| Ok(None)).expect("read");
+    assert_eq!(find(SearchKey::ClientIdentifier(&[0, 0, 0, 2])), [at(2)]);
+    assert_eq!(find(SearchKey::Hardware(&HardwareAddress::new(1, &[0, 0, 0, 3]))), [at(3)]);
     store.apply_all(vec![entry(4, vec![bind(2, 2, 6)])]).expect("applied");
     check(IndexKey::CircuitId, &[5], &[1]);
     check(IndexKey::CircuitId, &[6], &[3, 2]);
