@@ -405,7 +405,7 @@ impl LogStore for RocksLogStore {
     }
 
     fn mark(&self, key: &str) -> Result<Option<Bytes>, StorageError> {
-        // The lock keeps a mark from being on its way into the database.
+        // During a write, a mark is neither in the list nor in the database. The lock waits for it.
         let _state = self.shared.state.read();
         if let Some(value) = self.unwritten_marks.lock().get(&schema::mark_key(key)) {
             return Ok(Some(value.clone()));

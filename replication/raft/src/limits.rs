@@ -34,8 +34,8 @@ pub const FORWARDS_IN_FLIGHT_MAX: usize = 8;
 
 /// Timeout for the leader's answer that it has taken proposals.
 pub const FORWARD_TIMEOUT: Duration = Duration::from_millis(500);
-/// After such an answer, proposals of clients need none for this time, in milliseconds. That ends
-/// earlier if one of them waits so long for its outcome.
+/// Proposals of clients are sent one way for this long after the leader has confirmed one, in
+/// milliseconds. They need an answer again if a promise has waited this long for its outcome.
 pub const ONE_WAY_MILLIS: i64 = 50;
 /// A follower's answer to the notice of a commit waits this long for the next answer, so that both
 /// leave together.

@@ -382,7 +382,7 @@ impl OpenLanes {
 struct EntryStream<RT: AsyncRuntime> {
     id: u64,
     requests: mpsc::Sender<AppendEntriesRequest<Types<RT>>>,
-    /// Each with true if the request only announces a commit.
+    /// The flag is true if the request only announces a commit.
     headers: mpsc::Sender<(RequestHeader, bool)>,
     answering: RT::JoinHandle<()>,
 }

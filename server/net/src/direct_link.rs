@@ -219,8 +219,7 @@ impl DirectLink {
         }
     }
 
-    /// Sends a reply on this link.
-    /// Returns false if the frame would have to wait for room in the socket, and may not.
+    /// Sends a reply on this link. Returns false if the socket is full and `may_wait` is false.
     pub(crate) fn send(
         &self,
         outbox: &Outbox,

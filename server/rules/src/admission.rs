@@ -117,7 +117,8 @@ fn has_hardware_enough<V: LedgerView>(
     context: &DecisionContext<'_, V>,
 ) -> bool {
     let max = subnet.clients.addresses_per_mac_max as usize;
-    // Some links have no hardware addresses (RFC 4390). The count below never reaches a high limit.
+    // Some links have no hardware addresses (RFC 4390).
+    // At most `SAME_HARDWARE_MAX` records are read, so a higher limit is never reached.
     if request.hardware.octets().is_empty() || max > SAME_HARDWARE_MAX {
         return false;
     }

@@ -3,7 +3,7 @@
 //! Limits need the number of addresses on a line with every message, and thousands of records may
 //! share one line. So lines are counted, under a 64-bit hash of their VPN and their identifiers.
 //! But most Remote-IDs have only one record. Such a record is not counted: the index finds it, and
-//! it tells the counts of its lines itself.
+//! the counts of its lines follow from its state.
 //!
 //! Two values may have the same hash, so readers of records must compare the values. Every process
 //! uses its own random hash keys.
