@@ -121,20 +121,12 @@ const BY_IDENTIFIER: u8 = 1;
 impl ClientKey {
     /// The key of a client that sent option 61: the whole value of the option.
     pub fn from_identifier(identifier: &[u8]) -> ClientKey {
-        ClientKey::tagged(BY_IDENTIFIER, &[], identifier)
+        ClientKey(Octets::joined(&[BY_IDENTIFIER], identifier))
     }
 
     /// The key of a client that sent no option 61.
     pub fn from_hardware(hardware: &HardwareAddress) -> ClientKey {
-        ClientKey::tagged(BY_HARDWARE, &[hardware.htype], hardware.octets())
-    }
-
-    fn tagged(tag: u8, prefix: &[u8], octets: &[u8]) -> ClientKey {
-        let mut key = Vec::with_capacity(1 + prefix.len() + octets.len());
-        key.push(tag);
-        key.extend_from_slice(prefix);
-        key.extend_from_slice(octets);
-        ClientKey(key.into())
+        ClientKey(Octets::joined(&[BY_HARDWARE, hardware.htype], hardware.octets()))
     }
 
     /// The client identifier, if the key is made from one.
