@@ -182,13 +182,15 @@ impl<'a> Message<'a> {
         let header = Header::decode(&mut reader)?;
         let sname = reader.array().ok_or(truncated)?;
         let file = reader.array().ok_or(truncated)?;
-        let (vendor_area, options) = match *reader.array::<4>().ok_or(truncated)? {
+        let (options, len) = (OptionList::empty(), octets.len());
+        let mut message = Self { header, sname, file, vendor_area: None, options, len };
+        match *reader.array::<4>().ok_or(truncated)? {
             // [H-01] The cookie shows that options follow.
-            COOKIE => (None, OptionList::decode(octets)?),
-            [0, 0, 0, 0] => (Some(&octets[HEADER_LEN..]), OptionList::empty()),
+            COOKIE => message.options.index(octets)?,
+            [0, 0, 0, 0] => message.vendor_area = Some(&octets[HEADER_LEN..]),
             _ => return Err(DecodeError::new(HEADER_LEN, DecodeReason::UnknownCookie)),
-        };
-        Ok(Self { header, sname, file, vendor_area, options, len: octets.len() })
+        }
+        Ok(message)
     }
 
     /// Writes the message again to the end of `buffer`, in at most `len_max` octets. Options keep
@@ -330,8 +332,7 @@ impl<'a> Message<'a> {
     /// Returns option 82.
     pub fn relay_agent_information(&self) -> Option<RelayAgentInformation<'_>> {
         let raw = self.option(OptionCode::RELAY_AGENT_INFORMATION)?;
-        // `decode` refuses messages for which this fails.
-        RelayAgentInformation::decode(raw).ok()
+        Some(RelayAgentInformation::already_checked(raw))
     }
 
     /// Returns option 118.

@@ -95,24 +95,25 @@ impl<'a> OptionList<'a> {
         }
     }
 
-    /// Indexes the options of a whole message with at most 65535 octets.
-    pub(crate) fn decode(octets: &'a [u8]) -> Result<Self, DecodeError> {
-        let mut list = Self { octets, ..Self::empty() };
-        let mut repeated = list.index_field(FIXED_LEN, octets.len(), true)?;
+    /// Indexes the options of a whole message with at most 65535 octets. The list must be empty.
+    /// It is filled in place, because it is large.
+    pub(crate) fn index(&mut self, octets: &'a [u8]) -> Result<(), DecodeError> {
+        self.octets = octets;
+        let mut repeated = self.index_field(FIXED_LEN, octets.len(), true)?;
         // [H-05] The aggregate order is: options, then file, then sname.
-        if list.overload & OVERLOAD_FILE != 0 {
-            repeated |= list.index_field(FILE_OFFSET, FILE_OFFSET + FILE_LEN, false)?;
+        if self.overload & OVERLOAD_FILE != 0 {
+            repeated |= self.index_field(FILE_OFFSET, FILE_OFFSET + FILE_LEN, false)?;
         }
-        if list.overload & OVERLOAD_SNAME != 0 {
-            repeated |= list.index_field(SNAME_OFFSET, SNAME_OFFSET + SNAME_LEN, false)?;
+        if self.overload & OVERLOAD_SNAME != 0 {
+            repeated |= self.index_field(SNAME_OFFSET, SNAME_OFFSET + SNAME_LEN, false)?;
         }
         if repeated {
-            list.join();
+            self.join();
         }
         let mut malformed = OptionSet::default();
-        for entry in list.entries() {
+        for entry in self.entries() {
             let code = OptionCode(entry.code);
-            match registry::check_received(code, list.value(entry)) {
+            match registry::check_received(code, self.value(entry)) {
                 Ok(()) => {}
                 Err(reason) if code.is_essential() => {
                     return Err(DecodeError::within(entry.option_at.into(), reason, code));
@@ -121,9 +122,9 @@ impl<'a> OptionList<'a> {
             }
         }
         if !malformed.is_empty() {
-            malformed.iter().for_each(|code| list.remove(code));
+            malformed.iter().for_each(|code| self.remove(code));
         }
-        Ok(list)
+        Ok(())
     }
 
     /// Returns the value of an option. `None` if the message does not have it.
@@ -158,7 +159,7 @@ impl<'a> OptionList<'a> {
     pub fn parts(&self, code: OptionCode) -> impl Iterator<Item = Range<usize>> {
         self.fields().into_iter().flat_map(move |(at, end)| {
             let mut scan = FieldScan { octets: &self.octets[..end], at };
-            // `decode` has read this without an error.
+            // `index` has read this without an error.
             std::iter::from_fn(move || scan.next_part().ok().flatten())
                 .filter(move |part| part.code == code.0)
                 .map(|part| part.option_at()..part.at + part.len)
@@ -412,7 +413,8 @@ mod tests {
     fn memory_is_taken_only_for_parts_and_for_more_codes_than_real_messages_carry() {
         let check = |options: &[u8], joined: bool, spilled: bool| {
             let octets = crate::message::tests::datagram(options);
-            let list = OptionList::decode(&octets).expect("valid");
+            let mut list = OptionList::empty();
+            list.index(&octets).expect("valid");
             assert_eq!(
                 (list.joined.capacity() > 0, list.spilled.capacity() > 0),
                 (joined, spilled)
@@ -431,7 +433,8 @@ mod tests {
             crate::message::tests::datagram(&[52, 1, 3, 230, 2, 7, 7, 200, 1, 9, 230, 0]);
         octets[SNAME_OFFSET..SNAME_OFFSET + 4].copy_from_slice(&[230, 1, 8, 255]);
         octets[FILE_OFFSET..FILE_OFFSET + 5].copy_from_slice(&[230, 2, 5, 6, 255]);
-        let list = OptionList::decode(&octets).expect("valid");
+        let mut list = OptionList::empty();
+        list.index(&octets).expect("valid");
         let parts: Vec<_> = list.parts(OptionCode(230)).collect();
         let (at, file, sname) = (FIXED_LEN + 3, FILE_OFFSET, SNAME_OFFSET);
         assert_eq!(parts, [at..at + 4, at + 7..at + 9, file..file + 4, sname..sname + 3]);

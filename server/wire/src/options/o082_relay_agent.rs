@@ -134,6 +134,11 @@ impl<'a> RelayAgentInformation<'a> {
         Ok(Self { raw })
     }
 
+    /// Takes a value that [`RelayAgentInformation::decode`] has accepted before.
+    pub(crate) const fn already_checked(raw: &'a [u8]) -> Self {
+        Self { raw }
+    }
+
     /// Returns the unchanged value, which is stored and returned.
     pub const fn raw(&self) -> &'a [u8] {
         self.raw
