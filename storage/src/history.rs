@@ -140,6 +140,7 @@ impl History {
         // compaction.
         let mut of_events = options.clone();
         of_events.set_write_buffer_size(4 << 20);
+        crate::schema::compact_rarely(&mut options);
         let families = [(DEFAULT, options.clone()), (EVENTS, of_events)];
         let db = DB::open_cf_with_opts(&options, &path, families).map_err(|source| {
             StorageError::Open { database: DATABASE, path, source: Arc::new(source) }

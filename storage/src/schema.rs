@@ -28,6 +28,15 @@ pub(crate) fn block_options() -> rocksdb::BlockBasedOptions {
     options
 }
 
+/// Makes compactions rare, for keys that come in no order and are seldom read. Each compaction of
+/// such keys rewrites all older files of a level, however few keys are new.
+pub(crate) fn compact_rarely(options: &mut rocksdb::Options) {
+    const FILES_EACH: i32 = 24;
+    options.set_level_zero_file_num_compaction_trigger(FILES_EACH);
+    options.set_level_zero_slowdown_writes_trigger(3 * FILES_EACH);
+    options.set_level_zero_stop_writes_trigger(4 * FILES_EACH);
+}
+
 /// The log's database: entries, journal records and marks.
 pub(crate) mod log {
     use crate::StorageError;
@@ -232,6 +241,9 @@ pub(crate) mod ledger {
             options.set_write_buffer_size(8 << 20);
             // Each compaction rewrites older files, so it waits for 64 MiB of changes.
             options.set_level_zero_file_num_compaction_trigger(8);
+            if name == IDENTIFIERS {
+                super::compact_rarely(&mut options);
+            }
             ColumnFamilyDescriptor::new(name, options)
         };
         std::iter::once("default").chain(all_names()).map(of).collect()
