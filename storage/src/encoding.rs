@@ -52,7 +52,8 @@ pub fn encode_batch(version: Version, batch: &Batch) -> Vec<u8> {
 /// Encodes a proposal as a part of a batch. Only the member that proposes it does this, once.
 pub fn encode_proposal(version: Version, proposal: &Proposal) -> Vec<u8> {
     // A proposal has no version byte, because the batch around it has one.
-    let mut bytes = encode_in(version, proposal);
+    let mut bytes = Vec::with_capacity(COMMAND_LEN_USUAL * (1 + proposal.commands.len()));
+    append(version, proposal, &mut bytes);
     bytes.remove(0);
     bytes
 }
@@ -208,11 +209,6 @@ pub fn decode_holding(bytes: &[u8]) -> Result<Holding, StorageError> {
     decode(bytes, "holding")
 }
 
-/// Encodes the events of one log entry.
-pub fn encode_events(version: Version, events: &[&Event]) -> Vec<u8> {
-    encode_in(version, &events)
-}
-
 /// Decodes the events of one log entry.
 ///
 /// # Errors
@@ -229,15 +225,22 @@ pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
 
 /// Most values need no more room, and then their buffer never grows.
 const USUAL_LEN: usize = 256;
+/// The same for a command in a proposal.
+const COMMAND_LEN_USUAL: usize = 96;
 
 fn encode_in<T: Serialize>(version: Version, value: &T) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(USUAL_LEN);
+    append(version, value, &mut bytes);
+    bytes
+}
+
+/// Encodes a value to the end of a buffer, so that many values need only one.
+pub(crate) fn append<T: Serialize>(version: Version, value: &T, bytes: &mut Vec<u8>) {
     bytes.push(version.0);
     let config = bincode::config::standard();
     // Writing to memory cannot fail, and bincode accepts every value of our types.
-    bincode::serde::encode_into_std_write(value, &mut bytes, config)
+    bincode::serde::encode_into_std_write(value, bytes, config)
         .expect("our own types always encode");
-    bytes
 }
 
 /// Decodes a value of any readable version. Errors name it as `what`.

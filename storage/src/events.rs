@@ -82,12 +82,14 @@ impl History {
         events: &[(EventId, Event)],
     ) -> Result<(), StorageError> {
         let family = column_family(&self.db, EVENTS)?;
+        let mut value = Vec::new();
         for entry in events.chunk_by(|(one, _), (other, _)| key_of(*one) == key_of(*other)) {
             let all: Vec<&Event> = entry.iter().map(|(_, event)| event).collect();
             let of_lease = |event: &&Event| event.kind().is_of_lease();
-            let mut value = vec![if all.iter().all(of_lease) { ONLY_LEASES } else { OTHERS_TOO }];
-            value.extend(encoding::encode_events(version, &all));
-            batch.put_cf(family, key_of(entry[0].0), value);
+            value.clear();
+            value.push(if all.iter().all(of_lease) { ONLY_LEASES } else { OTHERS_TOO });
+            encoding::append(version, &all, &mut value);
+            batch.put_cf(family, key_of(entry[0].0), &value);
         }
         Ok(())
     }

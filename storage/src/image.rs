@@ -11,6 +11,7 @@ use replication_ledger::{
     VpnAddress,
 };
 use rocksdb::{ColumnFamily, DB, IteratorMode, ReadOptions, WriteBatch, WriteOptions};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -30,7 +31,9 @@ pub(crate) struct ImageHeader {
 /// RocksDB inserts sorted keys much faster.
 #[derive(Default)]
 pub(crate) struct Records {
-    bindings: Vec<(VpnAddress, Vec<u8>)>,
+    /// The place of each record in `encoded`.
+    bindings: Vec<(VpnAddress, Range<usize>)>,
+    encoded: Vec<u8>,
     /// Keys of the index by Relay-ID, and whether each is added or deleted.
     index_changes: Vec<(Vec<u8>, bool)>,
 }
@@ -55,7 +58,9 @@ impl Records {
         replaces: Replaces,
     ) -> Result<(), StorageError> {
         let address = binding.address;
-        self.bindings.push((address, encoding::encode_binding(version, binding)));
+        let start = self.encoded.len();
+        encoding::append(version, binding, &mut self.encoded);
+        self.bindings.push((address, start..self.encoded.len()));
         if replaces == Replaces::SameRelayId {
             return Ok(());
         }
@@ -78,8 +83,8 @@ impl Records {
     pub(crate) fn write(mut self, db: &DB, batch: &mut WriteBatch) -> Result<(), StorageError> {
         self.bindings.sort_unstable_by_key(|(address, _)| *address);
         let bindings = column_family(db, schema::BINDINGS)?;
-        for (address, value) in &self.bindings {
-            batch.put_cf(bindings, address_key(*address), value);
+        for (address, place) in self.bindings {
+            batch.put_cf(bindings, address_key(address), &self.encoded[place]);
         }
         self.index_changes.sort_unstable();
         let index = column_family(db, schema::BY_RELAY_ID)?;

@@ -15,6 +15,7 @@
 
 use self::change_order::{ChangeOrder, change_key};
 use self::pages::{PAGE_LEN, Page, page_of};
+use self::random_key::hash_octets;
 pub use self::relay_indexes::IndexKey;
 use self::relay_indexes::{IndexedFields, RelayIndexes};
 use self::slab::{Slab, Slot, TimerSet};
@@ -99,11 +100,11 @@ impl Table {
     }
 
     fn hash_client(&self, client: &ClientKey) -> u64 {
-        self.hasher.hash_one(client.octets())
+        hash_octets(&self.hasher, client.octets())
     }
 
     fn hash_hardware(&self, hardware: &HardwareAddress) -> u64 {
-        self.hasher.hash_one(hardware)
+        hash_octets(&self.hasher, hardware.octets()) ^ u64::from(hardware.htype())
     }
 
     /// Returns the records with this key, beginning after this place in the index. A few others may

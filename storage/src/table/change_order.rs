@@ -51,7 +51,10 @@ impl ChangeOrder {
     pub(super) fn insert(&mut self, slot: u32, slab: &Slab) {
         let key = key_of(slot, slab);
         self.grow(key, slab, |chunk| {
-            chunk.insert(chunk.partition_point(|other| key_of(*other, slab) < key), slot);
+            // Only records of the same entry can follow. A binary search would read older ones,
+            // which the processor's cache no longer has.
+            let before = chunk.iter().rposition(|other| key_of(*other, slab) < key);
+            chunk.insert(before.map_or(0, |position| position + 1), slot);
         });
     }
 

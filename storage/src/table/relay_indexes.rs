@@ -9,6 +9,7 @@
 //! uses its own random hash keys.
 
 use super::counts_by_line::CountsByLine;
+use super::random_key::hash_octets;
 use super::slab::Slab;
 use super::slots_by_key::{Age, Holders, SlotsByKey};
 use replication_ledger::{Binding, BindingState, Line, LineCounts, VpnNumber, relay_sub_option};
@@ -96,7 +97,7 @@ impl RelayIndexes {
         change_index: impl Fn(&mut SlotsByKey, u64) -> Holders,
     ) {
         let others_in =
-            |index, key| Some(change_index(index, self.hasher.hash_one(fields.value(key)?)));
+            |index, key| Some(change_index(index, hash_octets(&self.hasher, fields.value(key)?)));
         others_in(&mut self.by_circuit_id, IndexKey::CircuitId);
         others_in(&mut self.by_subscriber_id, IndexKey::SubscriberId);
         match others_in(&mut self.by_remote_id, IndexKey::RemoteId) {
@@ -130,7 +131,9 @@ impl RelayIndexes {
         for (slot, record) in slab.all() {
             let fields = IndexedFields::of(&record.binding);
             for (key, hashes) in keys.into_iter().zip(&mut hashes) {
-                hashes.extend(fields.value(key).map(|value| (self.hasher.hash_one(value), slot)));
+                hashes.extend(
+                    fields.value(key).map(|value| (hash_octets(&self.hasher, value), slot)),
+                );
             }
             if fields.value(IndexKey::RemoteId).is_none() {
                 self.count(fields, 1);
@@ -150,7 +153,7 @@ impl RelayIndexes {
         let (Line::Remote(remote_id) | Line::CircuitOfRemote(remote_id, _)) = line else {
             return counted();
         };
-        match self.by_remote_id.holders(self.hasher.hash_one(remote_id)) {
+        match self.by_remote_id.holders(hash_octets(&self.hasher, remote_id)) {
             Holders::Nobody => LineCounts::default(),
             Holders::One(slot) => {
                 let (only, mut counts) = (&slab.get(slot).binding, LineCounts::default());
@@ -172,7 +175,7 @@ impl RelayIndexes {
             IndexKey::SubscriberId => &self.by_subscriber_id,
             IndexKey::RelayId => return None,
         };
-        Some((index, self.hasher.hash_one(value)))
+        Some((index, hash_octets(&self.hasher, value)))
     }
 }
 
