@@ -6,7 +6,7 @@
 
 use crate::backend::LeaseBackend;
 use crate::dispatch::{Outbox, PendingOutcome};
-use crate::limits::STOP_CHECK_EVERY;
+use crate::limits::{STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
 use crate::receive::Dispatcher;
 use crate::service::Service;
@@ -53,9 +53,9 @@ impl<E> Transmitter<E> {
 
 /// Replies for which a socket had no room. They count as pending, which limits their number.
 pub(crate) struct Overflow {
-    socket_id: SocketId,
-    outbox: Outbox,
-    received_at: Instant,
+    pub(crate) socket_id: SocketId,
+    pub(crate) outbox: Outbox,
+    pub(crate) received_at: Instant,
 }
 
 impl Overflow {
@@ -64,7 +64,8 @@ impl Overflow {
     }
 }
 
-/// Sends replies as soon as their sockets have room, until the packet path stops.
+/// Sends replies as soon as their sockets have room, until the packet path has stopped and no
+/// outcome is pending.
 pub(crate) fn send_overflow<P: LeaseBackend>(
     service: &Service<P>,
     sockets: &Sockets,
@@ -72,6 +73,7 @@ pub(crate) fn send_overflow<P: LeaseBackend>(
     stop: &AtomicBool,
 ) {
     let mut counters = ThreadCounters::default();
+    let mut stopped_at = None;
     loop {
         match waiting.recv_timeout(STOP_CHECK_EVERY) {
             Ok(next) => {
@@ -80,7 +82,13 @@ pub(crate) fn send_overflow<P: LeaseBackend>(
                 service.remove_pending(next.replies_len());
             }
             Err(RecvTimeoutError::Timeout) if !stop.load(Ordering::Acquire) => {}
-            Err(_) => return,
+            Err(RecvTimeoutError::Timeout) => {
+                let waited = stopped_at.get_or_insert_with(Instant::now).elapsed();
+                if service.promises_in_flight() == 0 || waited >= STOP_WAIT_MAX {
+                    return;
+                }
+            }
+            Err(RecvTimeoutError::Disconnected) => return,
         }
     }
 }

@@ -5,6 +5,8 @@ use super::*;
 use crate::backend::OnOutcomes;
 use crate::limits::REQUEST_LEN_MAX;
 use crate::service::OfferTable;
+use crate::sockets::{ReplyRoute, SocketId};
+use crate::transmit::Overflow;
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{
     AddressRange, AuthenticationProtocol, Batch, Command, HardwareAddress, LeasequerySecret,
@@ -477,4 +479,24 @@ fn an_address_that_cannot_be_bound_is_refused() {
     let ours = first.expect("a free port");
     let again = ours.addresses()[0];
     check(again, &format!("cannot listen on {again}"));
+}
+
+#[test]
+fn a_reply_that_finds_a_full_socket_during_the_stop_is_sent() {
+    let Fixture { service, relay, .. } = &Fixture::new();
+    let at = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
+    let config = NetConfig { listen: vec![at(0)], ..NetConfig::default() };
+    let sockets = Listeners::bind(&config).expect("a free port").sockets;
+    let mut outbox = Outbox::default();
+    let to = ReplyRoute::Ip(at(relay.local_addr().expect("bound").port()));
+    outbox.put(to, Some(MessageType::Ack), |buffer| buffer.push(7));
+    let (overflow, waiting) = channel();
+    service.add_pending(1);
+    thread::scope(|scope| {
+        scope.spawn(move || send_overflow(service, &sockets, &waiting, &AtomicBool::new(true)));
+        thread::sleep(3 * STOP_CHECK_EVERY);
+        let late = Overflow { socket_id: SocketId::Udp(0), outbox, received_at: Instant::now() };
+        overflow.send(late).expect("the thread waits for pending outcomes");
+    });
+    assert_eq!(relay.recv(&mut [0; 8]).expect("the reply"), 1);
 }
