@@ -31,7 +31,7 @@ const RELEASES: &str = "10000";
 /// The line with a history has limits, so that they are checked for its clients.
 const LIMITS: &str = "
 [clients]
-addresses_per_mac = 1000
+addresses_per_mac = 256
 addresses_per_circuit_id = 1000
 ";
 

@@ -5,6 +5,7 @@ use super::names::NameKeys;
 use super::value;
 use ops_config_file::Section;
 use replication_ledger::{Authoritative, Boot, BootpService, ClientRules, MessageRates};
+use server_rules::limits::SAME_HARDWARE_MAX;
 use server_wire::Format;
 
 /// The highest limit on addresses.
@@ -54,7 +55,9 @@ impl ClientKeys {
             section.take("authoritative").and_then(|item| item.parse(authoritative));
         let addresses_per_remote_id = addresses(section, "addresses_per_remote_id");
         let addresses_per_circuit_id = addresses(section, "addresses_per_circuit_id");
-        let addresses_per_mac = addresses(section, "addresses_per_mac");
+        // No more records are read for a message, so a higher limit would never be reached.
+        let addresses_per_mac =
+            addresses_up_to(section, "addresses_per_mac", SAME_HARDWARE_MAX as u64);
         ClientKeys {
             rapid_commit,
             bootp,
@@ -144,7 +147,11 @@ pub(super) fn rates(mut section: Section<'_>) -> MessageRates {
 
 /// Reads a limit on addresses, if it is set. 0 means no limit.
 pub(super) fn addresses(section: &mut Section<'_>, key: &'static str) -> Option<u32> {
-    match section.take(key)?.integer(0..=ADDRESSES_MAX)? {
+    addresses_up_to(section, key, ADDRESSES_MAX)
+}
+
+fn addresses_up_to(section: &mut Section<'_>, key: &'static str, max: u64) -> Option<u32> {
+    match section.take(key)?.integer(0..=max)? {
         0 => Some(u32::MAX),
         // The upper bound has 16 bits.
         number => Some(number as u32),

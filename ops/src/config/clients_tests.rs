@@ -153,6 +153,10 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
          ping_check, rapid_commit, rates"],
     );
     check(
+        "[clients]\naddresses_per_mac = 257",
+        &["n.toml:2: clients.addresses_per_mac: must be a whole number from 0 to 256"],
+    );
+    check(
         "[clients]\naddresses_per_remote_id = 65536",
         &["n.toml:2: clients.addresses_per_remote_id: must be a whole number from 0 to 65535"],
     );
