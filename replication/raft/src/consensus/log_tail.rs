@@ -134,6 +134,8 @@ impl TailEntry {
 /// Returns the members that a batch marks as lost or removed. A batch that cannot be decoded marks
 /// none.
 fn losses_in(batch: &[u8]) -> Vec<MemberId> {
+    #[cfg(test)]
+    tests::DECODED.set(tests::DECODED.get() + 1);
     let Ok(batch) = encoding::decode_batch(batch) else { return Vec::new() };
     let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
     let losses = commands.filter_map(|command| match command {
@@ -141,4 +143,33 @@ fn losses_in(batch: &[u8]) -> Vec<MemberId> {
         _ => None,
     });
     losses.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::consensus::types::EncodedBatch;
+    use replication_ledger::{Batch, LogTime, Proposal, Session, Version};
+    use std::cell::Cell;
+
+    thread_local! {
+        /// How many batches were searched for losses.
+        pub(super) static DECODED: Cell<u64> = const { Cell::new(0) };
+    }
+
+    #[test]
+    fn a_member_that_catches_up_decodes_each_entry_once() {
+        let tail = LogTail::default();
+        for index in 1..=100 {
+            let member = MemberId(index);
+            let commands = vec![Command::ContactLost { member }];
+            let proposal = Proposal { member, session: Session(1), sequence: index, commands };
+            let batch = Batch { log_time: LogTime::default(), proposals: vec![proposal] };
+            let bytes = encoding::encode_batch(Version::FIRST, &batch).into();
+            let entry = TailEntry::from_payload(&Payload::Normal(EncodedBatch(bytes)));
+            tail.entries.lock().insert(index, entry);
+            assert_eq!(tail.losses(), (1..=index).map(MemberId).collect());
+        }
+        assert_eq!(DECODED.get(), 100);
+    }
 }
