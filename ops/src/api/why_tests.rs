@@ -20,7 +20,8 @@ impl Called {
         writer.option(OptionCode::CLIENT_IDENTIFIER, &[0, number]).expect("room");
         writer.finish();
         let message = Message::decode(&octets).expect("tests write messages correctly");
-        ClientMessage::new(&message, Findings::default(), 1, table.now_millis(), &table.keys)
+        let parsed = server_rules::ParsedMessage::new(&message);
+        ClientMessage::new(&parsed, Findings::default(), 1, table.now_millis(), &table.keys)
             .expect("it names its client")
     }
 

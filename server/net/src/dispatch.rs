@@ -12,12 +12,13 @@ use crate::rate::RateGuard;
 use crate::reply_address::{Ports, ReplyAddress, answer_address, on_link, reply_address};
 use crate::service::Service;
 use crate::sockets::{ReplyRoute, SocketId, Sockets};
-use replication_ledger::{Command, HardwareAddress, LedgerView, Octets, VpnAddress};
+use replication_ledger::{Command, LedgerView, Octets, Settings, VpnAddress};
 use server_link::EthernetAddress;
 use server_link::LinkAddress;
 use server_rules::{
-    Arrival, ClientMessage, DecisionContext, DropReason, Intent, Offers, PendingReply, ReplyPlan,
-    address_of_link, check_relay, decide, encode_reply, leasequery, message_rates, repeat,
+    Arrival, ClientMessage, DecisionContext, DropReason, Intent, Offers, ParsedMessage,
+    PendingReply, ReplyPlan, address_of_link, check_relay, decide, encode_reply, leasequery,
+    message_rates, repeat,
 };
 use server_wire::{Message, MessageType, OptionCode, OptionSet};
 use std::cell::Cell;
@@ -122,28 +123,34 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     output.rates.begin(Instant::now());
     let (at_millis, keys) = (service.recent.now_millis(), &service.recent.keys);
     (output.standing, ()) = with_context(service, |context, offers| {
-        let revision = context.view.globals().settings.revision;
+        let settings = &context.view.globals().settings;
+        let revision = settings.revision;
         for datagram in datagrams {
             let source = *datagram.source.ip();
-            let mut message = match Message::decode(datagram.octets) {
+            // A message is large, so it stays where it was decoded.
+            let mut decoded = Message::decode(datagram.octets);
+            let message = match &mut decoded {
                 Ok(message) => message,
                 Err(error) => {
-                    let reason = DropReason::from(error);
+                    let reason = DropReason::from(*error);
                     tracing::debug!(%source, reason = reason.as_str(), "dhcp.drop");
                     counters.dropped(reason);
                     output.recent.push(ClientMessage::unreadable(source, reason, at_millis, keys));
                     continue;
                 }
             };
-            let shared = (service, sockets, received_on);
-            let result =
-                process(shared, &datagram, &mut message, context, offers, output, counters);
+            let admitted = admit(received_on, &datagram, message, settings, output, counters);
+            let (shared, parsed) = ((service, sockets, received_on), ParsedMessage::new(message));
+            let result = admitted.and_then(|message_type| {
+                let received = (&datagram, &parsed, message_type);
+                process(shared, received, context, offers, output, counters)
+            });
             if let Err(reason) = result {
-                report_drop(&message, source, reason);
+                report_drop(&parsed, source, reason);
                 counters.dropped(reason);
             }
             let findings = context.findings.take();
-            let mut recent = ClientMessage::new(&message, findings, revision, at_millis, keys);
+            let mut recent = ClientMessage::new(&parsed, findings, revision, at_millis, keys);
             match result {
                 Ok(MessageResult::Replied { message_type, yiaddr, reason, has_lease }) => {
                     if let Some(recent) = &mut recent {
@@ -191,13 +198,12 @@ impl MessageResult {
     }
 }
 
-fn report_drop(message: &Message<'_>, source: Ipv4Addr, reason: DropReason) {
-    let header = &message.header;
+fn report_drop(parsed: &ParsedMessage<'_>, source: Ipv4Addr, reason: DropReason) {
     tracing::debug!(
         %source,
-        giaddr = %header.giaddr,
-        mac = %HardwareAddress::new(header.htype, header.chaddr()),
-        client_id = message.client_identifier().map(|id| Octets::from(id.as_octets()).to_string()),
+        giaddr = %parsed.message.header.giaddr,
+        mac = %parsed.hardware,
+        client_id = parsed.client_id.map(|id| Octets::from(id).to_string()),
         reason = reason.as_str(),
         "dhcp.drop"
     );
@@ -222,21 +228,20 @@ pub(crate) fn with_context<P: LeaseBackend, R>(
     (standing, result)
 }
 
-fn process<P: LeaseBackend>(
-    (service, sockets, received_on): (&Service<P>, &Sockets, &ReceivedOn),
+/// Counts a message, and checks its origin. Returns its type.
+fn admit(
+    received_on: &ReceivedOn,
     datagram: &Datagram<'_>,
     message: &mut Message<'_>,
-    context: &DecisionContext<'_, P::View<'_>>,
-    offers: &mut Offers,
+    settings: &Settings,
     output: &mut BatchOutput,
     counters: &mut ThreadCounters,
-) -> Result<MessageResult, DropReason> {
-    let numbers = &context.view.globals().settings.leasequery.numbers;
+) -> Result<Option<MessageType>, DropReason> {
+    let numbers = &settings.leasequery.numbers;
     // The table of the drafts' message types is made only if a message needs it.
     let draft = || message.message_type_with(&leasequery::code_points(numbers));
     let message_type = message.message_type().or_else(draft);
-    let is_new = datagram.probes == 0;
-    if !is_new {
+    if datagram.probes > 0 {
         // It was counted before its probe.
     } else if let Some(message_type) = message_type {
         counters.received(Some(message_type));
@@ -248,27 +253,38 @@ fn process<P: LeaseBackend>(
         matches!(message_type, Some(MessageType::LeaseQuery | MessageType::DraftLeaseQuery));
     if !is_query {
         // Leasequeries are checked against `leasequery.permitted`.
-        let (source, settings) = (*datagram.source.ip(), &context.view.globals().settings);
-        check_relay(message, source, received_on.trusts_option_82, settings)?;
+        check_relay(message, *datagram.source.ip(), received_on.trusts_option_82, settings)?;
     }
-    let message = &*message;
+    Ok(message_type)
+}
+
+/// Decides about a message, and encodes its reply.
+fn process<P: LeaseBackend>(
+    (service, sockets, received_on): (&Service<P>, &Sockets, &ReceivedOn),
+    (datagram, parsed, message_type): (&Datagram<'_>, &ParsedMessage<'_>, Option<MessageType>),
+    context: &DecisionContext<'_, P::View<'_>>,
+    offers: &mut Offers,
+    output: &mut BatchOutput,
+    counters: &mut ThreadCounters,
+) -> Result<MessageResult, DropReason> {
+    let (message, is_new) = (parsed.message, datagram.probes == 0);
     let arrival = arrival(datagram, received_on, message, context);
     let to = |message_type, yiaddr| {
         let source_port = datagram.source.port();
         let to = reply_address(message, message_type, yiaddr, source_port, received_on.ports);
         if received_on.link.is_some() { on_link(to, message) } else { to }
     };
-    let rates = service.rates.within(message_rates(message, arrival, context));
-    if is_new && let Err(reason) = output.rates.admit(message, message_type, rates) {
+    let rates = service.rates.within(message_rates(parsed, arrival, context));
+    if is_new && let Err(reason) = output.rates.admit(parsed, message_type, rates) {
         let may_repeat = output.rates.may_repeat(message_type);
-        let repeated = may_repeat.then(|| repeat(message, arrival, context, offers)).flatten();
+        let repeated = may_repeat.then(|| repeat(parsed, arrival, context, offers)).flatten();
         let ack = repeated.ok_or(reason)?;
         let route = sockets.route(received_on.socket_id, to(ack.message_type, ack.yiaddr))?;
         output.outbox.put(route, ack.message_type, |buffer| encode(&ack, buffer, counters));
         let ReplyPlan { message_type, yiaddr, .. } = ack;
         return Ok(MessageResult::Replied { message_type, yiaddr, reason: "", has_lease: true });
     }
-    let intent = match decide(message, arrival, context, offers) {
+    let intent = match decide(parsed, arrival, context, offers) {
         Intent::Probe(probe) if datagram.probes >= PROBES_PER_MESSAGE_MAX => {
             // The next message of the client starts with new probes.
             offers.settle(probe.address);
@@ -277,7 +293,7 @@ fn process<P: LeaseBackend>(
         Intent::Probe(probe) if !service.prober.add(probe, datagram, received_on.socket_id) => {
             count_probe(ProbeResult::Skipped);
             offers.probed(probe.address);
-            decide(message, arrival, context, offers)
+            decide(parsed, arrival, context, offers)
         }
         decided => decided,
     };

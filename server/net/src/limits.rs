@@ -24,7 +24,7 @@ pub const REPEATS_PER_BATCH_MAX: u32 = 8;
 /// After a pause, a sender may send as many messages at once as its rate allows in this time.
 pub const RATE_BURST: Duration = Duration::from_secs(4);
 
-/// Clients whose rate one receiving thread remembers. A power of two; each takes 32 octets.
+/// Clients whose rate one receiving thread remembers. A power of two; each takes 16 octets.
 pub const CLIENT_BUCKETS: usize = 1 << 16;
 
 /// Circuits whose rate one receiving thread remembers. A power of two. Declines have a second table

@@ -28,9 +28,9 @@ use crate::limits::{
     CIRCUIT_BUCKETS, CLIENT_BUCKETS, DECLINE_BURST, DECLINE_EVERY, RATE_BURST, RATE_EVENT_EVERY,
     RELAY_BUCKETS, REPEATS_PER_BATCH_MAX,
 };
-use replication_ledger::{HardwareAddress, MessageRates};
-use server_rules::DropReason;
-use server_wire::{Message, MessageType, SubOptionCode};
+use replication_ledger::MessageRates;
+use server_rules::{DropReason, ParsedMessage, hash_identifiers};
+use server_wire::MessageType;
 use std::hash::{BuildHasher, RandomState};
 use std::time::{Duration, Instant};
 
@@ -128,7 +128,7 @@ impl RateGuard {
     /// Its client, its circuit or its relay agent has no token left.
     pub(crate) fn admit(
         &mut self,
-        message: &Message<'_>,
+        parsed: &ParsedMessage<'_>,
         message_type: Option<MessageType>,
         rates: Rates,
     ) -> Result<(), DropReason> {
@@ -136,49 +136,49 @@ impl RateGuard {
         if matches!(message_type, Some(LeaseQuery | DraftLeaseQuery)) {
             return Ok(());
         }
-        let giaddr = message.header.giaddr;
+        let giaddr = parsed.message.header.giaddr;
         let Rates { client, circuit, relay } = rates;
         if client > 0 {
             self.take(
                 BucketKind::Client,
-                self.client_key(message),
+                self.client_key(parsed),
                 Rate::per_second(client),
-                message,
+                parsed,
             )?;
         }
         let declines = message_type == Some(Decline);
         if (circuit > 0 || declines)
-            && let Some(key) = self.circuit_key(message)
+            && let Some(key) = self.circuit_key(parsed)
         {
             if circuit > 0 {
-                self.take(BucketKind::Circuit, key, Rate::per_second(circuit), message)?;
+                self.take(BucketKind::Circuit, key, Rate::per_second(circuit), parsed)?;
             }
             if declines {
-                self.take(BucketKind::Declines, key, Rate::DECLINES, message)?;
+                self.take(BucketKind::Declines, key, Rate::DECLINES, parsed)?;
             }
         }
         if relay > 0 && !giaddr.is_unspecified() {
             let key = self.keys.hash_one(giaddr);
-            self.take(BucketKind::Relay, key, Rate::per_second(relay), message)?;
+            self.take(BucketKind::Relay, key, Rate::per_second(relay), parsed)?;
         }
         Ok(())
     }
 
-    fn client_key(&self, message: &Message<'_>) -> u64 {
-        let identifier = message.client_identifier();
-        let client = identifier.as_ref().map(|identifier| identifier.as_octets());
-        let chaddr = message.header.chaddr();
-        let circuit = (message.header.giaddr, self.circuit_key(message));
-        self.keys.hash_one((circuit, client.is_some(), client.unwrap_or(chaddr)))
+    fn client_key(&self, parsed: &ParsedMessage<'_>) -> u64 {
+        let [a, b, c, d] = parsed.message.header.giaddr.octets();
+        let fixed = [a, b, c, d, u8::from(parsed.client_id.is_some())];
+        let client = parsed.client_id.or(Some(parsed.hardware.octets()));
+        hash_identifiers(
+            &self.keys,
+            [Some(&fixed), client, parsed.circuit_id(), parsed.remote_id()],
+        )
     }
 
     /// Returns `None` if the relay agent names no circuit.
-    fn circuit_key(&self, message: &Message<'_>) -> Option<u64> {
-        let information = message.relay_agent_information()?;
-        let circuit = information.get(SubOptionCode::CIRCUIT_ID);
-        let remote = information.get(SubOptionCode::REMOTE_ID);
-        let named = circuit.is_some() || remote.is_some();
-        named.then(|| self.keys.hash_one((message.header.giaddr, circuit, remote)))
+    fn circuit_key(&self, parsed: &ParsedMessage<'_>) -> Option<u64> {
+        let (circuit, remote) = (parsed.circuit_id(), parsed.remote_id());
+        let giaddr = parsed.message.header.giaddr.octets();
+        circuit.or(remote).map(|_| hash_identifiers(&self.keys, [Some(&giaddr), circuit, remote]))
     }
 
     fn take(
@@ -186,7 +186,7 @@ impl RateGuard {
         kind: BucketKind,
         key: u64,
         rate: Rate,
-        message: &Message<'_>,
+        parsed: &ParsedMessage<'_>,
     ) -> Result<(), DropReason> {
         let (buckets, reason) = match kind {
             BucketKind::Client => (&mut self.clients, DropReason::ClientRate),
@@ -197,20 +197,19 @@ impl RateGuard {
         match buckets.take(key, rate, self.now) {
             BucketResult::Taken => return Ok(()),
             BucketResult::Refused => {}
-            BucketResult::FirstRefusal => self.report(message, reason),
+            BucketResult::FirstRefusal => self.report(parsed, reason),
         }
         Err(reason)
     }
 
     /// Logs that a sender exceeds its rate, at most once per [`RATE_EVENT_EVERY`].
-    fn report(&mut self, message: &Message<'_>, reason: DropReason) {
+    fn report(&mut self, parsed: &ParsedMessage<'_>, reason: DropReason) {
         if self.reported_at.is_some_and(|at| self.now < at + RATE_EVENT_EVERY) {
             return;
         }
         self.reported_at = Some(self.now);
-        let (header, reason) = (&message.header, reason.as_str());
-        let mac = HardwareAddress::new(header.htype, header.chaddr());
-        tracing::warn!(event = "sender_rate_exceeded", reason, giaddr = %header.giaddr, %mac);
+        let (giaddr, mac) = (parsed.message.header.giaddr, parsed.hardware);
+        tracing::warn!(event = "sender_rate_exceeded", reason = reason.as_str(), %giaddr, %mac);
     }
 }
 
@@ -253,15 +252,21 @@ const BUCKETS_PER_SET: usize = 4;
 #[derive(Debug)]
 struct BucketTable {
     /// The number of sets is a power of two. The key selects the set.
-    sets: Box<[[TokenBucket; BUCKETS_PER_SET]]>,
+    sets: Box<[BucketSet]>,
 }
+
+/// It fills one line of the processor's cache, so a message reads the memory only once.
+#[derive(Clone, Copy, Debug, Default)]
+#[repr(align(64))]
+struct BucketSet([TokenBucket; BUCKETS_PER_SET]);
 
 #[derive(Clone, Copy, Debug, Default)]
 struct TokenBucket {
-    key: u64,
-    /// The time at which it is full, since the start of the guard. A full bucket needs no memory,
-    /// so it may be replaced.
-    full_at: Duration,
+    /// The upper half of the key. The lower half selects the set.
+    key: u32,
+    /// The time at which it is full, in nanoseconds since the start of the guard. A full bucket
+    /// needs no memory, so it may be replaced.
+    full_at: u64,
     /// True if it was empty since it was last full.
     was_empty: bool,
 }
@@ -269,15 +274,15 @@ struct TokenBucket {
 impl BucketTable {
     /// Makes a table for this number of keys, a power of two.
     fn new(keys: usize) -> BucketTable {
-        BucketTable {
-            sets: vec![[TokenBucket::default(); BUCKETS_PER_SET]; keys / BUCKETS_PER_SET]
-                .into_boxed_slice(),
-        }
+        BucketTable { sets: vec![BucketSet::default(); keys / BUCKETS_PER_SET].into_boxed_slice() }
     }
 
     fn take(&mut self, key: u64, rate: Rate, now: Duration) -> BucketResult {
         let position = key as usize & (self.sets.len() - 1);
-        let set = &mut self.sets[position];
+        let (BucketSet(set), key) = (&mut self.sets[position], (key >> 32) as u32);
+        // 64 bits are enough for 584 years.
+        let [now, per_token, to_fill] =
+            [now, rate.per_token, rate.to_fill].map(|time| time.as_nanos() as u64);
         let known = set.iter().position(|bucket| bucket.key == key);
         let fullest = || (0..BUCKETS_PER_SET).min_by_key(|index| set[*index].full_at).unwrap_or(0);
         let index = known.unwrap_or_else(fullest);
@@ -288,11 +293,11 @@ impl BucketTable {
         if bucket.full_at <= now {
             *bucket = TokenBucket { key, full_at: now, was_empty: false };
         }
-        if bucket.full_at + rate.per_token > now + rate.to_fill {
+        if bucket.full_at + per_token > now + to_fill {
             let before = std::mem::replace(&mut bucket.was_empty, true);
             return if before { BucketResult::Refused } else { BucketResult::FirstRefusal };
         }
-        bucket.full_at += rate.per_token;
+        bucket.full_at += per_token;
         BucketResult::Taken
     }
 }

@@ -1,7 +1,7 @@
 //! The tests set the time themselves.
 
 use super::*;
-use server_wire::{Header, MessageWriter, Op, OptionCode};
+use server_wire::{Header, Message, MessageWriter, Op, OptionCode};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
@@ -43,7 +43,8 @@ impl Fixture {
         let (mut passed, mut dropped) = (0, BTreeMap::new());
         for octets in messages {
             let message = Message::decode(octets).expect("tests write messages correctly");
-            match self.guard.admit(&message, message.message_type(), self.rates) {
+            let parsed = ParsedMessage::new(&message);
+            match self.guard.admit(&parsed, message.message_type(), self.rates) {
                 Ok(()) => passed += 1,
                 Err(reason) => *dropped.entry(reason.as_str()).or_default() += 1,
             }

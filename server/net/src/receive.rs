@@ -110,15 +110,15 @@ fn propose<P: LeaseBackend>(
     output: &mut BatchOutput,
     received_at: Instant,
 ) {
-    let commands = std::mem::take(&mut output.commands);
-    if commands.is_empty() {
+    if output.commands.is_empty() {
         return;
     }
     let service = &dispatcher.service;
-    service.add_pending(commands.len());
-    let (pending_outcomes, acks) =
-        (std::mem::take(&mut output.pending_outcomes), std::mem::take(&mut output.acks));
-    let messages = std::mem::take(&mut output.pending_messages);
+    service.add_pending(output.commands.len());
+    // The lists of `output` keep their memory, so that they need not grow in every batch.
+    let (commands, acks) = (output.commands.split_off(0), output.acks.split_off(0));
+    let pending_outcomes = output.pending_outcomes.split_off(0);
+    let messages = output.pending_messages.split_off(0);
     let dispatcher = Arc::downgrade(dispatcher);
     let done = move |outcomes| {
         let batch =

@@ -95,8 +95,9 @@ mod tests {
         writer.option_u8(OptionCode::DHCP_MESSAGE_TYPE, 1).expect("room");
         writer.finish();
         let message = Message::decode(&octets).expect("tests write messages correctly");
+        let parsed = server_rules::ParsedMessage::new(&message);
         let now = u64::from(number);
-        ClientMessage::new(&message, Findings::default(), 1, now, &table.keys).expect("a client")
+        ClientMessage::new(&parsed, Findings::default(), 1, now, &table.keys).expect("a client")
     }
 
     #[test]

@@ -3,7 +3,7 @@
 #![allow(clippy::disallowed_methods, reason = "this program measures time")]
 
 use server_rules::limits::RECENT_CLIENTS;
-use server_rules::{ClientMessage, Findings, RecentClients};
+use server_rules::{ClientMessage, Findings, ParsedMessage, RecentClients};
 use server_wire::{Header, Message, MessageWriter, Op, OptionCode};
 use std::hash::RandomState;
 use std::hint::black_box;
@@ -61,7 +61,8 @@ fn measure(clients: u32) -> String {
         assert_eq!(messages.len(), BATCH_LEN, "all of them can be read");
         let started = Instant::now();
         for message in &messages {
-            let mut message = ClientMessage::new(message, Findings::default(), 1, batch, &keys);
+            let parsed = ParsedMessage::new(message);
+            let mut message = ClientMessage::new(&parsed, Findings::default(), 1, batch, &keys);
             if let Some(message) = &mut message {
                 message.set_silence("no_address");
             }

@@ -6,10 +6,11 @@ use crate::limits::{
     ADDRESSES_PER_LINE_MAX, ADDRESSES_PER_LINE_MIN, OFFERS_PER_CIRCUIT_MAX, SAME_HARDWARE_MAX,
 };
 use crate::offers::{CircuitKey, Offers};
+use crate::parsed_message::RelayOptions;
 use crate::records::recent;
-use crate::request::{DecisionContext, RelayOptions, Request};
+use crate::request::{DecisionContext, Request};
 use replication_ledger::{
-    BindingState, BootpService, Class, ClientKey, LedgerView, Line, Subnet, VpnAddress,
+    Binding, BindingState, BootpService, Class, ClientKey, LedgerView, Line, Subnet, VpnAddress,
 };
 use replication_member::Mode;
 
@@ -130,13 +131,20 @@ fn has_hardware_enough<V: LedgerView>(
             other.vpn == subnet.vpn && (other.prefix == subnet.prefix || same_network)
         })
     };
-    let records = context.view.bindings_of_hardware(&request.hardware);
-    // Held records come first, unless the journal of an isolated member has changed some.
-    let records = records.take_while(|b| b.is_held() || context.mode == Mode::Isolated);
-    // Faulty devices on many links may share one hardware address.
-    let held = records.take(SAME_HARDWARE_MAX).filter(|b| b.state == BindingState::Active);
+    let held = first_active(context.view.bindings_of_hardware(&request.hardware), context.mode);
     let others = held.filter(|b| b.client != request.client && on_link(b.address));
     others.take(max).count() >= max
+}
+
+/// Returns the promises among the records of a hardware address, without reading its history.
+fn first_active<'a>(
+    records: impl Iterator<Item = &'a Binding>,
+    mode: Mode,
+) -> impl Iterator<Item = &'a Binding> {
+    // Held records come first, unless the journal of an isolated member has changed some.
+    let records = records.take_while(move |b| b.is_held() || mode == Mode::Isolated);
+    // Faulty devices on many links may share one hardware address.
+    records.take(SAME_HARDWARE_MAX).filter(|b| b.state == BindingState::Active)
 }
 
 /// True if other clients of this line have `max` addresses of the subnet's VPN, or more.
@@ -180,4 +188,25 @@ fn is_class_full<V: LedgerView>(
     });
     // On an isolated member, the two counts may be of different moments.
     held.saturating_sub(own.count() as u64) >= u64::from(max)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use replication_ledger::view::contract::sample;
+    use std::iter::repeat_n;
+
+    #[test]
+    fn few_records_of_a_hardware_address_are_read() {
+        let [active, free] =
+            [BindingState::Active, BindingState::Free].map(|state| Binding { state, ..sample() });
+        let found_and_read = |active_len, mode| {
+            let mut read = 0;
+            let records = repeat_n(&active, active_len).chain(repeat_n(&free, 100_000));
+            (first_active(records.inspect(|_| read += 1), mode).count(), read)
+        };
+        assert_eq!(found_and_read(2, Mode::Quorum), (2, 3));
+        assert_eq!(found_and_read(2, Mode::Isolated), (2, SAME_HARDWARE_MAX));
+        assert_eq!(found_and_read(1000, Mode::Quorum), (SAME_HARDWARE_MAX, SAME_HARDWARE_MAX));
+    }
 }

@@ -3,8 +3,9 @@
 use crate::admission;
 use crate::identity;
 use crate::offers::Offers;
+use crate::parsed_message::RelayOptions;
 use crate::records::recent;
-use crate::request::{DecisionContext, RelayOptions, Request};
+use crate::request::{DecisionContext, Request};
 use crate::subnet_selection::Link;
 use replication_ledger::may_bind;
 use replication_ledger::{

@@ -2,7 +2,8 @@
 //!
 //! Values are read directly from the datagram or the configuration. Nothing is allocated.
 
-use crate::request::{DecisionContext, RelayOptions};
+use crate::parsed_message::RelayOptions;
+use crate::request::DecisionContext;
 use replication_ledger::{
     Class, Condition, Field, Host, LedgerView, PoolRules, Question, Settings, Subnet,
 };
@@ -28,10 +29,15 @@ impl ClassSet {
     }
 
     /// Returns the classes in the order of the file.
-    pub(crate) fn of(self, settings: &Settings) -> impl Iterator<Item = &Class> {
-        let words = self.0.into_iter().enumerate();
-        let places = words.flat_map(|(at, word)| Ones(word).map(move |bit| at * 64 + bit));
-        places.filter_map(|place| settings.classes.get(place))
+    pub(crate) fn of(mut self, settings: &Settings) -> impl Iterator<Item = &Class> {
+        std::iter::from_fn(move || settings.classes.get(self.pop_first()?))
+    }
+
+    fn pop_first(&mut self) -> Option<usize> {
+        let (at, word) = self.0.iter_mut().enumerate().find(|(_, word)| **word != 0)?;
+        let bit = word.trailing_zeros() as usize;
+        *word &= *word - 1;
+        Some(at * 64 + bit)
     }
 
     /// True if the rules of a pool let these clients use it.
@@ -40,18 +46,6 @@ impl ClassSet {
             let of = |place: &u16| self.contains(usize::from(*place));
             rules.classes.is_empty() || rules.classes.iter().any(of)
         })
-    }
-}
-
-/// The positions of the set bits in a word, in ascending order.
-struct Ones(u64);
-
-impl Iterator for Ones {
-    type Item = usize;
-    fn next(&mut self) -> Option<usize> {
-        let place = (self.0 != 0).then(|| self.0.trailing_zeros() as usize)?;
-        self.0 &= self.0 - 1;
-        Some(place)
     }
 }
 

@@ -5,6 +5,7 @@
 //! 10.0.0.16 to .19, which member 2 (192.0.2.2) owns. Member 1 has all client buckets unless a test
 //! changes that.
 
+use crate::parsed_message::ParsedMessage;
 use crate::{
     Answer, Arrival, DecisionContext, DropReason, Intent, MemberFacts, NetworkIndex, OfferLimits,
     Offers, PendingReply, Probe, answer, decide, encode_reply, leasequery, message_rates, repeat,
@@ -291,7 +292,7 @@ impl Fixture {
             findings: Default::default(),
         };
         let mut buffer = Vec::new();
-        match decide(&message, arrival, &context, &mut self.offers) {
+        match decide(&ParsedMessage::new(&message), arrival, &context, &mut self.offers) {
             Intent::Drop(reason) => Seen::Dropped(reason),
             Intent::Record(command) => Seen::Recorded(command),
             Intent::Probe(probe) => Seen::Probed(probe),
@@ -340,7 +341,7 @@ impl Fixture {
         &mut self,
         ask: &Ask,
         body: impl for<'m> FnOnce(
-            &'m Message<'m>,
+            &ParsedMessage<'m>,
             Arrival,
             &DecisionContext<'m, ReferenceTable>,
             &mut Offers,
@@ -359,7 +360,7 @@ impl Fixture {
             serving: &self.serving,
             findings: Default::default(),
         };
-        body(&message, arrival, &context, &mut self.offers)
+        body(&ParsedMessage::new(&message), arrival, &context, &mut self.offers)
     }
 
     /// Decides, commits the proposed command, and returns the reply.

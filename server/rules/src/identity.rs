@@ -1,21 +1,21 @@
 //! Identifies the client, and checks whether a reservation is for this client.
 
+use crate::parsed_message::{ParsedMessage, RelayOptions};
 use crate::records::recent;
-use crate::request::{DecisionContext, RelayOptions, Request};
+use crate::request::{DecisionContext, Request};
 use crate::subnet_selection;
 use replication_ledger::{
-    BindingState, ClientKey, HardwareAddress, LedgerView, Reservation, ReservationKey, bucket_of,
+    BindingState, ClientKey, LedgerView, Reservation, ReservationKey, bucket_of,
 };
 use server_wire::Message;
 
-/// Returns the client's key and hardware address. `None` if the message has neither.
+/// Returns the client's key. `None` if the message has no identity of a client.
 // [H-29] [O-24] The key is the client identifier if there is one, else chaddr. Both are opaque.
-pub(crate) fn client_of(message: &Message<'_>) -> Option<(ClientKey, HardwareAddress)> {
-    let hardware = HardwareAddress::new(message.header.htype, message.header.chaddr());
-    match message.client_identifier() {
-        Some(identifier) => Some((ClientKey::from_identifier(identifier.as_octets()), hardware)),
-        None if hardware.octets().is_empty() => None,
-        None => Some((ClientKey::from_hardware(&hardware), hardware)),
+pub(crate) fn client_of(parsed: &ParsedMessage<'_>) -> Option<ClientKey> {
+    match parsed.client_id {
+        Some(identifier) => Some(ClientKey::from_identifier(identifier)),
+        None if parsed.hardware.octets().is_empty() => None,
+        None => Some(ClientKey::from_hardware(&parsed.hardware)),
     }
 }
 

@@ -4,7 +4,7 @@
 //! depends on the ledger, on this member's own offers, and on the time. Everything is an argument:
 //! this crate reads no clock, no socket and no file.
 //!
-//! [`decide`] gets a decoded message and a [`DecisionContext`]. It returns one of three decisions:
+//! [`decide`] gets a [`ParsedMessage`] and a [`DecisionContext`]. It makes one of three decisions:
 //! drop the message for a reason, reply now, or propose a command and reply after its commit. In
 //! the last case, the reply is encoded immediately, while the message is available. When the
 //! outcome is known, [`answer`] decides whether the reply is sent, replaced by a DHCPNAK, or
@@ -37,6 +37,7 @@ mod no_address;
 mod offers;
 mod origin;
 mod parameters;
+mod parsed_message;
 mod probe;
 mod reasons;
 mod recent;
@@ -62,6 +63,7 @@ pub use messages::{decide, repeat};
 pub use network_index::NetworkIndex;
 pub use offers::{OfferLimits, Offers};
 pub use origin::check_relay;
+pub use parsed_message::{ParsedMessage, hash_identifiers};
 pub use probe::{Probe, quarantine};
 pub use reasons::{advice, drop_labels};
 pub use recent::{

@@ -5,7 +5,8 @@
 //! it can be stored beside the view. It is valid only for the revision from which it was built.
 
 use crate::identity;
-use crate::request::{RelayOptions, Request};
+use crate::parsed_message::RelayOptions;
+use crate::request::Request;
 use replication_ledger::{
     HardwareAddress, LeasequerySecret, MessageRates, Reservation, ReservationKey, Settings, Subnet,
     VpnAddress, VpnNumber,

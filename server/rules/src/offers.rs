@@ -14,9 +14,10 @@
 //!   most [`OFFERS_PER_CIRCUIT_MAX`] offers, and beyond that its own oldest offer is dropped.
 
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
-use crate::request::RelayOptions;
+use crate::parsed_message::RelayOptions;
 use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::net::Ipv4Addr;
 
 /// The time after which a proposal to disown a range is either in the ledger or given up.
@@ -45,14 +46,12 @@ pub struct Offers {
     by_address: BTreeMap<VpnAddress, Offer>,
     /// A client has one offer in each VPN. Two devices in different VPNs may have the same
     /// identifier.
-    by_client: BTreeMap<VpnNumber, BTreeMap<ClientKey, VpnAddress>>,
+    by_client: HashMap<(VpnNumber, ClientKey), VpnAddress>,
     /// Addresses in the order in which their offers end. If an offer was renewed or dropped
     /// meanwhile, the time differs.
     ending: VecDeque<(Timestamp, VpnAddress)>,
-    /// The addresses offered on each circuit, by the number of their offer.
-    by_circuit: BTreeMap<CircuitKey, BTreeMap<u64, VpnAddress>>,
-    /// The number of the newest offer.
-    last_number: u64,
+    /// The circuits that have offers.
+    by_circuit: BTreeMap<CircuitKey, CircuitOffers>,
     /// Ranges that this member will disown, and the time until which none of their addresses is
     /// offered.
     leaving: Vec<(VpnRange, Timestamp)>,
@@ -64,11 +63,22 @@ pub struct Offers {
 
 #[derive(Debug)]
 struct Offer {
-    number: u64,
     client: ClientKey,
     until: Timestamp,
     circuit: CircuitKey,
+    /// The offer before this one on its circuit.
+    older: Option<VpnAddress>,
+    /// The offer after this one on its circuit.
+    newer: Option<VpnAddress>,
     probe: ProbeState,
+}
+
+/// The offers of one circuit. They are linked to each other, so a circuit needs no allocation.
+#[derive(Debug, Default)]
+struct CircuitOffers {
+    oldest: Option<VpnAddress>,
+    newest: Option<VpnAddress>,
+    len: usize,
 }
 
 /// The state of the probe that must come before the offer.
@@ -177,7 +187,12 @@ impl Offers {
 
     /// True if the address is offered to any client now.
     pub fn is_offered(&self, address: VpnAddress, now: Timestamp) -> bool {
-        self.by_address.get(&address).is_some_and(|offer| offer.until > now)
+        self.client_of(address, now).is_some()
+    }
+
+    /// Returns the client to which the address is offered now.
+    pub(crate) fn client_of(&self, address: VpnAddress, now: Timestamp) -> Option<&ClientKey> {
+        self.by_address.get(&address).filter(|offer| offer.until > now).map(|offer| &offer.client)
     }
 
     /// True if the address is offered to another client now.
@@ -187,9 +202,7 @@ impl Offers {
         client: &ClientKey,
         now: Timestamp,
     ) -> bool {
-        self.by_address
-            .get(&address)
-            .is_some_and(|offer| offer.until > now && offer.client != *client)
+        self.client_of(address, now).is_some_and(|other| other != client)
     }
 
     /// Returns the offers on this circuit with their clients. An accepted offer is among them until
@@ -198,8 +211,12 @@ impl Offers {
         &self,
         circuit: CircuitKey,
     ) -> impl Iterator<Item = (VpnAddress, &ClientKey)> {
-        let addresses = self.by_circuit.get(&circuit).into_iter().flat_map(BTreeMap::values);
-        addresses.filter_map(|address| Some((*address, &self.by_address.get(address)?.client)))
+        let mut next = self.by_circuit.get(&circuit).and_then(|offers| offers.oldest);
+        std::iter::from_fn(move || {
+            let (address, offer) = self.by_address.get_key_value(&next?)?;
+            next = offer.newer;
+            Some((*address, &offer.client))
+        })
     }
 
     /// Returns the address of this VPN that is offered to this client now.
@@ -214,7 +231,7 @@ impl Offers {
 
     /// Returns the same as [`Offers::offered_to`], but the offer may have ended.
     fn address_of(&self, vpn: VpnNumber, client: &ClientKey) -> Option<VpnAddress> {
-        self.by_client.get(&vpn)?.get(client).copied()
+        self.by_client.get(&(vpn, client.clone())).copied()
     }
 
     /// Keeps an address for a client on this circuit. It replaces the client's earlier offer in
@@ -248,12 +265,7 @@ impl Offers {
             Some(offer) if offer.client == *client => offer.until = until,
             _ => {
                 self.settle(address);
-                self.last_number += 1;
-                let (number, probe) = (self.last_number, ProbeState::NotMade);
-                let offer = Offer { number, client: client.clone(), until, circuit, probe };
-                self.by_address.insert(address, offer);
-                self.by_client.entry(address.vpn).or_default().insert(client.clone(), address);
-                self.add_to_circuit(circuit, address);
+                self.add(address, client, circuit, until);
             }
         }
         self.ending.push_back((until, address));
@@ -287,26 +299,45 @@ impl Offers {
     /// Does the same as [`Offers::release`] by address, because only that is known after a commit.
     pub fn settle(&mut self, address: VpnAddress) {
         let Some(offer) = self.by_address.remove(&address) else { return };
-        if let Some(clients) = self.by_client.get_mut(&address.vpn) {
-            clients.remove(&offer.client);
-            if clients.is_empty() {
-                self.by_client.remove(&address.vpn);
-            }
+        self.by_client.remove(&(address.vpn, offer.client));
+        let Entry::Occupied(mut entry) = self.by_circuit.entry(offer.circuit) else { return };
+        let offers = entry.get_mut();
+        match offer.older.and_then(|older| self.by_address.get_mut(&older)) {
+            Some(older) => older.newer = offer.newer,
+            None => offers.oldest = offer.newer,
         }
-        if let Some(held) = self.by_circuit.get_mut(&offer.circuit) {
-            held.remove(&offer.number);
-            if held.is_empty() {
-                self.by_circuit.remove(&offer.circuit);
-            }
+        match offer.newer.and_then(|newer| self.by_address.get_mut(&newer)) {
+            Some(newer) => newer.older = offer.older,
+            None => offers.newest = offer.older,
+        }
+        offers.len -= 1;
+        if offers.len == 0 {
+            entry.remove();
         }
     }
 
-    /// Counts an offer for its circuit. If the circuit has too many, its oldest offer is dropped.
-    fn add_to_circuit(&mut self, circuit: CircuitKey, address: VpnAddress) {
-        let held = self.by_circuit.entry(circuit).or_default();
-        held.insert(self.last_number, address);
-        if held.len() > circuit.offers_max
-            && let Some(oldest) = held.first_key_value().map(|(_, oldest)| *oldest)
+    /// Adds an offer. Neither its address nor its client may have one. If the circuit has too many
+    /// now, its oldest offer is dropped.
+    fn add(
+        &mut self,
+        address: VpnAddress,
+        client: &ClientKey,
+        circuit: CircuitKey,
+        until: Timestamp,
+    ) {
+        let offers = self.by_circuit.entry(circuit).or_default();
+        let older = offers.newest.replace(address);
+        match older.and_then(|older| self.by_address.get_mut(&older)) {
+            Some(older) => older.newer = Some(address),
+            None => offers.oldest = Some(address),
+        }
+        offers.len += 1;
+        let probe = ProbeState::NotMade;
+        let offer = Offer { client: client.clone(), until, circuit, older, newer: None, probe };
+        self.by_address.insert(address, offer);
+        self.by_client.insert((address.vpn, client.clone()), address);
+        if offers.len > circuit.offers_max
+            && let Some(oldest) = offers.oldest
         {
             self.settle(oldest);
         }
@@ -460,6 +491,28 @@ mod tests {
         assert_eq!(offers.len(), 100);
     }
 
+    proptest::proptest! {
+        #[test]
+        fn a_circuit_lists_its_offers_by_age_whichever_are_dropped(
+            steps in proptest::collection::vec((0..8u8, proptest::bool::ANY), 0..100),
+        ) {
+            let circuit = CircuitKey { hash: 1, offers_max: 4 };
+            let (mut offers, mut expected) = (Offers::default(), Vec::new());
+            for (number, is_offered) in steps {
+                offers.settle(address(number));
+                expected.retain(|other| *other != address(number));
+                if is_offered {
+                    offers.insert(address(number), &client(number), circuit, at(0));
+                    expected.push(address(number));
+                    expected.drain(..expected.len().saturating_sub(circuit.offers_max));
+                }
+                let listed: Vec<_> = offers.on_circuit(circuit).map(|(found, _)| found).collect();
+                assert_eq!(listed, expected);
+                assert_eq!(offers.by_circuit.is_empty(), expected.is_empty());
+            }
+        }
+    }
+
     #[test]
     fn a_full_table_drops_its_oldest_offer() {
         let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 3 });
@@ -472,7 +525,7 @@ mod tests {
             );
         }
         assert_eq!(offers.len(), 3);
-        assert_eq!(offers.by_client[&GLOBAL].len(), 3);
+        assert_eq!(offers.by_client.len(), 3);
         assert!(!offers.is_offered(address(2), at(5)));
         assert!(offers.is_offered(address(3), at(5)));
     }

@@ -9,8 +9,8 @@ use crate::parameters::Parameters;
 use crate::reply::ReplyPlan;
 use crate::reply_fqdn;
 use crate::subnet_selection::vpn_named;
-use replication_ledger::{Sending, Settings, Subnet};
-use server_wire::{Message, MessageType, MessageWriter, OptionCode, SubOptionCode};
+use replication_ledger::{OptionValue, Sending, Settings, Subnet};
+use server_wire::{Message, MessageType, MessageWriter, OptionCode, OptionSet, SubOptionCode};
 use std::borrow::Cow;
 use std::net::Ipv4Addr;
 
@@ -99,11 +99,10 @@ fn write_terms(writer: &mut MessageWriter<'_>, plan: &ReplyPlan<'_>, message_typ
 // [O-53] The option is returned unchanged, requested or not, because it was used. If it could not
 // be used, there is no reply. [O-54] If the relay agent names a VPN too, the option has that one.
 fn write_vss(writer: &mut MessageWriter<'_>, message: &Message<'_>, settings: &Settings) {
-    let by_relay = message.relay_agent_information();
-    let by_relay = by_relay.and_then(|information| information.get(SubOptionCode::VSS));
+    let by_relay = || message.relay_agent_information()?.get(SubOptionCode::VSS);
     if settings.packet_rules.vss
         && message.option(OptionCode::VSS).is_some()
-        && let Some(used) = vpn_named(message, by_relay, settings)
+        && let Some(used) = vpn_named(message, by_relay(), settings)
     {
         let _ = writer.option(OptionCode::VSS, used);
     }
@@ -142,15 +141,27 @@ fn write_parameters(
     message: &Message<'_>,
     parameters: &Parameters<'_>,
 ) {
+    // One pass over the levels shows which options have a value. Only these are searched, once.
+    let for_everybody = &parameters.settings.options[..];
+    let mut unwritten = OptionSet::from_iter([OptionCode::SUBNET_MASK, OptionCode::HOST_NAME]);
+    let mut has_always = false;
+    parameters.nearer_options().chain(for_everybody).for_each(|option| {
+        unwritten.insert(OptionCode(option.code));
+        has_always |= option.sending == Sending::Always;
+    });
     // [O-36] A client that requests classless routes and gets them must not get routers and static
     // routes.
     let classless = OptionCode::CLASSLESS_STATIC_ROUTES;
-    let replaced = message.parameter_request_list().any(|code| code == classless)
-        && parameters.configured(classless).is_some();
-    let is_replaced =
-        |code| replaced && matches!(code, OptionCode::ROUTERS | OptionCode::STATIC_ROUTES);
+    if unwritten.contains(classless)
+        && message.parameter_request_list().any(|code| code == classless)
+        && parameters.configured(classless).is_some()
+    {
+        unwritten.remove(OptionCode::ROUTERS);
+        unwritten.remove(OptionCode::STATIC_ROUTES);
+    }
     let mut put = |code: OptionCode| {
-        if !is_replaced(code) {
+        if unwritten.contains(code) {
+            unwritten.remove(code);
             parameters.write(writer, code);
         }
     };
@@ -168,14 +179,18 @@ fn write_parameters(
     // [H-38] Options of this client and this subnet are sent even if they are not requested.
     // Options of the whole cluster are sent only to a client that requests none in particular.
     // Option 108 must be requested (RFC 8925 section 3.3).
-    let for_everybody = &parameters.settings.options[..];
-    let always = parameters.nearer_options().chain(for_everybody);
-    let always = always.filter(|option| option.sending == Sending::Always);
-    let for_everybody = if asked { &[][..] } else { for_everybody };
-    for option in always.chain(parameters.nearer_options()).chain(for_everybody) {
+    let mut put_unasked = |option: &OptionValue| {
         if option.code != OptionCode::IPV6_ONLY_PREFERRED.0 {
             put(OptionCode(option.code));
         }
+    };
+    if has_always {
+        let all = parameters.nearer_options().chain(for_everybody);
+        all.filter(|option| option.sending == Sending::Always).for_each(&mut put_unasked);
+    }
+    parameters.nearer_options().for_each(&mut put_unasked);
+    if !asked {
+        for_everybody.iter().for_each(put_unasked);
     }
     if parameters.host_name().is_some() {
         put(OptionCode::HOST_NAME);

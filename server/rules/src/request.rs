@@ -1,17 +1,17 @@
-//! One message with its parsed identifiers, and everything else that the decision about it depends
-//! on.
+//! One message of a client, and everything else that the decision about it depends on.
 
 use crate::classes::{ClassSet, ExpressionInputs};
 use crate::identity;
 use crate::intent::DropReason;
 use crate::network_index::NetworkIndex;
+use crate::parsed_message::{ParsedMessage, RelayOptions};
 use crate::subnet_selection;
 use replication_ledger::{
     ClientKey, DraftNumbers, Globals, HardwareAddress, Host, HostKey, LedgerView, MemberId, Prefix,
     Settings, Subnet, Timestamp, VpnNumber,
 };
 use replication_member::Mode;
-use server_wire::{Message, MessageType, Op, RelayAgentInformation, SubOptionCode};
+use server_wire::{Message, MessageType, Op};
 use std::cell::Cell;
 use std::net::Ipv4Addr;
 
@@ -102,16 +102,12 @@ pub(crate) struct Request<'m> {
 
 impl<'m> Request<'m> {
     pub(crate) fn new(
-        message: &'m Message<'m>,
+        parsed: &ParsedMessage<'m>,
         arrival: Arrival,
         settings: &Settings,
     ) -> Result<Request<'m>, DropReason> {
-        let (client, hardware) =
-            identity::client_of(message).ok_or(DropReason::NoClientIdentity)?;
-        let relay = message
-            .relay_agent_information()
-            .map(RelayOptions::from_information)
-            .unwrap_or_default();
+        let ParsedMessage { message, hardware, relay, .. } = *parsed;
+        let client = identity::client_of(parsed).ok_or(DropReason::NoClientIdentity)?;
         let inputs = ExpressionInputs::new(message, relay);
         let vpn = subnet_selection::vpn_of(message, relay.vss, settings);
         Ok(Request {
@@ -202,55 +198,5 @@ pub(crate) fn type_of(
             Ok(Some(MessageType::DraftLeaseQuery))
         }
         _ => Err(DropReason::UnexpectedType),
-    }
-}
-
-/// The parsed sub-options of option 82.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct RelayOptions<'a> {
-    /// The whole value. Empty if there is none.
-    pub(crate) raw: &'a [u8],
-    pub(crate) circuit_id: Option<&'a [u8]>,
-    pub(crate) remote_id: Option<&'a [u8]>,
-    pub(crate) subscriber_id: Option<&'a [u8]>,
-    pub(crate) relay_id: Option<&'a [u8]>,
-    pub(crate) link_selection: Option<Ipv4Addr>,
-    pub(crate) server_identifier_override: Option<Ipv4Addr>,
-    /// The VPN in the encoding of RFC 6607 section 3.5.
-    pub(crate) vss: Option<&'a [u8]>,
-}
-
-impl<'a> RelayOptions<'a> {
-    /// Parses the option 82 in a binding. Empty if it has none.
-    pub(crate) fn stored(raw: &'a [u8]) -> RelayOptions<'a> {
-        RelayAgentInformation::decode(raw).map(RelayOptions::from_information).unwrap_or_default()
-    }
-
-    pub(crate) fn from_information(information: RelayAgentInformation<'a>) -> RelayOptions<'a> {
-        let address = |octets: &[u8]| <[u8; 4]>::try_from(octets).ok().map(Ipv4Addr::from);
-        let mut options = RelayOptions { raw: information.raw(), ..RelayOptions::default() };
-        for (code, value) in information.iter() {
-            // The first sub-option with a code counts, as in `server-wire`.
-            match code {
-                SubOptionCode::CIRCUIT_ID => {
-                    options.circuit_id = options.circuit_id.or(Some(value))
-                }
-                SubOptionCode::REMOTE_ID => options.remote_id = options.remote_id.or(Some(value)),
-                SubOptionCode::SUBSCRIBER_ID => {
-                    options.subscriber_id = options.subscriber_id.or(Some(value));
-                }
-                SubOptionCode::RELAY_ID => options.relay_id = options.relay_id.or(Some(value)),
-                SubOptionCode::LINK_SELECTION => {
-                    options.link_selection = options.link_selection.or_else(|| address(value));
-                }
-                SubOptionCode::SERVER_IDENTIFIER_OVERRIDE => {
-                    options.server_identifier_override =
-                        options.server_identifier_override.or_else(|| address(value));
-                }
-                SubOptionCode::VSS => options.vss = options.vss.or(Some(value)),
-                _ => {}
-            }
-        }
-        options
     }
 }

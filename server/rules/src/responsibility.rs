@@ -2,7 +2,7 @@
 
 use crate::identity;
 use crate::request::{DecisionContext, Request};
-use replication_ledger::LedgerView;
+use replication_ledger::{LedgerView, MemberId};
 use server_wire::Message;
 use std::net::Ipv4Addr;
 
@@ -14,20 +14,22 @@ pub(crate) fn answers<V: LedgerView>(
     message: &Message<'_>,
     context: &DecisionContext<'_, V>,
 ) -> bool {
+    let serves_instead = |owner| owner != context.me.id && context.serving.contains(&owner);
     message.header.secs >= context.settings().takeover_secs
-        || owns(message, context)
-        || !owner_serves(message, context)
+        || !owner(message, context).is_some_and(serves_instead)
 }
 
 /// True if this member has the client's bucket.
 pub(crate) fn owns<V: LedgerView>(message: &Message<'_>, context: &DecisionContext<'_, V>) -> bool {
-    context.globals().buckets.owner(identity::bucket(message)) == Some(context.me.id)
+    owner(message, context) == Some(context.me.id)
 }
 
-/// True if the member with this bucket is another one, and is reachable and serves clients.
-fn owner_serves<V: LedgerView>(message: &Message<'_>, context: &DecisionContext<'_, V>) -> bool {
-    let owner = context.globals().buckets.owner(identity::bucket(message));
-    owner.is_some_and(|owner| context.serving.contains(&owner))
+/// Returns the member that has the client's bucket.
+fn owner<V: LedgerView>(
+    message: &Message<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Option<MemberId> {
+    context.globals().buckets.owner(identity::bucket(message))
 }
 
 /// The servers that option 54 names.

@@ -2,6 +2,7 @@
 
 use crate::classes::ClassSet;
 use crate::network_index::SubnetPosition;
+use crate::parsed_message::ParsedMessage;
 use crate::records::recent;
 use crate::request::{Arrival, DecisionContext, Request};
 use replication_ledger::{
@@ -81,14 +82,14 @@ pub(crate) fn select<'a, V: LedgerView>(
 
 /// Returns the message limits of the client's subnet.
 pub fn message_rates<V: LedgerView>(
-    message: &Message<'_>,
+    parsed: &ParsedMessage<'_>,
     arrival: Arrival,
     context: &DecisionContext<'_, V>,
 ) -> MessageRates {
     if !context.index.has_rates() {
         return MessageRates::default();
     }
-    let request = Request::new(message, arrival, context.settings()).ok();
+    let request = Request::new(parsed, arrival, context.settings()).ok();
     let link = request.and_then(|request| select(&request, context));
     let subnet = link.and_then(|link| link.subnets().next());
     subnet.map_or_else(MessageRates::default, |subnet| subnet.clients.rates)

@@ -20,11 +20,11 @@ use std::net::Ipv4Addr;
 
 /// Gives the client an infinite lease. A client that has an address gets only the other data.
 pub(super) fn bootp<'m, V: LedgerView>(
-    mut request: Request<'m>,
+    request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Decided<'m> {
-    let link = subnet_selection::select(&request, context).ok_or(DropReason::NoSubnet)?;
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     // [H-56] If BOOTP is not configured, the message is silently discarded.
     if link.subnets().all(|subnet| subnet.clients.bootp == BootpService::Refused) {
         return Err(DropReason::Bootp);
@@ -38,27 +38,27 @@ pub(super) fn bootp<'m, V: LedgerView>(
         return Err(DropReason::Blocked);
     }
     if !request.message.header.ciaddr.is_unspecified() {
-        return configure(&request, link, context);
+        return configure(request, link, context);
     }
-    let choice = allocator::choose(&request, link, context, offers)
-        .ok_or_else(|| no_address::reason(&request, link, context))?;
+    let choice = allocator::choose(request, link, context, offers)
+        .ok_or_else(|| no_address::reason(request, link, context))?;
     let Choice { address, subnet, reservation } = choice;
     let settings = context.settings();
-    let parameters = Parameters::for_request(&request, settings, subnet, reservation, address.ip);
-    is_wanted(&request, &parameters)?;
-    admission::within_limit(&choice, &request, &request.relay, context, offers)?;
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
+    is_wanted(request, &parameters)?;
+    admission::within_limit(&choice, request, &request.relay, context, offers)?;
     if context.view.lease_limit_seconds().is_some() {
         // [AV-I4] Promises without a quorum are short, and this one cannot be. An existing one is
         // repeated.
         let stands = |b: &&Binding| b.client == request.client && is_for_ever(b);
         context.view.binding(address).filter(stands).ok_or(DropReason::NoPermanentPromise)?;
-        return Ok(reply(&request, address.ip, parameters, context));
+        return Ok(reply(request, address.ip, parameters, context));
     }
     let pool_len = context.index.pool_len(settings, subnet);
     let giaddr = subnet.at(request.message.header.giaddr);
     let circuit = CircuitKey::from_relay_options(giaddr, &request.relay, pool_len);
     offers.insert(address, &request.client, circuit, context.now);
-    if let Some(probe) = probe::needed(&choice, &request, context, offers)? {
+    if let Some(probe) = probe::needed(&choice, request, context, offers)? {
         return Ok(Intent::Probe(probe));
     }
     let relay = request.relay;

@@ -140,7 +140,7 @@ fn boot_fields_and_lease_times_come_from_the_nearest_place_too() {
             findings: Default::default(),
         };
         let mut reply = Vec::new();
-        match decide(&message, arrival, &context, &mut fixture.offers) {
+        match decide(&crate::ParsedMessage::new(&message), arrival, &context, &mut fixture.offers) {
             Intent::Reply(plan) => encode_reply(&plan, &mut reply),
             other => panic!("no reply: {other:?}"),
         };

@@ -53,33 +53,33 @@ fn within_limits<V: LedgerView>(
 /// Puts the address into quarantine. There is no reply.
 // [H-53] The address is in option 50, and option 54 names this server.
 pub(super) fn decline<'m, V: LedgerView>(
-    request: Request<'m>,
+    request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Decided<'m> {
     let message = request.message;
     let address = message.requested_ip_address().ok_or(DropReason::NoRequestedAddress)?;
     let named = message.server_identifier().ok_or(DropReason::OtherServer)?;
-    match responsibility::addressee(named, &request, context) {
+    match responsibility::addressee(named, request, context) {
         Addressee::Other => return Err(DropReason::OtherServer),
         Addressee::Several if !responsibility::answers(message, context) => {
             return Err(DropReason::NotMyBucket);
         }
         Addressee::Several | Addressee::Me => {}
     }
-    let vpn = subnet_selection::vpn_of_holder(&request, address, context);
+    let vpn = subnet_selection::vpn_of_holder(request, address, context);
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
     let binding = context.view.binding(address).filter(|binding| {
         binding.client == request.client && binding.state == BindingState::Active
     });
     let binding = binding.ok_or(DropReason::UnknownClient)?;
-    origin::check_place(binding, &request, context)?;
+    origin::check_place(binding, request, context)?;
     within_limits(binding, context)?;
     let base_index = binding.changed_index;
     offers.release(address.vpn, &request.client);
     Ok(Intent::Record(Command::Decline {
         address,
-        client: request.client,
+        client: request.client.clone(),
         base_index,
         quarantine_seconds: quarantine_seconds(address, context),
     }))

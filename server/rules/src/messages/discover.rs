@@ -21,7 +21,7 @@ const IPV6_ONLY: &str = "ipv6_only";
 
 /// Offers an address and keeps it for the client, or promises it immediately.
 pub(super) fn discover<'m, V: LedgerView>(
-    mut request: Request<'m>,
+    request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Decided<'m> {
@@ -29,30 +29,30 @@ pub(super) fn discover<'m, V: LedgerView>(
     if !responsibility::answers(message, context) {
         return Err(DropReason::NotMyBucket);
     }
-    let link = subnet_selection::select(&request, context).ok_or(DropReason::NoSubnet)?;
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let relay = request.relay;
     request.locate(context, link.subnets().next(), &relay)?;
     if request.is_blocked() {
         return Err(DropReason::Blocked);
     }
-    if let Some(parameters) = ipv6_mostly(&request, link, context) {
-        return Ok(offer_nothing(&request, parameters, IPV6_ONLY, context));
+    if let Some(parameters) = ipv6_mostly(request, link, context) {
+        return Ok(offer_nothing(request, parameters, IPV6_ONLY, context));
     }
-    let Some(choice) = allocator::choose(&request, link, context, offers) else {
-        return without_address(&request, link, context);
+    let Some(choice) = allocator::choose(request, link, context, offers) else {
+        return without_address(request, link, context);
     };
     let Choice { address, subnet, reservation } = choice;
-    admission::within_limit(&choice, &request, &request.relay, context, offers)?;
+    admission::within_limit(&choice, request, &request.relay, context, offers)?;
     let settings = context.settings();
-    let parameters = Parameters::for_request(&request, settings, subnet, reservation, address.ip);
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let pool_len = context.index.pool_len(settings, subnet);
     let giaddr = subnet.at(message.header.giaddr);
     let circuit = CircuitKey::from_relay_options(giaddr, &request.relay, pool_len);
     offers.insert(address, &request.client, circuit, context.now);
-    if let Some(probe) = probe::needed(&choice, &request, context, offers)? {
+    if let Some(probe) = probe::needed(&choice, request, context, offers)? {
         return Ok(Intent::Probe(probe));
     }
-    let lease_seconds = offered_seconds(&request, &parameters, address, context);
+    let lease_seconds = offered_seconds(request, &parameters, address, context);
     if commits_at_once(message, &parameters, context) {
         let relay = request.relay;
         let grant = Grant {

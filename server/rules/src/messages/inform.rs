@@ -15,7 +15,7 @@ use std::net::Ipv4Addr;
 // [H-55] The message makes, checks and extends no lease. The reply has no lease times and no
 // yiaddr.
 pub(super) fn inform<'m, V: LedgerView>(
-    mut request: Request<'m>,
+    request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
     _offers: &mut Offers,
 ) -> Decided<'m> {
@@ -23,14 +23,14 @@ pub(super) fn inform<'m, V: LedgerView>(
     if request.came_to_several() && !responsibility::answers(message, context) {
         return Err(DropReason::NotMyBucket);
     }
-    let link = subnet_selection::select(&request, context).ok_or(DropReason::NoSubnet)?;
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let settings = context.settings();
     let relay = request.relay;
     request.locate(context, link.subnets().next(), &relay)?;
     let own = link.subnet_of(message.header.ciaddr);
     let subnet = own.or_else(|| link.subnets().next()).ok_or(DropReason::NoSubnet)?;
     let reservation =
-        context.index.reservations(settings, link.positions, &request, &request.relay).next();
+        context.index.reservations(settings, link.positions, request, &request.relay).next();
     let reservation = reservation.map(Reserved::Reservation);
     let address = message.header.ciaddr;
     Ok(Intent::Reply(ReplyPlan {
@@ -39,7 +39,7 @@ pub(super) fn inform<'m, V: LedgerView>(
         yiaddr: Ipv4Addr::UNSPECIFIED,
         server_identifier: server_identifier(&request.relay, context),
         granted_times: None,
-        parameters: Some(Parameters::for_request(&request, settings, subnet, reservation, address)),
+        parameters: Some(Parameters::for_request(request, settings, subnet, reservation, address)),
         explanation: "",
         rapid_commit: false,
         settings,

@@ -20,8 +20,9 @@ use crate::leasequery;
 use crate::names;
 use crate::offers::Offers;
 use crate::parameters::Parameters;
+use crate::parsed_message::{ParsedMessage, RelayOptions};
 use crate::reply::ReplyPlan;
-use crate::request::{Arrival, DecisionContext, RelayOptions, Request, type_of};
+use crate::request::{Arrival, DecisionContext, Request, type_of};
 use replication_ledger::{Bind, Class, Command, LedgerView, Octets, Reserved, Subnet, VpnAddress};
 use replication_member::Mode;
 use server_wire::{MESSAGE_LEN_MIN_BOOTP, Message, MessageType};
@@ -30,18 +31,19 @@ use std::net::Ipv4Addr;
 /// Decides what this member does about a message. It is a pure function, except that it changes
 /// `offers`.
 pub fn decide<'m, V: LedgerView>(
-    message: &'m Message<'m>,
+    parsed: &ParsedMessage<'m>,
     arrival: Arrival,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Intent<'m> {
+    let message = parsed.message;
     let numbers = &context.settings().leasequery.numbers;
     let intent = type_of(message, numbers).and_then(|message_type| match message_type {
         // Every member answers leasequeries in every mode [AV-Q7].
         Some(asks @ (MessageType::LeaseQuery | MessageType::DraftLeaseQuery)) => {
             leasequery::decide(message, asks, arrival, context).map(Intent::Leasequery)
         }
-        _ => decide_for_client(message, message_type, arrival, context, offers),
+        _ => decide_for_client(parsed, message_type, arrival, context, offers),
     });
     intent.unwrap_or_else(Intent::Drop)
 }
@@ -49,7 +51,7 @@ pub fn decide<'m, V: LedgerView>(
 type Decided<'m> = Result<Intent<'m>, DropReason>;
 
 fn decide_for_client<'m, V: LedgerView>(
-    message: &'m Message<'m>,
+    parsed: &ParsedMessage<'m>,
     message_type: Option<MessageType>,
     arrival: Arrival,
     context: &DecisionContext<'m, V>,
@@ -65,17 +67,18 @@ fn decide_for_client<'m, V: LedgerView>(
         Some(_) => return Err(DropReason::UnexpectedType),
     };
     // [H-10] RFC 1542 requires that these are discarded, but many present clients send them.
-    if message.len() < MESSAGE_LEN_MIN_BOOTP && !context.settings().packet_rules.short_messages {
+    let is_short = parsed.message.len() < MESSAGE_LEN_MIN_BOOTP;
+    if is_short && !context.settings().packet_rules.short_messages {
         return Err(DropReason::TooShort);
     }
     if let Mode::Silent(reason) = context.mode {
         return Err(DropReason::Silent(reason));
     }
-    let mut request = Request::new(message, arrival, context.settings())?;
+    let mut request = Request::new(parsed, arrival, context.settings())?;
     if let Some(client) = identity::client_by_hardware(&request, context) {
         request.client = client;
     }
-    handle(request, context, offers)
+    handle(&mut request, context, offers)
 }
 
 /// Returns option 54 of a reply: the address that the relay agent sets, or else our own.
@@ -104,7 +107,7 @@ fn limited<V: LedgerView>(lease_seconds: u32, context: &DecisionContext<'_, V>) 
 
 /// Returns the command that promises an address, and the DHCPACK or BOOTREPLY for it.
 fn promise<'m, V: LedgerView>(
-    request: Request<'m>,
+    request: &Request<'m>,
     grant: Grant<'m>,
     context: &DecisionContext<'m, V>,
 ) -> Intent<'m> {
@@ -118,7 +121,7 @@ fn promise<'m, V: LedgerView>(
         isolated: context.mode == Mode::Isolated,
     };
     let granted_times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
-    let parameters = Parameters::for_request(&request, settings, subnet, reservation, address.ip);
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let ack = ReplyPlan {
         message,
         message_type: pending.reply_type(),
@@ -136,7 +139,7 @@ fn promise<'m, V: LedgerView>(
     let key = reservation.and_then(|r| r.key_of(&request.client, &request.hardware)).cloned();
     let bind = Bind {
         address,
-        client: request.client,
+        client: request.client.clone(),
         hardware: request.hardware,
         lease_seconds,
         reservation: key,

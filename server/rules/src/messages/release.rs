@@ -12,7 +12,7 @@ use replication_ledger::{BindingState, Command, LedgerView, VpnAddress};
 /// again.
 // [H-54] The address is in ciaddr. The identifier must be that of the lease.
 pub(super) fn release<'m, V: LedgerView>(
-    request: Request<'m>,
+    request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Decided<'m> {
@@ -24,7 +24,7 @@ pub(super) fn release<'m, V: LedgerView>(
     // Table 5 requires option 54. A unicast without it was sent to this server, so it counts for
     // this server.
     let named = message.server_identifier().unwrap_or(request.arrival.local);
-    match responsibility::addressee(named, &request, context) {
+    match responsibility::addressee(named, request, context) {
         Addressee::Other => return Err(DropReason::OtherServer),
         // A relay agent may forward the message to all members. One of them records it.
         Addressee::Several
@@ -35,14 +35,14 @@ pub(super) fn release<'m, V: LedgerView>(
         Addressee::Several | Addressee::Me => {}
     }
     // The message is a unicast, usually without a relay agent that would name the VPN.
-    let vpn = subnet_selection::vpn_of_holder(&request, address, context);
+    let vpn = subnet_selection::vpn_of_holder(request, address, context);
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
     let binding = context.view.binding(address).filter(|binding| {
         binding.client == request.client && binding.state == BindingState::Active
     });
     let binding = binding.ok_or(DropReason::UnknownClient)?;
-    origin::check_place(binding, &request, context)?;
+    origin::check_place(binding, request, context)?;
     let base_index = binding.changed_index;
     offers.release(address.vpn, &request.client);
-    Ok(Intent::Record(Command::Release { address, client: request.client, base_index }))
+    Ok(Intent::Record(Command::Release { address, client: request.client.clone(), base_index }))
 }

@@ -4,10 +4,10 @@ use super::decide;
 use crate::granted_times::GrantedTimes;
 use crate::intent::Intent;
 use crate::offers::Offers;
+use crate::parsed_message::ParsedMessage;
 use crate::reply::ReplyPlan;
 use crate::request::{Arrival, DecisionContext};
 use replication_ledger::{BindingState, Command, LedgerView};
-use server_wire::Message;
 
 /// Returns the DHCPACK for a DHCPREQUEST about an address that the client already has, with the
 /// rest of the lease time. `None` if the request needs a promise.
@@ -15,12 +15,12 @@ use server_wire::Message;
 /// This writes nothing to the log. So a sender that exceeds its rate can be answered, and nobody
 /// can take away a client's address by sending in its name.
 pub fn repeat<'m, V: LedgerView>(
-    message: &'m Message<'m>,
+    parsed: &ParsedMessage<'m>,
     arrival: Arrival,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Option<ReplyPlan<'m>> {
-    let intent = decide(message, arrival, context, offers);
+    let intent = decide(parsed, arrival, context, offers);
     let Intent::Promise { command: Command::Bind(bind), mut ack, .. } = intent else { return None };
     let binding = context.view.binding(bind.address)?;
     let seconds = binding.until.lease_seconds_left(context.now);

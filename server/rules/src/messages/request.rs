@@ -21,9 +21,10 @@ use crate::granted_times::{granted, granted_again};
 use crate::intent::{DropReason, Intent};
 use crate::offers::{CircuitKey, Offers};
 use crate::parameters::Parameters;
+use crate::parsed_message::RelayOptions;
 use crate::records::recent;
 use crate::reply::ReplyPlan;
-use crate::request::{DecisionContext, RelayOptions, Request};
+use crate::request::{DecisionContext, Request};
 use crate::responsibility::{self, Addressee};
 use crate::subnet_selection;
 use replication_ledger::{
@@ -44,11 +45,11 @@ const OFFER_OVER: &str = "the offer has run out";
 const FLAG_UNICAST: u8 = 0x80;
 
 pub(super) fn request<'m, V: LedgerView>(
-    request: Request<'m>,
+    request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Decided<'m> {
-    let (state, address) = state_of(&request)?;
+    let (state, address) = state_of(request)?;
     if state == RequestState::Selecting {
         return select(request, address, context, offers);
     }
@@ -82,7 +83,7 @@ fn state_of(request: &Request<'_>) -> Result<(RequestState, Ipv4Addr), DropReaso
 
 /// SELECTING: the client has accepted an offer, from this server or another one.
 fn select<'m, V: LedgerView>(
-    mut request: Request<'m>,
+    request: &mut Request<'m>,
     address: Ipv4Addr,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
@@ -90,10 +91,10 @@ fn select<'m, V: LedgerView>(
     let message = request.message;
     // `state_of` has found option 54.
     let named = message.server_identifier().ok_or(DropReason::OtherServer)?;
-    let addressee = responsibility::addressee(named, &request, context);
+    let addressee = responsibility::addressee(named, request, context);
     let vpn = request.vpn.ok_or(DropReason::NoSubnet)?;
     let address = VpnAddress { vpn, ip: address };
-    let ours = offers.offered_to(vpn, &request.client, context.now) == Some(address);
+    let ours = offers.client_of(address, context.now) == Some(&request.client);
     match addressee {
         Addressee::Other => {
             // [H-41] The client has accepted another server's offer, so ours is dropped.
@@ -107,7 +108,7 @@ fn select<'m, V: LedgerView>(
         }
         Addressee::Several | Addressee::Me => {}
     }
-    let link = subnet_selection::select(&request, context).ok_or(DropReason::NoSubnet)?;
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let settings = context.settings();
     let relay = request.relay;
     request.locate(context, link.subnets().next(), &relay)?;
@@ -117,7 +118,7 @@ fn select<'m, V: LedgerView>(
         return blocked(context, nak);
     }
     let Some(subnet) = link.subnet_of(address.ip) else { return nak(WRONG_NETWORK) };
-    let binding = binding_of(&request, address, context);
+    let binding = binding_of(request, address, context);
     if binding.is_none() && offers.is_offered_to_another(address, &request.client, context.now) {
         return if context.mode == Mode::Isolated {
             Err(DropReason::Refused(Refusal::NotWhileIsolated))
@@ -125,14 +126,14 @@ fn select<'m, V: LedgerView>(
             nak(OFFER_OVER)
         };
     }
-    let reservation = allocator::reservation_at(&request, subnet, address.ip, &relay);
-    if reservation.is_none() && !admission::serves(subnet, &request) {
+    let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
+    if reservation.is_none() && !admission::serves(subnet, request) {
         return Err(DropReason::NotKnown);
     }
     if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
         return not_for_class(context, nak);
     }
-    let parameters = Parameters::for_request(&request, settings, subnet, reservation, address.ip);
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let (times, asked) = (&parameters.lease_times(), message.lease_time_seconds());
     let lease_seconds = match binding {
         // The time is that of the offer, so that the two do not differ.
@@ -142,7 +143,7 @@ fn select<'m, V: LedgerView>(
         _ => granted(times, asked),
     };
     if reservation.is_none()
-        && allocator::held(&request, link, context, offers).is_some_and(|held| held != address)
+        && allocator::held(request, link, context, offers).is_some_and(|held| held != address)
     {
         return match context.mode {
             Mode::Isolated => Err(DropReason::Refused(Refusal::NotWhileIsolated)),
@@ -150,8 +151,8 @@ fn select<'m, V: LedgerView>(
         };
     }
     let choice = Choice { address, subnet, reservation };
-    admission::within_limit(&choice, &request, &relay, context, offers)?;
-    if offers.offered_to(vpn, &request.client, context.now).is_none() {
+    admission::within_limit(&choice, request, &relay, context, offers)?;
+    if !ours && offers.offered_to(vpn, &request.client, context.now).is_none() {
         // The address counts for its circuit until the promise is committed.
         let pool_len = context.index.pool_len(settings, subnet);
         let giaddr = subnet.at(message.header.giaddr);
@@ -172,7 +173,7 @@ fn select<'m, V: LedgerView>(
 
 /// INIT-REBOOT, RENEWING, REBINDING: the client requests the address that it already has.
 fn verify<'m, V: LedgerView>(
-    mut request: Request<'m>,
+    request: &mut Request<'m>,
     state: RequestState,
     address: Ipv4Addr,
     context: &DecisionContext<'m, V>,
@@ -182,16 +183,16 @@ fn verify<'m, V: LedgerView>(
     // A client that renews by unicast does not name its VPN. Its relay agent would do that, but has
     // not seen the message.
     let vpn = match state {
-        RequestState::Renewing => subnet_selection::vpn_of_holder(&request, address, context),
+        RequestState::Renewing => subnet_selection::vpn_of_holder(request, address, context),
         _ => request.vpn,
     };
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
-    let binding = binding_of(&request, address, context);
-    let relay = effective_relay(&request, binding);
+    let binding = binding_of(request, address, context);
+    let relay = effective_relay(request, binding);
     let identifier = server_identifier(&relay, context);
     let settings = context.settings();
     let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));
-    let subnet = match subnet_for(&request, state, address, context)? {
+    let subnet = match subnet_for(request, state, address, context)? {
         Some(subnet) => subnet,
         // [H-45] This needs no record of the client, because the configuration has the addresses of
         // the link. [H-50] In the other states, too, the client must give up an address that cannot
@@ -207,14 +208,14 @@ fn verify<'m, V: LedgerView>(
     if request.is_blocked() {
         return blocked(context, nak);
     }
-    let reservation = allocator::reservation_at(&request, subnet, address.ip, &relay);
+    let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
     if reservation.is_none()
         && context.mode != Mode::Isolated
-        && may_have_own_address(&request, subnet, &relay, context, offers)
+        && may_have_own_address(request, subnet, &relay, context, offers)
     {
         return nak(OWN_ADDRESS);
     }
-    if reservation.is_none() && !admission::serves(subnet, &request) {
+    if reservation.is_none() && !admission::serves(subnet, request) {
         return Err(DropReason::NotKnown);
     }
     // This follows from the configuration, which a member with a quorum knows.
@@ -223,7 +224,7 @@ fn verify<'m, V: LedgerView>(
     }
     if binding.is_none() && reservation.is_none() {
         let knows = knows_all_about(address, context);
-        if knows && has_other_address(&request, address, context) {
+        if knows && has_other_address(request, address, context) {
             // [H-46] The client is known, and has another address.
             return nak(WRONG_ADDRESS);
         }
@@ -234,7 +235,7 @@ fn verify<'m, V: LedgerView>(
         // [H-44] There is no record of the client, but another server may have one.
         return Err(DropReason::UnknownClient);
     }
-    let parameters = Parameters::for_request(&request, settings, subnet, reservation, address.ip);
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let grant = Grant {
         state,
         address,

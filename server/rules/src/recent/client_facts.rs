@@ -1,8 +1,8 @@
 //! The identity of a client, its subnet and its classes, in a fixed number of bytes.
 
-use crate::request::{Findings, RelayOptions};
+use crate::parsed_message::ParsedMessage;
+use crate::request::Findings;
 use replication_ledger::{Class, HardwareAddress, Prefix, Settings, VpnNumber};
-use server_wire::Message;
 use std::hash::{DefaultHasher, Hasher};
 
 /// The room for all identifiers of one client, in octets.
@@ -44,13 +44,14 @@ pub struct ClientFacts {
 }
 
 impl ClientFacts {
-    pub(super) fn new(message: &Message<'_>, findings: Findings, revision: u64) -> ClientFacts {
-        let hardware = HardwareAddress::new(message.header.htype, message.header.chaddr());
-        let information = message.relay_agent_information();
-        let relay = information.map(RelayOptions::from_information).unwrap_or_default();
-        let client_id = message.client_identifier();
+    pub(super) fn new(
+        parsed: &ParsedMessage<'_>,
+        findings: Findings,
+        revision: u64,
+    ) -> ClientFacts {
+        let ParsedMessage { hardware, client_id, ref relay, .. } = *parsed;
         let identifiers = Identifiers::new([
-            client_id.map(|identifier| identifier.as_octets()).unwrap_or_default(),
+            client_id.unwrap_or_default(),
             relay.circuit_id.unwrap_or_default(),
             relay.remote_id.unwrap_or_default(),
             relay.subscriber_id.unwrap_or_default(),

@@ -2,8 +2,9 @@
 
 use super::client_facts::ClientFacts;
 use crate::intent::DropReason;
+use crate::parsed_message::{ParsedMessage, hash_identifiers};
 use crate::request::Findings;
-use server_wire::{Message, MessageType, Op};
+use server_wire::{MessageType, Op};
 use std::hash::{BuildHasher, RandomState};
 use std::net::Ipv4Addr;
 
@@ -38,28 +39,28 @@ impl ClientMessage {
     /// identity of one. `at_millis` counts from any fixed moment.
     #[inline]
     pub fn new(
-        message: &Message<'_>,
+        parsed: &ParsedMessage<'_>,
         findings: Findings,
         revision: u64,
         at_millis: u64,
         keys: &RandomState,
     ) -> Option<ClientMessage> {
         use MessageType::{Decline, Discover, Inform, Release, Request};
+        let ParsedMessage { message, client_id, .. } = *parsed;
         let label = match message.message_type() {
             Some(known @ (Discover | Request | Decline | Release | Inform)) => known.as_str(),
             None if message.is_bootp() => ClientMessage::BOOTP,
             _ => return None,
         };
         let header = &message.header;
-        let client_id = message.client_identifier().map(|identifier| identifier.as_octets());
         if header.op != Op::BootRequest || (header.chaddr().is_empty() && client_id.is_none()) {
             return None;
         }
         let named = Some(header.ciaddr).filter(|ciaddr| !ciaddr.is_unspecified());
         let named = named.or_else(|| message.requested_ip_address());
         Some(ClientMessage {
-            client: keys.hash_one((header.chaddr(), client_id)),
-            facts: ClientFacts::new(message, findings, revision),
+            client: hash_identifiers(keys, [Some(header.chaddr()), client_id]),
+            facts: ClientFacts::new(parsed, findings, revision),
             at_millis,
             relay: header.giaddr,
             address: named.unwrap_or(Ipv4Addr::UNSPECIFIED),

@@ -22,7 +22,7 @@ impl Fixture {
         self.now += 1000;
         let octets = ask.encode();
         let message = Message::decode(&octets).expect("tests write messages correctly");
-        ClientMessage::new(&message, findings, 1, self.now, &self.keys)
+        ClientMessage::new(&crate::ParsedMessage::new(&message), findings, 1, self.now, &self.keys)
     }
 
     fn drop(&mut self, ask: &Ask, reason: DropReason) {
