@@ -7,6 +7,7 @@
 # NETWORK, a whole one; LAST=10.31.255.0 (the first address is 10.16.1.0); PERMITTED, who may send
 # leasequeries. A member.toml that is there stays as it is.
 # More verbs:
+#   unformed                starts members that belong to no cluster yet
 #   admin NAME ARGUMENT...  runs one command of the binary against that member
 #   metrics NAME            prints its metrics
 #   replace NAME ID         joins a member with an empty disk and this new id in the place of one that
@@ -148,6 +149,7 @@ replace() {
 }
 
 case "${1:-}" in
+  unformed) start_all && for name in $(names); do wait_alive "$name"; done ;;
   admin) admin "${@:2}" ;;
   metrics) metrics "$2" ;;
   replace) replace "$2" "$3" ;;

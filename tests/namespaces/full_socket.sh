@@ -1,0 +1,52 @@
+#!/usr/bin/env bash
+# full_socket.sh: a server's link takes fewer DHCPACKs than the server commits, until its socket is full.
+#
+# Usage: full_socket.sh
+# Checks: the log still commits, although its thread sends the DHCPACKs; when the link is quick again,
+# the server sends all of them.
+# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: release/ in the target folder;
+# KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
+# (not root, no namespaces: it says so); 1 a check failed.
+set -euo pipefail
+cd "$(dirname "$0")"
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhsock$$ MODE=single
+LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
+CLIENTS=2000
+
+SUITE="full socket"
+# shellcheck source=clients.sh
+. ./clients.sh
+server() { servers/leasehold.sh "$@"; }
+story() { tail -n 10 "$STATE"/*.out "$WORK/errors"; }
+prepare_lab full-socket memory
+./lab.sh up
+server fresh
+
+load() { inside load "$LOAD_BIN" run --relay 10.16.0.2:67 --server 192.0.2.1:67 --count $CLIENTS "$@"; }
+renew() { load --work renew --leases "$WORK/acks" --rate 5000 --linger 100ms; }
+link_rate() { inside server1 tc qdisc replace dev eth0 root tbf rate "$1" burst 64k limit 100m; }
+# metric PATTERN: the sum of all series that match
+metric() { server metrics server1 | awk "/^leasehold_$1/"' { sum += $NF } END { print sum + 0 }'; }
+renew_until_full() {
+  renew
+  inside server1 nstat -asz UdpSndbufErrors | awk '/Udp/ { exit !$2 }'
+}
+acks_sent() { metric 'dhcp_messages_total.*"ack"'; }
+commits_after() { [ "$(metric raft_applied_index)" -gt "$1" ]; }
+all_answered() { [ "$(acks_sent)" = "$(metric 'dhcp_messages_total.*"request"')" ]; }
+
+check "clients get leases" load --acks "$WORK/acks"
+# ARP would wait in the same queue.
+inside server1 ip neigh replace 192.0.2.21 dev eth0 lladdr "$(inside load cat /sys/class/net/eth0/address)"
+inside load ip neigh replace 192.0.2.1 dev eth0 lladdr "$(inside server1 cat /sys/class/net/eth0/address)"
+link_rate 8kbit || skip "this kernel cannot limit the rate of a link"
+check "renewals fill the socket" within 120 renew_until_full
+index=$(metric raft_applied_index)
+renew >/dev/null
+check "the log still commits" within 10 commits_after "$index"
+check "DHCPACKs wait" test "$(metric dhcp_acks_pending)" -gt 0
+before=$(acks_sent)
+link_rate 1gbit
+check "with a quick link, each request gets its DHCPACK" within 30 all_answered
+check "some of them only now" test "$(acks_sent)" -gt "$before"
