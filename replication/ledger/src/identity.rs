@@ -1,6 +1,7 @@
 //! The identities of members and of clients.
 
 use crate::Octets;
+use crate::short_octets::ShortOctets;
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
@@ -113,7 +114,7 @@ impl fmt::Display for HardwareAddress {
 /// The identity of a client: its client identifier if it sent one, else htype and chaddr ([H-29],
 /// RFC 2131 §4.2). It is opaque and compared octet by octet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct ClientKey(Octets);
+pub struct ClientKey(ShortOctets);
 
 const BY_HARDWARE: u8 = 0;
 const BY_IDENTIFIER: u8 = 1;
@@ -121,12 +122,12 @@ const BY_IDENTIFIER: u8 = 1;
 impl ClientKey {
     /// The key of a client that sent option 61: the whole value of the option.
     pub fn from_identifier(identifier: &[u8]) -> ClientKey {
-        ClientKey(Octets::joined(&[BY_IDENTIFIER], identifier))
+        ClientKey(ShortOctets::joined(&[BY_IDENTIFIER], identifier))
     }
 
     /// The key of a client that sent no option 61.
     pub fn from_hardware(hardware: &HardwareAddress) -> ClientKey {
-        ClientKey(Octets::joined(&[BY_HARDWARE, hardware.htype], hardware.octets()))
+        ClientKey(ShortOctets::joined(&[BY_HARDWARE, hardware.htype], hardware.octets()))
     }
 
     /// The client identifier, if the key is made from one.
@@ -145,7 +146,7 @@ impl ClientKey {
 
 impl fmt::Debug for ClientKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.0)
+        write!(f, "{}", Octets::from(self.octets()))
     }
 }
 

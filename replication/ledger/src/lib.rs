@@ -55,6 +55,7 @@ mod reserved;
 mod reuse;
 mod revisions;
 mod settings;
+mod short_octets;
 mod stable_hash;
 mod version;
 pub mod view;
