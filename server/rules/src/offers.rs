@@ -17,7 +17,7 @@ use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::parsed_message::RelayOptions;
 use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange};
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
 
 /// The time after which a proposal to disown a range is either in the ledger or given up.
@@ -46,7 +46,7 @@ pub struct Offers {
     by_address: BTreeMap<VpnAddress, Offer>,
     /// A client has one offer in each VPN. Two devices in different VPNs may have the same
     /// identifier.
-    by_client: HashMap<(VpnNumber, ClientKey), VpnAddress>,
+    by_client: BTreeMap<(VpnNumber, ClientKey), VpnAddress>,
     /// Addresses in the order in which their offers end. If an offer was renewed or dropped
     /// meanwhile, the time differs.
     ending: VecDeque<(Timestamp, VpnAddress)>,
