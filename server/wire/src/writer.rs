@@ -106,7 +106,7 @@ impl<'b> MessageWriter<'b> {
     /// contents of `buffer`. The limit is at least 300 octets: RFC 1542 section 2.1 permits readers
     /// to discard shorter messages, and RFC 2131 section 2 requires every client to accept longer
     /// ones. Until [`header`](Self::header) is called, the fields are those of a reply with zeros.
-    #[inline]
+    #[inline(always)]
     pub fn new(buffer: &'b mut Vec<u8>, len_max: usize) -> Self {
         let base = buffer.len();
         buffer.resize(base + HEADER_LEN, 0);
@@ -149,7 +149,7 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Writes the fixed fields.
-    #[inline]
+    #[inline(always)]
     pub fn header(&mut self, header: &Header) {
         let chaddr_len = header.chaddr().len() as u8;
         let out = &mut self.buffer[self.base..self.base + SNAME_OFFSET];
@@ -287,7 +287,7 @@ impl<'b> MessageWriter<'b> {
     }
 
     /// Ends the message and pads it to 300 octets.
-    #[inline]
+    #[inline(always)]
     pub fn finish(mut self) -> Written<'b> {
         if !self.without_options {
             self.finish_options();
@@ -321,7 +321,7 @@ impl<'b> MessageWriter<'b> {
         self.without_options = true;
     }
 
-    #[inline]
+    #[inline(always)]
     fn finish_options(&mut self) {
         let fields = [(&self.file, OVERLOAD_FILE), (&self.sname, OVERLOAD_SNAME)];
         let mut overload = 0;

@@ -167,7 +167,7 @@ pub(crate) fn is_leased(binding: &Binding, now: Timestamp) -> bool {
 /// Writes this option of the binding if it has a value. `finish` returns the options that do not
 /// fit. Option 82 comes last in a message, but must be written first here, so that the others leave
 /// room for it.
-#[inline]
+#[inline(always)]
 pub(crate) fn write_option<'b>(
     writer: &mut MessageWriter<'b>,
     options: &BindingOptions<'b>,

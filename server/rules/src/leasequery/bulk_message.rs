@@ -218,7 +218,8 @@ impl Heading {
     }
 }
 
-#[inline]
+// Otherwise the large writer is copied for each message.
+#[inline(always)]
 fn begin<'b>(buffer: &'b mut Vec<u8>, header: &Header) -> MessageWriter<'b> {
     let mut writer =
         MessageWriter::new(buffer, MESSAGE_LEN_MAX).without_padding().without_overload();
