@@ -19,7 +19,7 @@ use replication_ledger::{
     ClientKey, Event, EventId, HardwareAddress, Holding, Timestamp, Version, VpnAddress,
     relay_sub_option,
 };
-use rocksdb::{DB, DBCompressionType, Direction, IteratorMode, WriteBatch, WriteOptions};
+use rocksdb::{DB, DBCompressionType, WriteBatch, WriteOptions};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -219,22 +219,21 @@ impl History {
         let unreadable = |source| StorageError::read(DATABASE, "a holding", source);
         let mut found = Vec::new();
         let mut day = day_of(from);
+        // One iterator serves all days, because it keeps the blocks that it has read last.
+        let mut entries = self.db.raw_iterator();
         while found.len() < limit {
             // Days without records are passed over.
-            let next = self.db.iterator(IteratorMode::From(&day.to_be_bytes(), Direction::Forward));
-            let Some(next) = next.map(|entry| entry.map_err(unreadable)).next().transpose()? else {
-                break;
-            };
-            let Some((present, _)) = next.0.split_first_chunk() else { break };
+            entries.seek(day.to_be_bytes());
+            entries.status().map_err(unreadable)?;
+            let Some(present) = entries.key().and_then(<[u8]>::first_chunk) else { break };
             if *present == COMPLETE_SINCE {
                 break;
             }
             day = u16::from_be_bytes(*present);
             let prefix = [&day.to_be_bytes()[..], &key.prefix()].concat();
-            let mode = IteratorMode::From(&prefix, Direction::Forward);
             let before_day = found.len();
-            for entry in self.db.iterator(mode) {
-                let (name, value) = entry.map_err(unreadable)?;
+            entries.seek(&prefix);
+            while let Some((name, value)) = entries.item() {
                 let Some(rest) = name.strip_prefix(&prefix[..]) else { break };
                 let record = match key {
                     HistoryKey::Address(_) => Some(value.to_vec()),
@@ -243,12 +242,14 @@ impl History {
                         self.db.get(record).map_err(unreadable)?
                     }
                 };
+                entries.next();
                 let Some(record) = record else { continue };
                 let holding = encoding::decode_holding(&record)?;
                 if key.matches(&holding) && holding.end >= from {
                     found.push(holding);
                 }
             }
+            entries.status().map_err(unreadable)?;
             found[before_day..].sort_by_key(|holding| (holding.end, holding.begin));
             day += 1;
         }
