@@ -6,9 +6,9 @@
 use crate::events;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The descriptors of both databases, including those that RocksDB does not count in
+/// The descriptors of the three databases, including those that RocksDB does not count in
 /// `max_open_files`.
-const STORAGE: u64 = 2 * (storage::OPEN_FILES_MAX as u64 + 32);
+const STORAGE: u64 = 3 * (storage::OPEN_FILES_MAX as u64 + 32);
 /// The connections of other members.
 const PEERS: u64 = 128;
 /// Sockets, log files and everything else.
@@ -57,7 +57,7 @@ mod tests {
     fn the_admin_port_gets_what_the_others_leave() {
         assert_eq!(divide(u64::MAX), (ADMIN_NETWORK, 0));
         assert_eq!(divide(1024), (ADMIN_NETWORK, 0), "the usual limit suffices");
-        assert_eq!(divide(800), (111, 113));
-        assert_eq!(divide(100), (ADMIN_NETWORK_MIN, 813));
+        assert_eq!(divide(800), (95, 129));
+        assert_eq!(divide(100), (ADMIN_NETWORK_MIN, 829));
     }
 }

@@ -5,7 +5,7 @@
 
 /// The most table files that each database keeps open. Others are closed, and opened again when
 /// they are read. RocksDB has some more files open that it does not count here.
-pub const OPEN_FILES_MAX: i32 = 200;
+pub const OPEN_FILES_MAX: i32 = 128;
 
 /// Returns the options that all three databases have.
 pub(crate) fn common_options() -> rocksdb::Options {
@@ -31,7 +31,7 @@ pub(crate) fn block_options() -> rocksdb::BlockBasedOptions {
 /// Makes compactions rare, for keys that come in no order and are seldom read. Each compaction of
 /// such keys rewrites all older files of a level, however few keys are new.
 pub(crate) fn compact_rarely(options: &mut rocksdb::Options) {
-    const FILES_EACH: i32 = 24;
+    const FILES_EACH: i32 = 16;
     options.set_level_zero_file_num_compaction_trigger(FILES_EACH);
     options.set_level_zero_slowdown_writes_trigger(3 * FILES_EACH);
     options.set_level_zero_stop_writes_trigger(4 * FILES_EACH);
