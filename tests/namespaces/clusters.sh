@@ -58,7 +58,7 @@ is_listed() { relay ask list | grep "^$(address_of "$1") .* leased"; }
 has_lease() { server leases "$1" | grep "^$(address_of "$2") "; }
 is_found() {
   inside load "$LEASEHOLD_BIN" leasequery --server 192.0.2.1 --server 192.0.2.2 \
-    --mac "$(inside "$1" cat /sys/class/net/eth0/address)" | grep -F "$(address_of "$1")"
+    --mac "$(inside "$1" cat /sys/class/net/eth0/address)" | grep -wF "$(address_of "$1")"
 }
 restart() { # VERB of relay.sh, for what is lost
   relay stop
@@ -74,7 +74,7 @@ for number in 1 2; do
   check "cluster $number has its lease" has_lease "server$number" "client$number"
   check "a requestor that asks both clusters finds it" is_found "client$number"
 done
-inside client3 ip addr add 10.16.1.200/12 dev eth0
+inside client3 ip addr add 10.16.2.200/12 dev eth0
 inside client3 ip route add default via "${GATEWAY[1]}"
 
 restart forget
@@ -83,6 +83,7 @@ for place in client1 client2; do
   check "and lets it pass" within 5 passes $place
 done
 check "a host without a lease does not pass" refused client3
+check "because the concentrator refuses it" within 5 eval "relay ask list --refused | grep -wF 10.16.2.200"
 
 server kill server2
 restart reboot

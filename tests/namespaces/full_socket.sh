@@ -33,8 +33,13 @@ renew_until_full() {
   inside server1 nstat -asz UdpSndbufErrors | awk '/Udp/ { exit !$2 }'
 }
 acks_sent() { metric 'dhcp_messages_total.*"ack"'; }
-commits_after() { [ "$(metric raft_applied_index)" -gt "$1" ]; }
-all_answered() { [ "$(acks_sent)" = "$(metric 'dhcp_messages_total.*"request"')" ]; }
+commits() {
+  local before
+  before=$(metric raft_applied_index)
+  renew
+  [ "$(metric raft_applied_index)" -gt "$before" ]
+}
+all_sent() { server metrics server1 | grep '^leasehold_dhcp_acks_pending 0$'; }
 
 check "clients get leases" load --acks "$WORK/acks"
 # ARP would wait in the same queue.
@@ -42,11 +47,9 @@ inside server1 ip neigh replace 192.0.2.21 dev eth0 lladdr "$(inside load cat /s
 inside load ip neigh replace 192.0.2.1 dev eth0 lladdr "$(inside server1 cat /sys/class/net/eth0/address)"
 link_rate 8kbit || skip "this kernel cannot limit the rate of a link"
 check "renewals fill the socket" within 120 renew_until_full
-index=$(metric raft_applied_index)
-renew >/dev/null
-check "the log still commits" within 10 commits_after "$index"
-check "DHCPACKs wait" test "$(metric dhcp_acks_pending)" -gt 0
-before=$(acks_sent)
+for round in 1 2; do check "the log still commits ($round)" within 10 commits; done
+sent=$(acks_sent) pending=$(metric dhcp_acks_pending)
+check "DHCPACKs wait" test "$pending" -gt $CLIENTS
 link_rate 1gbit
-check "with a quick link, each request gets its DHCPACK" within 30 all_answered
-check "some of them only now" test "$(acks_sent)" -gt "$before"
+check "with a quick link, none waits" within 30 all_sent
+check "all of them were sent" test "$(acks_sent)" -ge $((sent + pending))
