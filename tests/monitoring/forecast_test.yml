@@ -1,6 +1,8 @@
 # Days of use of a subnet, which the suite with real members cannot wait for.
 rule_files: [../../ops/deploy/alerts.yml]
 evaluation_interval: 1h
+# Otherwise the order is random, and a group may not see what an earlier one records.
+group_eval_order: [leasehold-subnets, leasehold, leasehold-forecast, leasehold-relay]
 
 tests:
   # 12 hours have 144 values.

@@ -2,6 +2,8 @@
 # `promtool test rules` reads it (tests/run.sh monitoring).
 rule_files: [../../ops/deploy/alerts.yml]
 evaluation_interval: 1m
+# Otherwise the order is random, and a group may not see what an earlier one records.
+group_eval_order: [leasehold-subnets, leasehold, leasehold-forecast, leasehold-relay]
 
 tests:
   - name: a member that starts again at once disturbs nobody
