@@ -156,7 +156,7 @@ pub fn run<P: LeaseBackend>(
 
 impl PacketThreads {
     /// Stops receiving, then waits for pending outcomes and sends their replies. That takes at most
-    /// [`STOP_WAIT_MAX`](crate::limits::STOP_WAIT_MAX).
+    /// [`STOP_WAIT_MAX`](crate::limits::STOP_WAIT_MAX), unless a socket stays full.
     pub fn stop(mut self) {
         self.join();
     }
