@@ -72,8 +72,9 @@ pub const PROBE_TICK: Duration = Duration::from_millis(5);
 /// The time for which a stopping member waits for the outcomes of its promises.
 pub const STOP_WAIT_MAX: Duration = Duration::from_secs(3);
 
-/// Octets of answers that one leasequery connection holds until its requestor takes them.
-pub const LEASEQUERY_CHUNK_LEN: usize = 64 << 10;
+/// Octets of answers that one leasequery connection holds until its requestor takes them. The last
+/// message may exceed them. With it, they still fit into one of the kernel's packets of 64 KiB.
+pub const LEASEQUERY_CHUNK_LEN: usize = 62 << 10;
 
 /// Octets that are read from a leasequery connection at a time.
 pub const LEASEQUERY_INPUT_LEN: usize = 2048;
