@@ -471,8 +471,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "CircuitNamesClient",
         breaks: "AV-I2, row 11: without a quorum, a reservation by circuit goes to whoever asks",
         file: "replication/member/src/isolated.rs",
-        text: "key.is_some_and(|key| key.names_client(&bind.client, &bind.hardware));",
-        by: "key.is_some();",
+        text: "if is_one_client {",
+        by: "if is_one_client || key.is_some() {",
         noticed: Noticed::Test(&[
             "--package",
             "replication-member",
