@@ -205,6 +205,14 @@ pub(crate) struct Absent {
     pub(crate) reason: String,
 }
 
+impl Absent {
+    /// Prints why a measurement has failed, and returns the reason.
+    pub(crate) fn failed(name: &'static str, error: &anyhow::Error) -> Absent {
+        eprintln!("leasehold-bench: {name}: {error:#}");
+        Absent { name, reason: format!("{error:#}") }
+    }
+}
+
 fn on_path(program: &str) -> bool {
     ["/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin", "/sbin"]
         .iter()
@@ -245,8 +253,8 @@ impl Lab {
     }
 
     /// Makes further namespaces, in which another case can run at the same time.
-    pub(crate) fn second(&self) -> Result<Self> {
-        Lab::named(format!("{}2", self.name), &self.state)
+    pub(crate) fn further(&self, number: usize) -> Result<Self> {
+        Lab::named(format!("{}-{number}", self.name), &self.state)
     }
 
     fn named(name: String, state: &Path) -> Result<Self> {

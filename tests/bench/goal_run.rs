@@ -9,7 +9,7 @@ use crate::case::{Absent, Case, KEA3, Lab, NULL_SERVER, PAIR, SINGLE, WITNESS};
 use crate::goals::{Figure, Goals, PARTS, Part, QUERY_KEA3, Quantity, Source};
 use crate::leasequery::{self, Queried};
 use crate::measure::{self, Measure};
-use crate::{history, new_member, slow_disk};
+use crate::{history, new_member, slow_disk, turns};
 
 const MIB: f64 = (1 << 20) as f64;
 
@@ -18,6 +18,8 @@ const MIB: f64 = (1 << 20) as f64;
 pub(crate) struct Scale {
     pub(crate) rounds: u32,
     pub(crate) duration: Duration,
+    /// The number of turns into which a load is divided if servers are compared.
+    pub(crate) turns: u32,
     pub(crate) bindings: u32,
     /// The number of bindings for the goals about 5,000,000 bindings.
     pub(crate) more_bindings: u32,
@@ -26,31 +28,18 @@ pub(crate) struct Scale {
 impl Goals {
     /// Measures the figures of all chosen goals. If one measurement fails, its reason is recorded,
     /// and the others continue.
-    pub(crate) fn measure(&mut self, lab: &Lab, cases: &[Case], scale: Scale) {
-        let loads: Vec<(&Case, Vec<Measure>)> = cases
-            .iter()
-            .map(|case| (case, self.loads_of(case.name)))
-            .filter(|(_, loads)| !loads.is_empty())
-            .collect();
-        for round in 0..scale.rounds as usize {
-            for (case, loads) in measure::rotated(&loads, round) {
-                let done = measure::round(lab, case, loads, scale.duration, &mut self.samples);
-                if let Err(error) = done {
-                    self.failed(case.name, &error);
-                }
-            }
-        }
+    pub(crate) fn measure(&mut self, lab: &Lab, cases: &[Case], scale: Scale) -> Result<()> {
+        let loads: Vec<_> = cases.iter().map(|case| (case, self.loads_of(case.name))).collect();
+        let compared = turns::compare(lab, &loads, scale)?;
+        self.samples = compared.samples;
+        self.absent.extend(compared.failed);
         for part in PARTS {
             let is_chosen = self.chosen.iter().any(|goal| goal.source.is_part(part));
             if is_chosen && let Err(error) = self.measure_part(lab, cases, part, scale) {
-                self.failed(part.name(), &error);
+                self.absent.push(Absent::failed(part.name(), &error));
             }
         }
-    }
-
-    fn failed(&mut self, name: &'static str, error: &anyhow::Error) {
-        eprintln!("leasehold-bench: {name}: {error:#}");
-        self.absent.push(Absent { name, reason: format!("{error:#}") });
+        Ok(())
     }
 
     /// Returns the loads for a case, in their order.
@@ -74,7 +63,7 @@ impl Goals {
             let found = cases.iter().find(|case| case.name == name);
             found.with_context(|| format!("{name} is missing"))
         };
-        let Scale { rounds, duration, bindings, more_bindings } = scale;
+        let Scale { rounds, duration, bindings, more_bindings, .. } = scale;
         let figures = match part {
             Part::SlowDisk => {
                 let measured = slow_disk::measure(lab, case(PAIR)?, duration, rounds)?;
@@ -94,7 +83,7 @@ impl Goals {
                 if case(KEA3).is_ok() {
                     match ask(KEA3) {
                         Ok(kea3) => figures.push((QUERY_KEA3, over(&ours, &kea3))),
-                        Err(error) => self.failed(KEA3, &error),
+                        Err(error) => self.absent.push(Absent::failed(KEA3, &error)),
                     }
                 }
                 figures
@@ -135,7 +124,7 @@ impl Goals {
                 vec![("history", worst.context("no message was measured")?)]
             }
             Part::NewMember => {
-                let joined = new_member::measure(lab, case(WITNESS)?, bindings, duration)?;
+                let joined = new_member::measure(lab, case(WITNESS)?, bindings, duration, rounds)?;
                 let rates = Figure::quotient(joined.during.rate, joined.before.rate, "/s");
                 let generator_us = joined.during.cpu_seconds * 1e6 / joined.during.done as f64;
                 vec![

@@ -479,6 +479,7 @@ mod tests {
 
     fn sample(case: &'static str, rate: f64) -> Sample {
         Sample {
+            done: rate,
             case,
             measure: Measure::Dora64,
             rate,

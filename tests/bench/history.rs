@@ -63,7 +63,7 @@ pub(crate) fn measure(
     fs::write(&limits, LIMITS).context("limits.toml")?;
     let limits = limits.display().to_string();
     let settings = [("NETWORK_MORE", limits.as_str())];
-    let (old_lab, old_case) = (lab.second()?, case.named("leasehold-single-year"));
+    let (old_lab, old_case) = (lab.further(0)?, case.named("leasehold-single-year"));
     let old = old_lab.start_with(&old_case, &settings)?;
     come_and_go(&old_lab, &old_case, &old, former_clients, &[])?;
     come_and_go(&old_lab, &old_case, &old, former_clients / SHARE_OF_LINE, &ONE_LINE)?;

@@ -1,6 +1,6 @@
 //! `leasehold-bench`: measures our server and others with the same work, in the same run.
 //!
-//! Every server runs in the same network namespaces (`tests/namespaces`) and gets the same load
+//! Every server runs in equal network namespaces (`tests/namespaces`) and gets the same load
 //! from the same generator. It is started afresh for each round, and the servers take turns. So the
 //! machine's other work disturbs all of them alike. All servers and the generator share the cores:
 //! a pair would be faster on two hosts.
@@ -20,6 +20,7 @@ mod relaying;
 mod report;
 mod scale;
 mod slow_disk;
+mod turns;
 
 use std::fmt::Write;
 use std::path::PathBuf;
@@ -52,6 +53,10 @@ struct Options {
     /// How long each load lasts
     #[arg(long, default_value = "5s", value_parser = parse_duration)]
     duration: Duration,
+
+    /// Into how many turns a load is divided if servers are compared
+    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=40))]
+    turns: u32,
 
     /// Run only the cases whose name contains one of these; may be repeated
     #[arg(long)]
@@ -125,6 +130,13 @@ struct Options {
     output: Option<PathBuf>,
 }
 
+impl Options {
+    fn scale(&self) -> Scale {
+        let Options { rounds, duration, turns, bindings, .. } = *self;
+        Scale { rounds, duration, turns, bindings, more_bindings: self.goals.more_bindings }
+    }
+}
+
 fn main() -> ExitCode {
     match run(&Options::parse()) {
         Ok(()) => ExitCode::SUCCESS,
@@ -153,16 +165,8 @@ fn run(options: &Options) -> Result<()> {
         .into_iter()
         .filter(|measure| wanted(measure.name(), &options.measure))
         .collect();
-    let mut samples = Vec::new();
-    let rounds = if measures.is_empty() { 0 } else { options.rounds };
-    for round in 0..rounds {
-        for case in measure::rotated(&chosen, round as usize) {
-            let done = measure::round(&lab, case, &measures, options.duration, &mut samples);
-            if let Err(error) = done {
-                eprintln!("leasehold-bench: {}: {error:#}", case.name);
-            }
-        }
-    }
+    let loads: Vec<_> = chosen.iter().map(|case| (*case, measures.clone())).collect();
+    let samples = turns::compare(&lab, &loads, options.scale())?.samples;
     let mut loaded = Vec::new();
     if options.bindings > 0 {
         for case in cases.iter().filter(|case| options.bindings_of.iter().any(|n| n == case.name)) {
@@ -261,13 +265,7 @@ fn measure_goals(options: &Options, names: &[String]) -> Result<()> {
     let lab = Lab::up(&options.state)?;
     let (cases, absent) = case::all(&lab)?;
     goals.absent = absent;
-    let scale = Scale {
-        rounds: options.rounds,
-        duration: options.duration,
-        bindings: options.bindings,
-        more_bindings: options.goals.more_bindings,
-    };
-    goals.measure(&lab, &cases, scale);
+    goals.measure(&lab, &cases, options.scale())?;
     drop(lab);
     let (mut text, mut table) = (String::new(), String::new());
     for measure in measure::ALL {
@@ -278,8 +276,9 @@ fn measure_goals(options: &Options, names: &[String]) -> Result<()> {
     // Writing to a String does not fail.
     let _ = writeln!(
         table,
-        "Loads of {} s, {} and {} bindings.\n",
+        "Loads of {} s in {} turns, {} and {} bindings.\n",
         options.duration.as_secs_f64(),
+        options.turns,
         report::thousands(bindings),
         report::thousands(more)
     );

@@ -3,7 +3,6 @@
 //! The generator shares the cores with the servers, so its own processor time is measured, too.
 
 use std::fs;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -93,15 +92,16 @@ impl Measure {
         }
     }
 
-    fn arguments(self, leases: &Path) -> Vec<String> {
+    /// Returns the arguments of the generator.
+    pub(crate) fn arguments(self, running: &RunningCase<'_>, turn: u32) -> Vec<String> {
         let text = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
-        let leases = leases.display().to_string();
+        let leases = running.file(&format!("acks-{turn}")).display().to_string();
+        // Each load has client numbers of its own, so that the server does not know its clients.
+        let from = |first: u32| format!("--first-client={}", first + turn * 10_000_000);
         match self {
-            // Each load has client numbers of its own, so that the server does not know its
-            // clients.
-            Measure::Paced => text(&["--rate", "1000", "--first-client", "900000000"]),
-            Measure::Dora64 => text(&["--outstanding", "64", "--acks", &leases]),
-            Measure::Dora512 => text(&["--outstanding", "512", "--first-client", "500000000"]),
+            Measure::Paced => text(&["--rate", "1000", &from(900_000_000)]),
+            Measure::Dora64 => text(&["--outstanding", "64", "--acks", &leases, &from(0)]),
+            Measure::Dora512 => text(&["--outstanding", "512", &from(500_000_000)]),
             Measure::Renew => text(&["--work", "renew", "--leases", &leases]),
             Measure::QueryIp => text(&["--work", "query-ip", "--leases", &leases]),
             Measure::QueryMac => text(&["--work", "query-mac", "--leases", &leases]),
@@ -113,6 +113,8 @@ impl Measure {
 pub(crate) struct Sample {
     pub(crate) case: &'static str,
     pub(crate) measure: Measure,
+    /// The number of completed exchanges, at least 1.
+    pub(crate) done: f64,
     /// Exchanges per second that were completed.
     pub(crate) rate: f64,
     pub(crate) p50_ms: f64,
@@ -128,35 +130,6 @@ pub(crate) struct Sample {
     pub(crate) duplicates: u64,
 }
 
-/// Returns all items. Each round starts with another one, so that no server always runs first.
-pub(crate) fn rotated<T>(items: &[T], round: usize) -> impl Iterator<Item = &T> {
-    let first = round % items.len().max(1);
-    items[first..].iter().chain(&items[..first])
-}
-
-/// Starts a case and takes each measure that it supports. If one fails, the others are still taken.
-pub(crate) fn round(
-    lab: &Lab,
-    case: &Case,
-    measures: &[Measure],
-    duration: Duration,
-    samples: &mut Vec<Sample>,
-) -> Result<()> {
-    let running = lab.start(case)?;
-    for measure in measures.iter().filter(|measure| case.knows(**measure)) {
-        match take(lab, case, &running, *measure, duration) {
-            Ok(sample) => {
-                eprintln!("{:24} {:20} {:>9.0} /s", case.name, measure.name(), sample.rate);
-                samples.push(sample);
-            }
-            Err(error) => {
-                eprintln!("leasehold-bench: {}: {}: {error:#}", case.name, measure.name());
-            }
-        }
-    }
-    Ok(())
-}
-
 /// Measures one load on a running case.
 pub(crate) fn take(
     lab: &Lab,
@@ -165,7 +138,7 @@ pub(crate) fn take(
     measure: Measure,
     duration: Duration,
 ) -> Result<Sample> {
-    take_with(lab, case, running, measure, &measure.arguments(&running.file("acks")), duration)
+    take_with(lab, case, running, measure, &measure.arguments(running, 0), duration)
 }
 
 /// Like [`take`], with other arguments for the generator.
@@ -199,6 +172,7 @@ pub(crate) fn take_with(
     Ok(Sample {
         case: case.name,
         measure,
+        done,
         rate: number("rate"),
         p50_ms: latency("p50_ms"),
         p99_ms: latency("p99_ms"),
@@ -211,7 +185,7 @@ pub(crate) fn take_with(
 }
 
 /// Returns the processor seconds that all servers of the case have used.
-fn servers_seconds(running: &RunningCase<'_>) -> Result<f64> {
+pub(crate) fn servers_seconds(running: &RunningCase<'_>) -> Result<f64> {
     running.processes()?.iter().map(|(_, id)| process_seconds(*id)).sum()
 }
 

@@ -33,13 +33,28 @@ pub(crate) struct NewMember {
     pub(crate) during: Summary,
 }
 
-/// Loads so many bindings, and replaces a server.
+/// Returns the rates of the round with the median ratio, and the longest time of all rounds.
 pub(crate) fn measure(
     lab: &Lab,
     case: &Case,
     bindings: u32,
     duration: Duration,
+    rounds: u32,
 ) -> Result<NewMember> {
+    let ratio = |joined: &NewMember| joined.during.rate / joined.before.rate;
+    let mut all = Vec::new();
+    for _ in 0..rounds {
+        let joined = replace_server(lab, case, bindings, duration)?;
+        eprintln!("{:24} {:20} {:>9.2}", case.name, "beside a new member", ratio(&joined));
+        all.push(joined);
+    }
+    let caught_up = all.iter().map(|joined| joined.caught_up).max().context("no round")?;
+    all.sort_by(|one, other| ratio(one).total_cmp(&ratio(other)));
+    Ok(NewMember { caught_up, ..all.swap_remove((all.len() - 1) / 2) })
+}
+
+/// Loads so many bindings, and replaces a server.
+fn replace_server(lab: &Lab, case: &Case, bindings: u32, duration: Duration) -> Result<NewMember> {
     // The free addresses of the killed server cannot be promised for a while. So the pool must be
     // large enough for the other server.
     let network = large_network(lab, "")?;
@@ -70,5 +85,8 @@ pub(crate) fn measure(
     let caught_up = caught_up?;
     let held = lab.metric(case, name, "leasehold_addresses", &["state=\"active\""])?;
     ensure!(held >= f64::from(bindings), "the new server has only {held} bindings");
-    Ok(NewMember { caught_up, before, during: during? })
+    let mut during = during?;
+    // A summary has the processor time of this process since its start.
+    during.cpu_seconds -= before.cpu_seconds;
+    Ok(NewMember { caught_up, before, during })
 }

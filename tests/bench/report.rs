@@ -210,6 +210,7 @@ mod tests {
     #[test]
     fn the_median_of_an_even_number_is_between_the_two_in_the_middle() {
         let sample = |rate| Sample {
+            done: rate,
             case: "x",
             measure: Measure::Dora64,
             rate,
