@@ -32,6 +32,7 @@ help:
 	@echo "make demo    build, then run a pair and a witness with clients (DEMO_OPTIONS=...); as root the"
 	@echo "             clients are behind an access concentrator"
 	@echo "make package Debian packages and a container image, in the folder PACKAGES=target/packages"
+	@echo "             (TRAINING=no compiles the server once instead of twice; it is then slower)"
 	@echo "make test    everything that CI runs"
 	@echo "make simulate  the rules of availability under every fault"
 	@echo "             (SIMULATE_STEPS=..., SIMULATE_SEEDS=..., SIMULATE_FIRST=...)"
@@ -66,8 +67,8 @@ demo: build
 
 package: toolchain
 	tests/install-packages.sh build
-	ops/deploy/build.sh --package ops --package server-relay
-	ops/deploy/package.sh $(CARGO_TARGET_DIR)/delivery $(PACKAGES)
+	ops/deploy/build.sh
+	ops/deploy/package.sh $(CARGO_TARGET_DIR)/programs $(PACKAGES)
 
 test: toolchain
 	tests/run.sh

@@ -2,12 +2,13 @@
 # install-packages.sh: installs, from Debian's own packages, what the build and the tests need
 # and this machine lacks. No service of any of them is started.
 #
-# Usage: install-packages.sh [build] [peers] [console] [monitoring]
+# Usage: install-packages.sh [build] [peers] [console] [monitoring] [profiles]
 #        (none named: build and peers)
 #   build  what compiling the workspace needs beside the Rust toolchain (RocksDB: clang, libclang)
 #   monitoring  Prometheus, for the suite of the alerts
 #   peers  what the network-namespace suite and the bench run: DHCP clients, relays and servers
 #          that we did not write, a dissector, and the network tools
+#   profiles  llvm-profdata, for ops/deploy/build.sh
 #   console  the browser that tests the console
 # Run by a user who is not root it uses sudo, and says what to do where there is none.
 # Exit status: 0 everything named is installed, 1 something is missing and could not be had.
@@ -25,6 +26,7 @@ for group in "$@"; do
     build) wanted+=("${BUILD[@]}") ;;
     peers) wanted+=("${PEERS[@]}") ;;
     console) wanted+=("${CONSOLE[@]}") ;;
+    profiles) wanted+=(llvm-19) ;;
     monitoring) wanted+=(prometheus) ;;
     *) sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2; exit 2 ;;
   esac

@@ -10,7 +10,7 @@
 #   monitoring   the alert rules, as Prometheus reads them
 #   conformance  black box by RFC section, one member on loopback
 #   abuse        junk, floods and readers that stop, against one member on loopback
-#   cluster      real processes on loopback, killed and restarted
+#   cluster      real processes on loopback, killed and restarted; the training of `make package`
 #   namespaces   in network namespaces: real DHCP clients, directly and behind a relay agent, and a
 #                dissector; the source guard; the access concentrator, also with two clusters; a disk and a
 #                socket that fill up; the move from ISC dhcpd or Kea to Leasehold, and back. As root
@@ -65,6 +65,9 @@ for part in "$@"; do
       ;;
     conformance | abuse | cluster)
       cargo test --release --workspace --locked --test "$part"
+      if [ "$part" = cluster ]; then
+        "${CARGO_TARGET_DIR:-target}/release/leasehold-training" --clients 4000
+      fi
       ;;
     namespaces | alerts)
       if [ "$(id -u)" = 0 ]; then

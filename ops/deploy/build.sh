@@ -1,18 +1,97 @@
 #!/usr/bin/env bash
-# build.sh: builds programs as they are delivered, optimized across crates, which takes minutes.
+# build.sh: builds `leasehold` and `leasehold-relay` as they are delivered, into programs/ in the
+# target folder.
 #
-# Usage: build.sh CARGO_OPTION...     for instance `--package ops`
-# RocksDB takes longest to compile. If `make build` has compiled it, that library is used.
+# `leasehold` is compiled twice. The first program counts its branches while tests/training gives it
+# work on loopback. The second one is optimized with that profile.
+# Environment:
+#   TRAINING=no    compiles once, without a profile
+#   TRAINING=FILE  compiles once, with the programs/leasehold.profdata of an earlier build. No two
+#                  trainings count exactly alike, so keep that file to repeat a build
+#   LLVM_PROFDATA  the tool that merges profiles; default: that of rustup, or else Debian's
 set -euo pipefail
+fail() { echo "build.sh: $*" >&2; exit 1; }
+case ${TRAINING:=yes} in
+  yes | no) ;;
+  *) TRAINING=$(realpath -qe "$TRAINING") || fail "TRAINING must be yes, no, or a profile's file" ;;
+esac
 cd "$(dirname "$0")/../.."
-target=${CARGO_TARGET_DIR:-target}
-# The folder may also have libraries of other versions, which would not fit the program.
-version=$(sed -n '/^name = "librocksdb-sys"$/{n;s/^version = "\(.*\)"$/\1/p}' Cargo.lock)
-for output in $(ls -t "$target"/release/build/librocksdb-sys-*/output 2>/dev/null); do
-  library=$(cd "${output%/*}" && pwd)/out
-  if grep -qF "/librocksdb-sys-$version" "$output" && [ -e "$library/librocksdb.a" ]; then
-    export ROCKSDB_LIB_DIR=$library ROCKSDB_STATIC=1
-    break
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+host=$(rustc -vV | sed -n 's/^host: //p')
+server=$target/$host/delivery/leasehold
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# RocksDB takes longest to compile, so all builds use the library of the release profile. The folder
+# may also have libraries of other versions, which would not fit the program.
+find_rocksdb() {
+  local version output
+  version=$(sed -n '/^name = "librocksdb-sys"$/{n;s/^version = "\(.*\)"$/\1/p}' Cargo.lock)
+  while read -r output; do
+    if grep -qF "/librocksdb-sys-$version" "$output" && [ -e "${output%put}/librocksdb.a" ]; then
+      export ROCKSDB_LIB_DIR=${output%put} ROCKSDB_STATIC=1
+      return
+    fi
+  done < <(ls -t "$target"/release/build/librocksdb-sys-*/output 2>/dev/null)
+  return 1
+}
+
+# The format of profiles changes with some versions of LLVM. An empty program shows that at once.
+find_profdata() {
+  local advice="Run \`rustup component add llvm-tools\`, or build with TRAINING=no."
+  if [ -z "${LLVM_PROFDATA:-}" ]; then
+    LLVM_PROFDATA=$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata
+    if [ ! -x "$LLVM_PROFDATA" ]; then
+      tests/install-packages.sh profiles || fail "llvm-profdata is missing. $advice"
+      LLVM_PROFDATA=llvm-profdata-19
+    fi
   fi
-done
-exec cargo build --profile delivery --locked "$@"
+  echo 'fn main() {}' | rustc -Cprofile-generate -o "$target/profiles/empty" - &&
+    LLVM_PROFILE_FILE=$work/empty "$target/profiles/empty" &&
+    "$LLVM_PROFDATA" show "$work/empty" >/dev/null ||
+    fail "$LLVM_PROFDATA cannot read the profiles of $(rustc --version). $advice"
+}
+
+# build_server FLAGS. With --target, build scripts and macros do not get the flags.
+build_server() {
+  RUSTFLAGS="${RUSTFLAGS:-} $1" \
+    cargo build --profile delivery --locked --target "$host" --package ops --bin leasehold
+}
+
+checksum() { cat "$@" | sha256sum | cut -c 1-16; }
+
+# Sets TRAINING to a profile. It is used again while the program and its training stay the same.
+train() {
+  local trainer=$target/delivery/leasehold-training
+  cargo build --profile delivery --locked --package tests --bin leasehold-training
+  build_server "-Cprofile-generate --cfg=instrumented"
+  TRAINING=$target/profiles/trained-$(checksum "$server" "$trainer")
+  [ ! -e "$TRAINING" ] || return 0
+  echo "build.sh: training the server, for a minute or two" >&2
+  LEASEHOLD_BIN=$server LLVM_PROFILE_FILE=$work/%m.profraw "$trainer"
+  "$LLVM_PROFDATA" merge --output "$TRAINING.part" "$work"/*.profraw
+  mv "$TRAINING.part" "$TRAINING"
+}
+
+mkdir -p "$target/profiles" "$target/programs"
+# Clones share the target folder, and both builds of the server write the same file.
+exec 9>"$target/programs/.lock"
+flock 9
+[ "$TRAINING" != yes ] || find_profdata
+if [ -z "${ROCKSDB_LIB_DIR:-}" ] && ! find_rocksdb; then
+  cargo build --release --locked --package storage
+  find_rocksdb || fail "librocksdb.a is not in $target/release/build"
+fi
+[ "$TRAINING" != yes ] || train
+if [ "$TRAINING" = no ]; then
+  build_server ""
+  rm -f "$target/programs/leasehold.profdata"
+else
+  # cargo compiles everything again if the name of the profile changes.
+  profile=$target/profiles/$(checksum "$TRAINING").profdata
+  cmp -s "$TRAINING" "$profile" || cp "$TRAINING" "$profile"
+  build_server "-Cprofile-use=$profile"
+  cp "$profile" "$target/programs/leasehold.profdata"
+fi
+cargo build --profile delivery --locked --package server-relay --bin leasehold-relay
+install "$server" "$target/delivery/leasehold-relay" "$target/programs"

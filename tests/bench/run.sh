@@ -2,6 +2,7 @@
 # run.sh: installs the peers if they are missing, builds, and measures our server beside them.
 #
 # Usage: run.sh [OPTION...]     options of leasehold-bench; see `leasehold-bench --help`
+# The programs are those of `make package`; TRAINING=no builds them sooner.
 # Needs root for network namespaces (it uses sudo). All goals take about half an hour.
 # With --goals, or a case whose name begins with "old", an earlier commit of ours is measured, too.
 # The first time, building it takes some minutes. OLD_BIN names a binary of it that exists already.
@@ -38,7 +39,10 @@ build_old_commit() {
 rocksdb_of() { grep -A 1 'name = "librocksdb-sys"' "$1/Cargo.lock"; }
 
 tests/install-packages.sh build peers
-ops/deploy/build.sh --package ops --package server-relay --package tests
+ops/deploy/build.sh
+export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$target/programs/leasehold}
+export RELAY_BIN=${RELAY_BIN:-$target/programs/leasehold-relay}
+cargo build --profile delivery --locked --package tests --bin leasehold-bench --bin leasehold-load
 case " $* " in *" --goals"* | *" old"* | *"=old"*) build_old_commit ;; esac
 bench=$target/delivery/leasehold-bench
 if [ "$(id -u)" = 0 ]; then exec "$bench" "$@"; fi

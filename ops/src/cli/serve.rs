@@ -24,8 +24,9 @@ pub(crate) struct Arguments {
     stop_with_stdin: bool,
 }
 
-/// The timeout for tasks and databases that are still open after a member has stopped.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// The timeout for tasks and databases that are still open after a member has stopped. The
+/// program that is trained runs destructors at its end, so all must be closed by then.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(if cfg!(instrumented) { 30 } else { 1 });
 
 /// Runs the member, and ends the process without the destructors that `exit` runs. Those of RocksDB
 /// wait for the disk, which may hang. They also abort the process if a thread still closes a
@@ -38,6 +39,10 @@ pub(crate) fn run(arguments: Arguments) -> ! {
             1
         }
     };
+    // In the training of `make package`, one of those destructors writes the profile.
+    if cfg!(instrumented) {
+        std::process::exit(status)
+    }
     signal_hook::low_level::exit(status)
 }
 
