@@ -3,6 +3,7 @@
 //! The generator shares the cores with the servers, so its own processor time is measured, too.
 
 use std::fs;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -92,16 +93,24 @@ impl Measure {
         }
     }
 
+    /// Returns the file with the DHCPACKs that a turn writes, or whose leases it uses.
+    pub(crate) fn acks(self, running: &RunningCase<'_>, turn: u32) -> PathBuf {
+        let writer = if self.uses_leases() { Measure::Dora64 } else { self };
+        running.file(&format!("acks-{}-{turn}", writer.name()))
+    }
+
     /// Returns the arguments of the generator.
     pub(crate) fn arguments(self, running: &RunningCase<'_>, turn: u32) -> Vec<String> {
         let text = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
-        let leases = running.file(&format!("acks-{turn}")).display().to_string();
+        let leases = self.acks(running, turn).display().to_string();
         // Each load has client numbers of its own, so that the server does not know its clients.
         let from = |first: u32| format!("--first-client={}", first + turn * 10_000_000);
         match self {
             Measure::Paced => text(&["--rate", "1000", &from(900_000_000)]),
             Measure::Dora64 => text(&["--outstanding", "64", "--acks", &leases, &from(0)]),
-            Measure::Dora512 => text(&["--outstanding", "512", &from(500_000_000)]),
+            Measure::Dora512 => {
+                text(&["--outstanding", "512", "--acks", &leases, &from(500_000_000)])
+            }
             Measure::Renew => text(&["--work", "renew", "--leases", &leases]),
             Measure::QueryIp => text(&["--work", "query-ip", "--leases", &leases]),
             Measure::QueryMac => text(&["--work", "query-mac", "--leases", &leases]),

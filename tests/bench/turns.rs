@@ -5,6 +5,10 @@
 //! of its own, and only one has a load. Some work is done after a load, such as compactions. So a
 //! server's processor time also counts while it waits for its next turn.
 
+use std::collections::HashSet;
+use std::net::Ipv4Addr;
+
+use ::tests::load::read_acks;
 use anyhow::{Context, Result};
 
 use crate::case::{Absent, Case, Lab, RunningCase};
@@ -77,7 +81,15 @@ impl Compared {
         for (Contender { case, running, .. }, before, samples) in taken {
             let sample = before.and_then(|before| {
                 let samples = samples.into_iter().collect::<Result<Vec<_>>>()?;
-                Ok(joined(&samples, servers_seconds(running)? - before))
+                let mut sample = joined(&samples, servers_seconds(running)? - before);
+                if matches!(measure, Measure::Dora64 | Measure::Dora512) {
+                    let given = (0..turns).map(|turn| {
+                        let acks = read_acks(&measure.acks(running, turn))?;
+                        Ok(acks.iter().map(|ack| ack.address).collect())
+                    });
+                    sample.duplicates += given_again(&given.collect::<Result<Vec<_>>>()?);
+                }
+                Ok(sample)
             });
             match sample.context(measure.name()) {
                 Ok(sample) => {
@@ -106,5 +118,24 @@ fn joined(turns: &[Sample], server_seconds: f64) -> Sample {
         other_percent: mean(|turn| turn.other_percent),
         duplicates: turns.iter().map(|turn| turn.duplicates).sum(),
         ..turns[0]
+    }
+}
+
+/// Counts the addresses that a client of an earlier turn has, too. The generator finds only the
+/// duplicates within its own turn.
+fn given_again(turns: &[HashSet<Ipv4Addr>]) -> u64 {
+    let mut given = HashSet::new();
+    turns.iter().flatten().filter(|address| !given.insert(**address)).count() as u64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_of_an_earlier_turn_is_a_duplicate() {
+        let turns = [[1, 2], [3, 4], [5, 1]].map(|turn| turn.map(Ipv4Addr::from_bits).into());
+        assert_eq!(given_again(&turns[..2]), 0);
+        assert_eq!(given_again(&turns), 1);
     }
 }
