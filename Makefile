@@ -32,7 +32,7 @@ help:
 	@echo "make demo    build, then run a pair and a witness with clients (DEMO_OPTIONS=...); as root the"
 	@echo "             clients are behind an access concentrator"
 	@echo "make package Debian packages and a container image, in the folder PACKAGES=target/packages"
-	@echo "             (TRAINING=no compiles the server once instead of twice; it is then slower)"
+	@echo "             (TRAINING=no compiles once instead of twice, and gives a slower server)"
 	@echo "make test    everything that CI runs"
 	@echo "make simulate  the rules of availability under every fault"
 	@echo "             (SIMULATE_STEPS=..., SIMULATE_SEEDS=..., SIMULATE_FIRST=...)"
