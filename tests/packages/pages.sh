@@ -234,7 +234,7 @@ dpkg-deb --raw-extract "$packages"/leasehold_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 0.2.0/' "$work/next/DEBIAN/control"
 dpkg-deb --root-owner-group -Zzstd --build "$work/next" "$work/a/leasehold_0.2.0_amd64.deb" >/dev/null
 on a cp /exchange/leasehold_0.2.0_amd64.deb /root
-page docs/operate/install.md "Upgrade"
+page docs/operate/install.md "Upgrade" "VERSION=0.2.0"
 
 # The router of some subscribers is an access concentrator.
 connect router 192.0.2.20/24
