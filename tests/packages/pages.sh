@@ -140,7 +140,7 @@ else
 fi
 
 machine a
-page README.md "The first lease"
+page README.md "The first lease" "target/packages/="
 page docs/operate/install.md "Install Leasehold, and give out the first lease"
 address=$(lease)
 [[ $address == 192.0.2.* ]]
