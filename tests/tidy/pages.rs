@@ -182,8 +182,8 @@ fn every_metric_has_a_meaning_and_the_page_is_current() {
     current("reference/metrics", "Metrics", &page);
 }
 
-/// Name, value and documentation of every public constant in these tokens.
-fn constants(tokens: &[Token]) -> Vec<(String, String, String)> {
+/// Name, expression and documentation of every public constant in these tokens.
+fn constants(tokens: &[Token]) -> Vec<(&str, &[Token], &str)> {
     let mut constants = Vec::new();
     let mut doc = "";
     for (position, token) in tokens.iter().enumerate() {
@@ -191,9 +191,9 @@ fn constants(tokens: &[Token]) -> Vec<(String, String, String)> {
             Token::Doc(text) => doc = text,
             Token::Name(word) if word == "const" && is_public(&tokens[..position]) => {
                 let Some(Token::Name(name)) = tokens.get(position + 1) else { continue };
-                let value = tokens[position..].iter().skip_while(|token| !is(Some(token), '='));
-                let value = value.skip(1).take_while(|token| !is(Some(token), ';'));
-                constants.push((name.clone(), written(value), doc.to_owned()));
+                let value = tokens[position..].splitn(2, |token| is(Some(token), '=')).nth(1);
+                let value = value.and_then(|rest| rest.split(|token| is(Some(token), ';')).next());
+                constants.push((name.as_str(), value.unwrap_or_default(), doc));
             }
             _ => (),
         }
@@ -205,42 +205,133 @@ fn is_public(before: &[Token]) -> bool {
     matches!(before, [.., Token::Name(word)] if word == "pub")
 }
 
-/// An expression as people write it.
-fn written<'t>(tokens: impl Iterator<Item = &'t Token>) -> String {
-    let mut text = String::new();
-    for token in tokens {
-        match token {
-            Token::Text(value) => text += &format!("\"{value}\""),
-            Token::Name(name) => text += name,
-            Token::Sign(sign @ ('*' | '/' | '+' | '-')) => text += &format!(" {sign} "),
-            Token::Sign('<') if !text.ends_with('<') => text += " <",
-            Token::Sign('<') => text += "< ",
-            Token::Sign(',') => text += ", ",
-            Token::Sign(sign) => text.push(*sign),
-            Token::Doc(_) => (),
+/// Evaluates integer literals joined by `<<`, `+`, `-` and `*`. `None` for any other expression.
+fn integer(expression: &[Token]) -> Option<u64> {
+    // The last of the operators that bind least is applied last.
+    let last = |signs: &str| {
+        expression.iter().rposition(|token| signs.chars().any(|sign| is(Some(token), sign)))
+    };
+    let Some(position) = last("<").or_else(|| last("+-")).or_else(|| last("*")) else {
+        let [Token::Name(digits)] = expression else { return None };
+        return digits.replace('_', "").parse().ok();
+    };
+    let right = integer(&expression[position + 1..])?;
+    match &expression[..=position] {
+        [left @ .., Token::Sign('<'), Token::Sign('<')] => {
+            integer(left)?.checked_mul(1u64.checked_shl(right.try_into().ok()?)?)
+        }
+        [left @ .., Token::Sign('+')] => integer(left)?.checked_add(right),
+        [left @ .., Token::Sign('-')] => integer(left)?.checked_sub(right),
+        [left @ .., Token::Sign('*')] => integer(left)?.checked_mul(right),
+        _ => None,
+    }
+}
+
+/// A number with commas between its thousands.
+fn grouped(number: u64) -> String {
+    match number / 1000 {
+        0 => number.to_string(),
+        thousands => format!("{},{:03}", grouped(thousands), number % 1000),
+    }
+}
+
+/// A value in the first of these units that divides it.
+fn in_units(value: u64, units: &[(u64, &str)]) -> Option<String> {
+    let (size, unit) = units.iter().find(|(size, _)| value.is_multiple_of(*size))?;
+    Some(format!("{} {unit}", grouped(value / size)))
+}
+
+fn duration(millis: u64) -> Option<String> {
+    in_units(millis, &[(3_600_000, "h"), (60_000, "min"), (1000, "s"), (1, "ms")])
+}
+
+/// The value of a limit with its unit. `None` if the expression cannot be evaluated.
+///
+/// An integer has its unit in its name. `LEN` stands for counts and for sizes, so its documentation
+/// decides.
+fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<String> {
+    use Token::{Name, Sign};
+    match expression {
+        [Sign('['), items @ .., Sign(']')] => {
+            let items = items.split(|token| is(Some(token), ',')).filter(|item| !item.is_empty());
+            let items: Option<Vec<_>> = items.map(|item| quantity(name, item, doc)).collect();
+            Some(items?.join(", "))
+        }
+        [Name(of), Sign(':'), Sign(':'), Name(function), Sign('('), value @ .., Sign(')')] => {
+            match (of.as_str(), function.as_str()) {
+                ("Duration", "from_millis") => duration(integer(value)?),
+                ("Duration", "from_secs") => duration(integer(value)?.checked_mul(1000)?),
+                _ => None,
+            }
+        }
+        _ => {
+            let value = integer(expression)?;
+            let has = |word: &str| name.split('_').any(|part| part == word);
+            let is_size = ["octets", "bytes"].iter().any(|unit| doc.to_lowercase().contains(unit));
+            if has("MILLIS") || has("MS") {
+                duration(value)
+            } else if has("SECONDS") {
+                duration(value.checked_mul(1000)?)
+            } else if has("BYTES") || (has("LEN") && is_size) {
+                in_units(value, &[(1 << 30, "GiB"), (1 << 20, "MiB"), (1024, "KiB"), (1, "bytes")])
+            } else {
+                Some(grouped(value))
+            }
         }
     }
-    text
 }
 
 #[test]
 fn the_page_of_limits_is_current() {
     let mut page = String::from(
-        "Sizes and timeouts that nobody can set. [Configuration](configuration.md) has the others.\n\n",
+        "Fixed sizes and timeouts, by crate. [Configuration](configuration.md) has those that you can \
+         set, and [The admin port](../operate/admin-port.md#limits) those of the HTTP API.\n\n",
     );
     for (home, path, tokens) in program() {
         if !path.ends_with("/limits.rs") {
             continue;
         }
         page += &format!("## {home}\n\n| name | value | meaning |\n| --- | --- | --- |\n");
-        for (name, value, doc) in constants(&tokens) {
+        for (name, expression, doc) in constants(&tokens) {
+            let Some(value) = quantity(name, expression, doc) else {
+                panic!("{path}: `quantity` cannot evaluate {name}: {expression:?}");
+            };
             // Links between items lead nowhere on this page.
             let doc = doc.trim_end_matches('.').replace("[`", "`").replace("`]", "`");
-            page += &format!("| `{name}` | `{value}` | {doc} |\n");
+            // The value has its own unit, which may be a larger one.
+            let units = [", in milliseconds", ", in seconds", ", in bytes", ", in octets"];
+            let doc = units.iter().fold(doc, |doc, unit| doc.replace(unit, ""));
+            page += &format!("| `{name}` | {value} | {doc} |\n");
         }
         page.push('\n');
     }
     current("reference/limits", "Limits", page.trim_end());
+}
+
+#[test]
+fn limits_are_printed_with_units_or_not_at_all() {
+    let cases = [
+        ("CONFIG_LEN_MAX", "256 << 20", "Octets of a file", Some("256 MiB")),
+        ("REPLY_LEN_MAX", "1500 - 20 - 8", "In octets", Some("1,472 bytes")),
+        ("FRAME_BYTES_MAX", "1 + 1 << 2 * 5", "", Some("2 KiB")),
+        ("BATCH_LEN_MAX", "1024", "Datagrams", Some("1,024")),
+        ("CLIENT_BUCKETS", "1 << 20", "Each takes 16 octets", Some("1,048,576")),
+        ("LATE_MILLIS", "1_750", "", Some("1,750 ms")),
+        ("TIMEOUT_MS", "2_000", "", Some("2 s")),
+        ("PAUSE_SECONDS_MAX", "300", "", Some("5 min")),
+        ("LIFETIME", "Duration::from_secs(24 * 3600)", "", Some("24 h")),
+        ("WAITS", "[Duration::from_millis(5), Duration::from_secs(2),]", "", Some("5 ms, 2 s")),
+        ("ANOTHER", "OTHER_MAX * 2", "", None),
+        ("FRACTION", "0.5", "", None),
+        ("COMPARISON", "1 < 2", "", None),
+        ("NEGATIVE", "1 - 2", "", None),
+        ("OVERFLOW", "4 << 63", "", None),
+        ("TICK", "Duration::from_micros(5)", "", None),
+        ("WAITS", "[1, two()]", "", None),
+    ];
+    for (name, expression, doc, expected) in cases {
+        assert_eq!(quantity(name, &tokens(expression), doc).as_deref(), expected, "{expression}");
+    }
 }
 
 /// The tokens of one source file.
@@ -330,7 +421,10 @@ fn events() -> (BTreeMap<String, Event>, BTreeMap<String, String>) {
     let names: BTreeMap<String, String> = tables
         .iter()
         .flat_map(|table| constants(table))
-        .map(|(name, value, _)| (name, value.trim_matches('"').to_owned()))
+        .filter_map(|(name, value, _)| match value {
+            [Token::Text(value)] => Some((name.to_owned(), value.clone())),
+            _ => None,
+        })
         .collect();
     let mut texts = BTreeMap::new();
     for row in tables.iter().flat_map(|table| table.windows(4)) {
@@ -423,7 +517,7 @@ fn source_text_is_read_as_it_is_meant() {
     let read = tokens(source);
     assert_eq!(read[0], Token::Doc("One doc.".to_owned()));
     assert_eq!(read[1..4], [name("pub"), name("const"), name("A")]);
-    assert_eq!(constants(&read), [("A".to_owned(), "8 << 2".to_owned(), "One doc.".to_owned())]);
+    assert_eq!(constants(&read), [("A", &tokens("8 << 2")[..], "One doc.")]);
     assert!(read.contains(&Token::Text("x y".to_owned())), "{read:?}");
     assert_eq!(read.iter().filter(|token| matches!(token, Token::Text(_))).count(), 1);
 }
