@@ -21,6 +21,7 @@ mod mutual_tls;
 mod names;
 mod older_disk;
 mod packets;
+mod proxy;
 mod reconciliation;
 mod restart_alone;
 mod secrets;

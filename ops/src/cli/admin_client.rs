@@ -1,6 +1,7 @@
 //! The client of the admin API, for commands.
 
 use super::profile::Profile;
+use super::proxy;
 use crate::api::dto::ProblemDocument;
 use crate::api::{AUTHORIZATION, read_secret};
 use crate::data_directory;
@@ -63,6 +64,11 @@ impl AdminTarget {
 
     fn directory(&self) -> &Path {
         self.data.as_deref().unwrap_or(Path::new(DATA_DIR))
+    }
+
+    /// True if `base` is the URL of the member that uses the data directory.
+    fn is_local(&self, base: &str) -> bool {
+        data_directory::admin_url(self.directory()).is_ok_and(|url| url.as_deref() == Some(base))
     }
 
     /// Returns the authorities for the certificate of `base`.
@@ -169,6 +175,7 @@ impl AdminClient {
             bail!("--admin: `{base}` must begin with http:// or https://");
         }
         let mut config = ureq::Agent::config_builder()
+            .proxy(proxy::choose(&base, target.is_local(&base), ureq::Proxy::try_from_env()))
             .http_status_as_error(false)
             .timeout_connect(Some(CONNECT_DEADLINE))
             .timeout_await_100(Some(CONTINUE_DEADLINE))
@@ -287,6 +294,14 @@ impl AdminClient {
 
     fn unanswered(&self, error: &ureq::Error) -> anyhow::Error {
         let base = &self.base;
+        if let Some(proxy) = self.agent.config().proxy() {
+            return anyhow!(
+                "no answer from {base} through the proxy {}:{} of the environment: {error}; name \
+                 the member in NO_PROXY to call it directly, or check --admin and --ca",
+                proxy.host(),
+                proxy.port()
+            );
+        }
         if let ureq::Error::Io(error) = error
             && error.kind() == ErrorKind::ConnectionRefused
         {

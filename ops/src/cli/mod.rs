@@ -25,6 +25,7 @@ mod output;
 mod partner_down;
 mod profile;
 mod progress;
+mod proxy;
 mod replace;
 mod secret_input;
 mod serve;
