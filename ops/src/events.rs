@@ -278,8 +278,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "listen_address_absent",
-        "This machine does not have an address of `dhcp.listen`. The member listens on it as soon \
-         as an interface gets it.",
+        "This machine does not have an address on which it must listen. Nobody is answered there \
+         until an interface gets the address. If none ever will, correct the configuration file.",
     ),
     (
         "dns_conflict",

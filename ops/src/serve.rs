@@ -179,10 +179,7 @@ async fn bind_admin(address: SocketAddr, runtime: &Handle) -> Result<TcpListener
     // A socket wakes the runtime on which it was created.
     let bound = {
         let _admin = runtime.enter();
-        std::net::TcpListener::bind(address).and_then(|socket| {
-            socket.set_nonblocking(true)?;
-            TcpListener::from_std(socket)
-        })
+        server_link::listen_even_if_absent(address).and_then(TcpListener::from_std)
     };
     bound.map_err(|source| ServeError::Listen { key, address, source })
 }

@@ -14,6 +14,7 @@ mod formation;
 mod history;
 mod hosts;
 mod kill_loop;
+mod late_address;
 mod lease_file;
 mod maintenance;
 mod many_addresses;

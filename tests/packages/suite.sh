@@ -64,6 +64,15 @@ on a systemctl reload leasehold
 [ "$(main_process a)" = "$old" ]
 [ "$(on a bash -c 'set -o pipefail; leasehold lease list | true; echo $?')" = 0 ]
 
+check "the service starts before its address, and is started again however often it fails"
+on a systemctl stop leasehold
+ip -n "$lab-a" address delete 192.168.5.1/24 dev eth1
+on a systemctl start leasehold
+ip -n "$lab-a" address add 192.168.5.1/24 dev eth1
+until_true has_mode a quorum
+[ "$(lease)" = "$address" ]
+[ "$(on a systemctl show --property StartLimitIntervalUSec --value leasehold)" = 0 ]
+
 check "setup finds another DHCP server"
 boot b
 on b sh -c 'apt-get install --yes /packages/leasehold_*.deb' >"$work/install-b.out" 2>&1

@@ -6,13 +6,15 @@
 //!
 //! [`interfaces`] lists the interfaces, and [`InterfaceChanges`] reports when to list them again. A
 //! [`PacketSocket`] receives and sends IPv4 packets on one interface. [`frame`] reads and writes
-//! their headers.
+//! their headers. [`bind_even_if_absent`] binds an address that an interface gets later.
 
 pub mod frame;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod interfaces;
+mod listening;
 mod packet_socket;
 
 pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces};
+pub use listening::{bind_even_if_absent, listen_even_if_absent};
 pub use packet_socket::{EthernetAddress, PacketSocket, Wanted};

@@ -49,7 +49,7 @@ impl LeasequeryListeners {
     /// Binds every address.
     ///
     /// # Errors
-    /// An address is in use, not permitted, or not of this host.
+    /// An address is in use, or not permitted.
     // [D-02] [B-01] The default port in the configuration is 67.
     pub fn bind(listen: &[SocketAddrV4]) -> Result<LeasequeryListeners, ListenError> {
         let sockets = listen.iter().map(|address| {
@@ -72,7 +72,7 @@ fn bind(address: SocketAddrV4) -> io::Result<StdListener> {
     // Accepted connections inherit both sizes.
     socket.set_send_buffer_size(LEASEQUERY_SEND_BUFFER_LEN)?;
     socket.set_recv_buffer_size(LEASEQUERY_RECEIVE_BUFFER_LEN)?;
-    socket.bind(&SocketAddr::V4(address).into())?;
+    server_link::bind_even_if_absent(&socket, address.into())?;
     socket.listen(LEASEQUERY_BACKLOG)?;
     socket.set_nonblocking(true)?;
     Ok(socket.into())

@@ -83,7 +83,7 @@ impl Listeners {
     /// they appear.
     ///
     /// # Errors
-    /// An address is in use, not permitted, not of this host, or not unicast. Or packet sockets are
+    /// An address is in use, not permitted, or not unicast. Or packet sockets are
     /// not permitted.
     pub fn bind(config: &NetConfig) -> Result<Listeners, ListenError> {
         let sockets = config.listen.iter().map(|address| {
@@ -185,13 +185,9 @@ fn spawn(name: &str, body: impl FnOnce() + Send + 'static) -> Result<JoinHandle<
 impl UdpEndpoint {
     fn bind(address: SocketAddrV4, config: &NetConfig) -> io::Result<UdpEndpoint> {
         // Without SO_REUSEADDR: it would permit a second process to receive our datagrams.
-        let socket = match UdpSocket::bind(address) {
-            Err(error) if may_appear_later(&error, config) => {
-                tracing::warn!(event = "listen_address_absent", %address);
-                bind_absent_address(address)?
-            }
-            bound => bound?,
-        };
+        let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
+        server_link::bind_even_if_absent(&socket, address.into())?;
+        let socket = UdpSocket::from(socket);
         // Only root may exceed the limit of the system. For others, the limit applies.
         if setsockopt(&socket, sockopt::RcvBufForce, &SOCKET_BUFFER_LEN).is_err() {
             setsockopt(&socket, sockopt::RcvBuf, &SOCKET_BUFFER_LEN)?;
@@ -250,19 +246,6 @@ impl UdpEndpoint {
     ) {
         send(&self.socket, outbox, received_at, counters, unsent);
     }
-}
-
-/// True if the host does not have the address yet, but may get it with one of the interfaces.
-fn may_appear_later(error: &io::Error, config: &NetConfig) -> bool {
-    error.kind() == io::ErrorKind::AddrNotAvailable && !config.interfaces.is_empty()
-}
-
-/// Binds an address that the host does not have yet (`IP_FREEBIND`, `ip(7)`).
-fn bind_absent_address(address: SocketAddrV4) -> io::Result<UdpSocket> {
-    let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
-    socket.set_freebind_v4(true)?;
-    socket.bind(&address.into())?;
-    Ok(socket.into())
 }
 
 #[cfg(test)]

@@ -113,7 +113,8 @@ pub(crate) async fn serve(
     handle: PrometheusHandle,
     listen: SocketAddr,
 ) {
-    let listener = match TcpListener::bind(listen).await {
+    let listener = match server_link::listen_even_if_absent(listen).and_then(TcpListener::from_std)
+    {
         Ok(listener) => listener,
         Err(error) => {
             tracing::error!(event = "metrics_refused", address = %listen, %error);

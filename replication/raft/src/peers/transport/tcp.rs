@@ -22,13 +22,14 @@ use openraft::base::BoxFuture;
 use replication_ledger::{Fingerprint, MemberId, Role, Version};
 use rustls::pki_types::ServerName;
 use std::io;
+use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 use storage::encoding;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{mpsc, oneshot};
 
 /// Length of the fields `length` and `crc32c`, in bytes.
@@ -39,6 +40,8 @@ const HEADER_LEN: usize = 10;
 const READ_BYTES: usize = 16 << 10;
 /// A frame with a longer body waits until the frames before it are taken.
 const LONG_FRAME_BYTES: usize = 1 << 20;
+/// Connections that wait for `accept`.
+const BACKLOG: u32 = 1024;
 
 /// Connections over TCP. They need a tokio runtime.
 #[derive(Clone)]
@@ -140,7 +143,7 @@ impl Transport for TcpTransport {
                 address: address.clone(),
                 source: Arc::new(source),
             };
-            let listener = TcpListener::bind(&address).await.map_err(failed)?;
+            let listener = bind(&address).await.map_err(failed)?;
             let local = listener.local_addr().map_err(failed)?;
             let (sender, connections) = mpsc::channel(limits::STRANGERS_MAX);
             tokio::spawn(accept(listener, tls, sender));
@@ -185,6 +188,22 @@ impl Transport for TcpTransport {
 
     fn adopt(&self, issued: Bytes) -> Result<(), TransportError> {
         self.change(|credentials, _| Ok(credentials.with(Issued::decode(issued)?)))
+    }
+}
+
+/// Listens also on an address that the host gets only later, as after a power cut (`IP_FREEBIND`).
+async fn bind(address: &str) -> io::Result<TcpListener> {
+    match (TcpListener::bind(address).await, address.parse::<SocketAddr>()) {
+        (Err(error), Ok(address)) if error.kind() == io::ErrorKind::AddrNotAvailable => {
+            tracing::warn!(event = "listen_address_absent", %address);
+            let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+            socket.set_reuseaddr(true)?;
+            // Linux takes this option for IPv6 sockets, too.
+            socket2::SockRef::from(&socket).set_freebind_v4(true)?;
+            socket.bind(address)?;
+            socket.listen(BACKLOG)
+        }
+        (bound, _) => bound,
     }
 }
 
