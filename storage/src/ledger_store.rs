@@ -32,7 +32,7 @@ use crate::image::{
     index_key_of, open_database, read_bindings, read_hosts, read_meta, read_names, without_wal,
     write_hosts, write_identifiers, write_meta, write_names,
 };
-use crate::revisions::write_revisions;
+use crate::revisions::{revisions_kept_since, write_revisions};
 use crate::schema::ledger as schema;
 use crate::snapshot::{Filling, SnapshotReader};
 use crate::table::Table;
@@ -210,13 +210,14 @@ impl LedgerStore {
 
     /// Deletes the history that is older than the operator wants.
     fn forget_holdings(&self) -> Result<(), StorageError> {
-        let (keep_seconds, now) = {
+        let (kept_since, now) = {
             let globals = self.view();
             let globals = globals.globals();
-            (globals.settings.history_keep_seconds, globals.log_time)
+            let (keep_seconds, now) = (globals.settings.history_keep_seconds, globals.log_time.at);
+            (globals.wall_clock.earliest_within(keep_seconds, now), now)
         };
-        self.inner.history.forget(now.wall.plus_millis(-i64::from(keep_seconds) * 1000))?;
-        self.inner.history.forget_events(now.at)
+        self.inner.history.forget(kept_since)?;
+        self.inner.history.forget_events(now)
     }
 
     /// The history of all addresses, complete up to the last applied entry.
@@ -335,16 +336,16 @@ impl LedgerStore {
     }
 
     fn try_write_image(&self, db: &DB) -> Result<u64, StorageError> {
-        let (header, beginning) = {
+        let (header, kept_since, beginning) = {
             let mut state = self.inner.state.write();
-            (state.header(), state.table.begin_image())
+            (state.header(), revisions_kept_since(state.table.globals()), state.table.begin_image())
         };
         self.inner.history.add(beginning.version, &beginning.events)?;
         let mut batch = WriteBatch::default();
         write_identifiers(db, &mut batch, &beginning.identifiers)?;
         write_names(beginning.version, db, &mut batch, &beginning.names)?;
         write_hosts(beginning.version, db, &mut batch, &beginning.hosts)?;
-        write_revisions(db, &mut batch, &beginning.revisions)?;
+        write_revisions(db, &mut batch, kept_since, &beginning.revisions)?;
         let (now, changes) = (header.log_time.at, beginning.host_revisions.values());
         write_host_revisions(db, &mut batch, now, changes)?;
         let (globals, settings) = (beginning.globals.as_deref(), beginning.settings.as_deref());

@@ -4,20 +4,20 @@
 //! of revisions reads no texts. Keys are `kind u8, number u64` (big-endian). The records are part
 //! of each image and of each snapshot.
 //!
-//! A new revision deletes old ones: those made more than [`AGE_MAX_SECONDS`] before it, and those
-//! whose texts would exceed [`TEXTS_LEN_MAX`] together with all newer ones. The newest one always
-//! stays.
+//! A new revision deletes old ones: those made more than [`AGE_MAX_SECONDS`] of the log's time
+//! before it, and those whose texts would exceed [`TEXTS_LEN_MAX`] together with all newer ones.
+//! The newest one always stays.
 
 use crate::image::{DATABASE, column_family};
 use crate::schema::ledger as schema;
 use crate::{LedgerStore, StorageError, encoding};
-use replication_ledger::{ConfigChange, ConfigRevision, Octets};
+use replication_ledger::{ConfigChange, ConfigRevision, Globals, Octets, Timestamp};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 
 /// All texts together have at most this size, in bytes.
 const TEXTS_LEN_MAX: usize = 256 << 20;
 /// Revisions are kept for one year.
-const AGE_MAX_SECONDS: u64 = 366 * 24 * 3600;
+const AGE_MAX_SECONDS: u32 = 366 * 24 * 3600;
 
 /// Bytes of a key.
 const KEY_LEN: usize = 9;
@@ -32,13 +32,19 @@ fn key(kind: u8, number: u64) -> [u8; KEY_LEN] {
     key
 }
 
+/// Returns the wall time before which revisions are old.
+pub(crate) fn revisions_kept_since(globals: &Globals) -> Timestamp {
+    globals.wall_clock.earliest_within(AGE_MAX_SECONDS, globals.log_time.at)
+}
+
 /// Adds revisions, which must be in order, and deletes old ones.
 pub(crate) fn write_revisions(
     db: &DB,
     batch: &mut WriteBatch,
+    kept_since: Timestamp,
     revisions: &[ConfigRevision],
 ) -> Result<(), StorageError> {
-    let (Some(first), Some(last)) = (revisions.first(), revisions.last()) else { return Ok(()) };
+    let Some(first) = revisions.first() else { return Ok(()) };
     let family = column_family(db, schema::REVISIONS)?;
     let mut texts_len = 0;
     for ConfigRevision { number, change, source } in revisions {
@@ -46,13 +52,16 @@ pub(crate) fn write_revisions(
         batch.put_cf(family, key(CHANGE, *number), encoding::encode(&(change, source.len())));
         batch.put_cf(family, key(TEXT, *number), encoding::encode(source));
     }
-    for earlier in changes_before(db, first.number)? {
-        let (number, change, len) = earlier?;
+    let earlier: Vec<_> = changes_before(db, first.number)?.collect::<Result<_, _>>()?;
+    // A revision has the time of the member that was called, whose clock may have been behind. It
+    // is not older than the revision before it.
+    let is_old = |change: &ConfigChange| change.at_seconds < kept_since.seconds();
+    let old_len = earlier.iter().rev().take_while(|(_, change, _)| is_old(change)).count();
+    for (position, (number, _, len)) in earlier.iter().enumerate() {
         texts_len += len;
-        let is_old = change.at_seconds.saturating_add(AGE_MAX_SECONDS) < last.change.at_seconds;
-        if is_old || texts_len > TEXTS_LEN_MAX {
-            batch.delete_cf(family, key(CHANGE, number));
-            batch.delete_cf(family, key(TEXT, number));
+        if position >= earlier.len() - old_len || texts_len > TEXTS_LEN_MAX {
+            batch.delete_cf(family, key(CHANGE, *number));
+            batch.delete_cf(family, key(TEXT, *number));
         }
     }
     Ok(())
@@ -127,9 +136,15 @@ mod tests {
         Batch, Command, LogTime, MemberId, Proposal, Session, Settings, Timestamp, Version,
     };
 
+    const YEAR: u64 = AGE_MAX_SECONDS as u64;
+
     /// An entry with one revision for each of these times and lengths. The first one follows
     /// `revision`.
     fn entry(revision: u64, changes: &[(u64, usize)]) -> CommittedEntry {
+        entry_at(LogTime::of(Timestamp::from_seconds(changes[0].0)), revision, changes)
+    }
+
+    fn entry_at(log_time: LogTime, revision: u64, changes: &[(u64, usize)]) -> CommittedEntry {
         let configure = |(position, (at_seconds, len)): (u64, &(u64, usize))| Command::Configure {
             replaces_revision: revision + position,
             settings: Box::new(Settings {
@@ -140,7 +155,6 @@ mod tests {
         };
         let commands = (0..).zip(changes).map(configure).collect();
         let proposal = Proposal { member: MemberId(1), session: Session(0), sequence: 1, commands };
-        let log_time = LogTime::of(Timestamp::from_seconds(3));
         let batch = Batch { log_time, proposals: vec![proposal] };
         let content = EntryContent::Batch(encoding::encode_batch(Version::FIRST, &batch).into());
         CommittedEntry { index: revision + 1, position: vec![1], content }
@@ -188,8 +202,29 @@ mod tests {
             assert_eq!(numbers(&store, u64::MAX, 9), expected);
         };
         check((0, 1), &[1]);
-        check((AGE_MAX_SECONDS, half), &[2, 1]);
-        check((AGE_MAX_SECONDS + 1, half), &[3, 2]);
-        check((AGE_MAX_SECONDS + 1, 1), &[4, 3]);
+        check((YEAR, half), &[2, 1]);
+        check((YEAR + 1, 1), &[3, 2]);
+        check((YEAR + 1, half), &[4, 3]);
+    }
+
+    // proves [AV-T1]
+    #[test]
+    fn a_wrong_clock_deletes_no_revision() {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let store = LedgerStore::open(directory.path()).expect("opens");
+        let mut revision = 0;
+        let mut check = |at: u64, wall: u64, called: u64, expected: &[u64]| {
+            let (at, wall) = (Timestamp::from_seconds(at), Timestamp::from_seconds(wall));
+            let entry = entry_at(LogTime { at, wall }, revision, &[(called, 1)]);
+            store.apply_all(vec![entry]).expect("applied");
+            revision += 1;
+            assert_eq!(numbers(&store, u64::MAX, 9), expected);
+        };
+        check(YEAR, YEAR, YEAR, &[1]);
+        check(3 * YEAR, 3 * YEAR, 3 * YEAR, &[2]);
+        // The called member is behind, then ahead, and then the leader is ahead, too.
+        check(3 * YEAR + 1, 3 * YEAR + 1, 0, &[3, 2]);
+        check(3 * YEAR + 2, 3 * YEAR + 2, 9 * YEAR, &[4, 3, 2]);
+        check(3 * YEAR + 3, 9 * YEAR, 9 * YEAR, &[5, 4, 3, 2]);
     }
 }

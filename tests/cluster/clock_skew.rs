@@ -149,3 +149,35 @@ fn a_member_that_starts_with_a_clock_a_year_ahead_serves_and_ends_no_lease() -> 
     active_everywhere(&cluster)?;
     renew(&cluster, 0)
 }
+
+// proves [AV-T1]
+#[test]
+fn a_leader_whose_clock_is_a_year_ahead_deletes_no_history() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::start(1, false)?;
+    let (relay, client) = (cluster.relay(1, 0)?, Client::new(1));
+    let ack = client.obtain(&relay)?;
+    relay.send(&client.release(ack.yiaddr, ack.address(54).context("option 54")?))?;
+    let address = ack.yiaddr.to_string();
+    let rows = |member: &MemberProcess, arguments: &[&str]| -> Result<Vec<serde_json::Value>> {
+        Ok(serde_json::from_str(&member.succeed(&[arguments, &["--output", "json"]].concat())?)?)
+    };
+    let history = ["lease", "history", "--ip", &address];
+    let ended = wait::until("ended lease", wait::TIMEOUT, || {
+        let rows = rows(&cluster.members[0], &history).ok()?;
+        (!rows.first()?["end"].is_null()).then_some(rows)
+    })?;
+    let folder = cluster.folder().to_owned();
+    // Old records are deleted when the ledger is flushed, as at each stop.
+    for (days, lease) in [(400, "3h"), (0, "4h")] {
+        cluster.members[0].stop()?;
+        skew(&mut cluster.members[0], &folder, days * 86_400)?;
+        cluster.members[0].start()?;
+        cluster.apply(&NETWORK.replace("2h", lease))?;
+    }
+    let kept = rows(&cluster.members[0], &history)?;
+    ensure!(kept == ended, "{ended:?} became {kept:?}");
+    let revisions = rows(&cluster.members[0], &["config", "history"])?;
+    ensure!(revisions.len() == 3, "{revisions:?}");
+    Ok(())
+}

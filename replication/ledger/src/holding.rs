@@ -87,6 +87,26 @@ impl WallClock {
         let step = self.steps.get(after.saturating_sub(1));
         moment.plus_millis(step.map_or(0, |(_, difference)| *difference))
     }
+
+    /// Returns the earliest time that a leader's wall clock has shown during the `seconds` of the
+    /// log's time before `now`. A record with an earlier wall time is older than that, whichever
+    /// clocks were wrong meanwhile.
+    // [AV-T1] No wall clock deletes anything.
+    pub fn earliest_within(&self, seconds: u32, now: Timestamp) -> Timestamp {
+        let since = now.plus_millis(-i64::from(seconds) * 1000);
+        let later = &self.steps[self.steps.partition_point(|(begin, _)| *begin <= since)..];
+        let first = if later.len() < self.steps.len() {
+            self.wall_of(since)
+        } else if self.steps.len() >= STEPS_LEN_MAX {
+            // The part of that moment was deleted, and the oldest one left may be a wrong clock's.
+            since.plus_millis(later.iter().map(|(_, difference)| *difference).min().unwrap_or(0))
+        } else {
+            // The log is not that old.
+            Timestamp(0)
+        };
+        let beginnings = later.iter().map(|(begin, difference)| begin.plus_millis(*difference));
+        beginnings.fold(first, Timestamp::min)
+    }
 }
 
 #[cfg(test)]
@@ -111,5 +131,28 @@ mod tests {
         check(3_500, 63_500);
         check(4_100, 4_100);
         assert_eq!(clock.wall_of(Timestamp::NEVER), Timestamp::NEVER);
+    }
+
+    // proves [AV-T1]
+    #[test]
+    fn no_wrong_clock_makes_a_record_look_old() {
+        // Times of the log and of the wall clock, in seconds. The last 100 s before 2000 are kept.
+        let earliest = |parts: &[(u64, u64)]| {
+            let mut clock = WallClock::default();
+            for (at, wall) in parts {
+                let (at, wall) = (Timestamp::from_seconds(*at), Timestamp::from_seconds(*wall));
+                clock.step(LogTime { at, wall });
+            }
+            clock.earliest_within(100, Timestamp::from_seconds(2000)).seconds()
+        };
+        assert_eq!(earliest(&[(1000, 1000)]), 1900);
+        assert_eq!(earliest(&[(1000, 1000), (1500, 1560)]), 1960, "after an outage");
+        assert_eq!(earliest(&[(1000, 1000), (1990, 9000)]), 1900, "ahead now");
+        assert_eq!(earliest(&[(1000, 9000), (1950, 1950)]), 1950, "ahead then");
+        assert_eq!(earliest(&[(1000, 9000), (1950, 1950), (1960, 9960)]), 1950, "right between");
+        assert_eq!(earliest(&[(1000, 1000), (1950, 5), (1960, 1960)]), 5, "behind between");
+        assert_eq!(earliest(&[(1950, 9000)]), 0, "a young log");
+        let in_turns = (0..=STEPS_LEN_MAX as u64).map(|turn| (1950, 1950 + turn % 2 * 7000));
+        assert_eq!(earliest(&in_turns.collect::<Vec<_>>()), 1900, "more parts than are kept");
     }
 }
