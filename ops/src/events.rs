@@ -277,6 +277,11 @@ pub const EVENTS: &[(&str, &str)] = &[
          again.",
     ),
     (
+        "ledger_pointer_repaired",
+        "The file `ledger-current` in the data directory was missing or damaged. The member has \
+         opened the only lease database there, and has written the file again. Check the disk.",
+    ),
+    (
         "listen_address_absent",
         "This machine does not have an address on which it must listen. Nobody is answered there \
          until an interface gets the address. If none ever will, correct the configuration file.",

@@ -63,6 +63,19 @@ pub enum StorageError {
         /// Name of the data.
         what: &'static str,
     },
+    /// `ledger-current` names no ledger, and several directories have one.
+    #[error(
+        "{} is damaged, and there are several ledgers: {}. Nothing was deleted. Write the number of \
+         the one that was changed last into that file, and start again",
+        path.display(),
+        generations.iter().map(|number| format!("ledger-{number}")).collect::<Vec<_>>().join(", ")
+    )]
+    AmbiguousLedger {
+        /// The file `ledger-current`.
+        path: PathBuf,
+        /// The numbers of the directories.
+        generations: Vec<u64>,
+    },
     /// Data on disk, or from another member, has a version that this program does not read.
     #[error(
         "{what} is written in version {found}, and this program reads versions {oldest} to {newest}: run the release that wrote it, \

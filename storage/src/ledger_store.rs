@@ -22,9 +22,7 @@
 
 use crate::committed_entry::{CommittedEntry, Decoded, DecodedContent, ProposalOutcome};
 use crate::events::EventPage;
-use crate::generations::{
-    OpenDatabase, current_generation, generation_dir, point_to, remove_other_generations,
-};
+use crate::generations::{self, Generations, OpenDatabase, generation_dir, point_to};
 use crate::history::History;
 use crate::host_revisions::write_host_revisions;
 use crate::image::{
@@ -106,6 +104,8 @@ struct State {
 pub(crate) struct Database {
     pub(crate) db: Arc<OpenDatabase>,
     generation: u64,
+    /// Other generations that the start has found. The first flush deletes them.
+    leftovers: Vec<u64>,
 }
 
 impl LedgerStore {
@@ -114,20 +114,18 @@ impl LedgerStore {
     /// # Errors
     /// If the database cannot be opened or read, is damaged, or has another format.
     pub fn open(data_dir: &Path) -> Result<LedgerStore, StorageError> {
-        let generation = current_generation(data_dir)?;
-        remove_other_generations(data_dir, generation);
+        let found = Generations::find(data_dir)?;
+        let generation = found.current;
         let path = generation_dir(data_dir, generation);
         let db = Arc::new(OpenDatabase::new(open_database(&path)?, path));
-        if generation == 1 {
-            point_to(data_dir, generation)?;
-        }
         let state = load(&db, read_bindings(&db)?)?;
+        found.confirm(data_dir)?;
         let flushed_index = AtomicU64::new(state.index);
         let history = History::open(data_dir, state.table.globals().log_time.wall)?;
         let inner = Arc::new(Inner {
             data_dir: data_dir.to_owned(),
             state: RwLock::new(state),
-            database: Mutex::new(Database { db, generation }),
+            database: Mutex::new(Database { db, generation, leftovers: found.leftovers }),
             history,
             flushed_index,
             failure: Mutex::new(None),
@@ -196,8 +194,10 @@ impl LedgerStore {
     /// [`StorageError::Write`]; the member must stop serving.
     pub fn flush(&self) -> Result<u64, StorageError> {
         let (db, index) = {
-            let database = self.inner.database.lock();
+            let mut database = self.inner.database.lock();
             let index = self.write_image(&database)?;
+            // Only a member that has started flushes, so this ledger fits the log.
+            generations::remove(&self.inner.data_dir, database.leftovers.drain(..));
             (Arc::clone(&database.db), index)
         };
         // A flush may take many seconds, and `past` would wait for it if the database were locked.
@@ -297,8 +297,9 @@ impl LedgerStore {
         let mut database = self.inner.database.lock();
         let generation = database.generation + 1;
         let path = generation_dir(&self.inner.data_dir, generation);
-        let _ = std::fs::remove_dir_all(&path);
-        let db = Arc::new(OpenDatabase::new(open_database(&path)?, path));
+        database.leftovers.retain(|other| *other != generation);
+        generations::begin(&path)?;
+        let db = Arc::new(OpenDatabase::new(open_database(&path)?, path.clone()));
         let write = |batch| {
             db.write_opt(batch, &without_wal())
                 .map_err(|source| StorageError::write(DATABASE, "snapshot", source))
@@ -312,6 +313,7 @@ impl LedgerStore {
         let records = Filling::new(&db, &self.inner.history, records, file, write)?;
         let state = load(&db, records)?;
         flush_database(&db)?;
+        generations::finish(&path)?;
         // A crash before this line leaves the old state, and a crash after it the new one.
         point_to(&self.inner.data_dir, generation)?;
         // A snapshot lacks the history before it. A backup also lacks the history since it was
@@ -320,8 +322,8 @@ impl LedgerStore {
         self.inner.history.begin_at(wall, EventId::after(at, state.index))?;
         self.inner.flushed_index.store(state.index, Ordering::Release);
         *self.inner.state.write() = state;
-        let old = std::mem::replace(&mut *database, Database { db, generation });
-        old.db.supersede();
+        database.generation = generation;
+        std::mem::replace(&mut database.db, db).supersede();
         Ok(())
     }
 

@@ -52,3 +52,19 @@ fn whichever_server_of_a_pair_comes_back_alone_knows_the_clients_of_both() -> Re
     }
     Ok(())
 }
+
+#[test]
+fn a_damaged_pointer_to_the_ledger_loses_no_lease() -> Result<()> {
+    let _machine = crate::machine_shared();
+    let mut cluster = Cluster::start(1, false)?;
+    let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    let member = &mut cluster.members[0];
+    member.stop()?;
+    // One bit of "1" is flipped.
+    std::fs::write(member.data_dir().join("ledger-current"), "3")?;
+    member.start()?;
+    ensure!(member.data_dir().join("ledger-1").exists(), "the ledger was deleted");
+    ensure!(member.log().contains("ledger_pointer_repaired"), "{}", member.last_words());
+    ensure!(member.leases()?.leases.iter().any(|lease| lease.ip == address), "{address} is lost");
+    Ok(())
+}
