@@ -5,6 +5,7 @@ use std::fs;
 use anyhow::{Result, ensure};
 use tests::client::Client;
 use tests::cluster::Cluster;
+use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait;
 
@@ -36,6 +37,66 @@ fn clients_keep_their_addresses_when_another_cluster_takes_over() -> Result<()> 
             ensure!(renewed.kind() == kind::ACK, "{address}: type {}", renewed.kind());
             ensure!(renewed.yiaddr == *address, "{address} became {}", renewed.yiaddr);
         }
+    }
+    Ok(())
+}
+
+const DHCPD_CONF: &str = "subnet 10.16.0.0 netmask 255.240.0.0 { range 10.16.1.1 10.16.1.99; }\n";
+const DHCPD_LEASES: &str = r#"
+lease 10.16.1.1 { starts epoch 1766000000; ends epoch 4000000000; binding state abandoned; }
+lease 10.16.1.2 { starts epoch 1766000000; ends epoch 4000000000; binding state abandoned; }
+lease 10.16.1.3 { ends never; binding state active; hardware ethernet 00:00:5e:00:53:01; }
+lease 10.16.1.4 { ends never; binding state active; uid "ib0"; }
+lease 10.16.1.5 { ends never; binding state active; }
+lease 10.16.1.6 { ends never; binding state active; hardware ethernet 0:0:5e:ef:10:0:0:1; }
+"#;
+const KEA_CONF: &str = r#"{"Dhcp4": {"subnet4": [
+  {"id": 1, "subnet": "10.16.0.0/12", "pools": [{"pool": "10.16.1.1 - 10.16.1.99"}]}]}}"#;
+const KEA_LEASES: &str = "\
+address,hwaddr,client_id,valid_lifetime,expire,subnet_id,fqdn_fwd,fqdn_rev,hostname,state
+10.16.1.1,,,3000000000,4000000000,1,0,0,,1
+10.16.1.2,,,3000000000,4000000000,1,0,0,,1
+10.16.1.3,00:00:5e:00:53:01,,4294967295,1766000000,1,0,0,,0
+10.16.1.4,0:1:2:3:4:5:6:7:8:9:0:1:2:3:4:5:6:7:8:9,69:62:30,3000000000,4000000000,1,0,0,,0
+10.16.1.5,,,3000000000,4000000000,1,0,0,,0
+10.16.1.6,00:00:5e:ef:10:00:00:01,,3000000000,4000000000,1,0,0,,0
+";
+
+#[test]
+fn leases_of_other_servers_need_no_ethernet_address() -> Result<()> {
+    let _machine = machine_shared();
+    let expected = ["declined", "declined", "active", "active", "declined", "active"];
+    for (server, config, leases) in
+        [("isc-dhcpd", DHCPD_CONF, DHCPD_LEASES), ("kea", KEA_CONF, KEA_LEASES)]
+    {
+        let clusters = [Cluster::start(1, false)?, Cluster::start(1, false)?];
+        let path = |name: &str| clusters[0].folder().join(name).display().to_string();
+        fs::write(path("config"), config)?;
+        fs::write(path("leases"), leases)?;
+        let [first, second] = clusters.each_ref().map(|cluster| &cluster.members[0]);
+        let (config, leases, out) = (path("config"), path("leases"), path("out"));
+        first.succeed(&["import", server, &config, "--leases", &leases, "--into", &out])?;
+        let import = |member: &MemberProcess, file: &str| -> Result<()> {
+            let said = member.succeed(&["lease", "import", &path(file)])?;
+            ensure!(said == "6 leases read, 6 imported, 0 left out\n", "{server}: {said}");
+            let listed = member.leases()?.leases;
+            let states: Vec<&str> = listed.iter().map(|lease| &lease.state[..]).collect();
+            ensure!(states == expected, "{server}: {states:?}");
+            Ok(())
+        };
+        import(first, "out/leases.jsonl")?;
+        fs::write(path("again.csv"), first.succeed(&["lease", "export", "--format", "csv"])?)?;
+        import(second, "again.csv")?;
+
+        let mut client = Client::new(1);
+        client.client_id = Some(b"ib0".to_vec());
+        let address = client.obtain(&clusters[0].relay(1, 0)?)?.yiaddr;
+        ensure!(address.octets() == [10, 16, 1, 4], "{server}: the client got {address}");
+
+        fs::write(path("nobody.jsonl"), r#"{"ip":"10.16.1.7"}"#)?;
+        let refusal = first.succeed(&["lease", "import", &path("nobody.jsonl")]).err();
+        let refusal = refusal.map(|error| error.to_string()).unwrap_or_default();
+        ensure!(refusal.contains("needs `mac` or `client_id`"), "{refusal}");
     }
     Ok(())
 }

@@ -105,20 +105,35 @@ impl Leases {
             let hex = |octets: &Option<Box<[u8]>>| {
                 octets.as_deref().map(|octets| hexadecimal(octets).replace(':', ""))
             };
+            let (mac, client_id) = (lease.mac.as_deref().and_then(mac), hex(&lease.client_id));
+            // Somebody has the address, even if the record does not say who.
+            let is_anonymous = mac.is_none() && client_id.as_ref().is_none_or(String::is_empty);
+            let is_declined = lease.state == LeaseState::Declined || is_anonymous;
             let line = LeaseLine {
                 ip: *ip,
                 vpn: None,
-                state: (lease.state == LeaseState::Declined).then_some("declined"),
-                mac: lease.mac.as_deref().map(hexadecimal),
-                client_id: hex(&lease.client_id),
+                state: is_declined.then_some("declined"),
+                mac,
+                client_id,
                 hostname: lease.host_name.as_deref(),
                 expires: lease.expires,
-                cltt: lease.cltt,
+                cltt: lease.cltt.max(0),
                 giaddr: None,
                 relay_agent_information: hex(&lease.relay_agent_information),
             };
             // These values always have a JSON form.
             serde_json::to_string(&line).unwrap_or_default()
         })
+    }
+}
+
+/// Returns a hardware address as `lease import` reads it. `None` if chaddr cannot hold it, as with
+/// InfiniBand (RFC 4390).
+fn mac(octets: &[u8]) -> Option<String> {
+    match octets.len() {
+        6 => Some(hexadecimal(octets)),
+        // Kea's file has no hardware type, and Kea reads each address as one of type 1.
+        1..=16 => Some(format!("1/{}", hexadecimal(octets))),
+        _ => None,
     }
 }

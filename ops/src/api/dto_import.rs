@@ -14,8 +14,10 @@ pub struct LeaseRecord {
     /// The name of its VPN in network.toml; null for the global one.
     #[serde(default)]
     pub vpn: Option<String>,
-    /// The hardware address.
-    pub mac: String,
+    /// The hardware address. It may be null if the address is declined, or if there is a client
+    /// identifier.
+    #[serde(default)]
+    pub mac: Option<String>,
     /// The client identifier in hexadecimal; null if the client sent none.
     #[serde(default)]
     pub client_id: Option<String>,

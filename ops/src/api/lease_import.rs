@@ -77,8 +77,11 @@ fn lease(
     view: &impl LedgerView,
     now: Timestamp,
 ) -> Result<Option<ImportedLease>, String> {
-    let hardware = value::mac(&record.mac).map_err(|reason| format!("mac: {reason}"))?;
-    let client = match record.client_id.as_deref().filter(|text| !text.is_empty()) {
+    let mac = record.mac.as_deref().filter(|text| !text.is_empty());
+    let hardware = mac.map(value::mac).transpose().map_err(|reason| format!("mac: {reason}"))?;
+    let hardware = hardware.unwrap_or_default();
+    let client_id = record.client_id.as_deref().filter(|text| !text.is_empty());
+    let client = match client_id {
         None => ClientKey::from_hardware(&hardware),
         Some(text) => {
             let octets = value::hex(text).map_err(|reason| format!("client_id: {reason}"))?;
@@ -96,6 +99,12 @@ fn lease(
         Some("declined") => true,
         Some(other) => return Err(format!("state: `{other}` is not `active` or `declined`")),
     };
+    // Both dhcpd and Kea forget the client that declined an address.
+    if mac.is_none() && client_id.is_none() && !is_declined {
+        return Err("an active lease needs `mac` or `client_id`; with the state `declined` the \
+                    address is kept from all clients"
+            .to_owned());
+    }
     let left = record.expires.map(|expires| expires.saturating_sub(now.seconds()));
     if left == Some(0) {
         return Ok(None);

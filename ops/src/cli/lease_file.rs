@@ -150,7 +150,7 @@ fn record(lease: Lease) -> LeaseRecord {
     LeaseRecord {
         ip: lease.ip,
         vpn: lease.vpn,
-        mac: lease.mac,
+        mac: Some(lease.mac),
         client_id: lease.client_id,
         hostname: lease.hostname,
         expires: lease.expires,
