@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # run.sh: every test that CI runs, in the order in which a fault is found soonest.
 #
-# Usage: run.sh [packages] [build] [lint] [unit] [monitoring] [conformance] [abuse] [cluster]
-#        [namespaces] [install] [availability] [alerts] [soak] [audit]   (none: all but the last three)
+# Usage: run.sh [packages] [build] [lint] [unit] [monitoring] [released] [conformance] [abuse]
+#        [cluster] [namespaces] [install] [availability] [alerts] [soak] [audit]   (none: all but the last three)
 #   packages     installs what is missing (install-packages.sh)
 #   build        the whole workspace, release
 #   lint         formatting and clippy, without warnings; licences and sources of dependencies
 #   unit         unit, contract, tidy and simulation tests of every crate
 #   monitoring   the alert rules, as Prometheus reads them
+#   released     the stores of released commits open, and none of their names is gone
 #   conformance  black box by RFC section, one member on loopback
 #   abuse        junk, floods and readers that stop, against one member on loopback
 #   cluster      real processes on loopback, killed and restarted; the training of `make package`
@@ -27,8 +28,8 @@
 # Exit status: 0 all passed (or skipped with a notice), else that of what failed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-[ $# -gt 0 ] || set -- packages build lint unit monitoring conformance abuse cluster namespaces \
-  install availability
+[ $# -gt 0 ] || set -- packages build lint unit monitoring released conformance abuse cluster \
+  namespaces install availability
 
 # Debian's packages for the peers are wanted only where their suite can run.
 may_be_root() { [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; }
@@ -63,7 +64,7 @@ for part in "$@"; do
       promtool check rules ops/deploy/alerts.yml
       promtool test rules tests/monitoring/*_test.yml
       ;;
-    conformance | abuse | cluster)
+    released | conformance | abuse | cluster)
       cargo test --release --workspace --locked --test "$part"
       if [ "$part" = cluster ]; then
         "${CARGO_TARGET_DIR:-target}/release/leasehold-training" --clients 4000

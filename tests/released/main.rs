@@ -1,0 +1,33 @@
+//! The two promises to users of a released commit: what it stored opens whole, and every name that
+//! a program could use is still there.
+//!
+//! The files beside this one were written by the commit in their names. They are never regenerated:
+//! a file that today's program wrote would prove nothing. Their keys and tokens belong to no
+//! installation.
+
+mod store;
+mod surface;
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Result, ensure};
+
+/// The records of released commits, with their SHA-256.
+const RECORDS: [(&str, &str); 2] = [
+    ("store-fc4ce52.tar.gz", "3a97a4452e15e9c5991b4bf1bceaed5b86205fd1659eca1d2ee614adbda5b04b"),
+    ("surface-fc4ce52.txt", "611650c4ea0a355008660d8c39c325d642d148aaa4539952b594167b31de20e5"),
+];
+
+fn record(name: &str) -> PathBuf {
+    tests::pages::root().join("tests/released").join(name)
+}
+
+#[test]
+fn the_records_are_those_of_their_release() -> Result<()> {
+    for (name, sum) in RECORDS {
+        let output = Command::new("sha256sum").arg(record(name)).output()?;
+        ensure!(output.stdout.starts_with(sum.as_bytes()), "{name} was changed; restore it");
+    }
+    Ok(())
+}

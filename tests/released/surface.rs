@@ -1,0 +1,120 @@
+//! No command, flag, route, parameter, field, metric, event or key of a release is gone.
+//!
+//! Commands and flags come from `--help`. The other names come from the reference pages, which
+//! other tests compare with the code.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use serde_json::Value;
+
+use crate::record;
+
+/// Lines as in the file of a release, such as `flag leasehold lease list --state`.
+type Names = BTreeSet<String>;
+
+#[test]
+fn no_name_of_fc4ce52_is_gone() -> Result<()> {
+    let today = names()?;
+    let released = fs::read_to_string(record("surface-fc4ce52.txt"))?;
+    let gone: Vec<&str> = released.lines().filter(|name| !today.contains(*name)).collect();
+    ensure!(gone.is_empty(), "programs that use these would break:\n{}", gone.join("\n"));
+    Ok(())
+}
+
+fn names() -> Result<Names> {
+    let mut names = Names::new();
+    let server = tests::member::binary()?;
+    add_commands(&mut names, &server, &["leasehold"])?;
+    add_commands(&mut names, &server.with_file_name("leasehold-relay"), &["leasehold-relay"])?;
+    add_routes(&mut names, &serde_json::from_str(&page("openapi.json")?)?);
+    let metrics = page("metrics.md")?;
+    let words = metrics.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_');
+    let metrics = words.filter(|word| word.starts_with("leasehold_"));
+    names.extend(metrics.map(|name| format!("metric {name}")));
+    for (kind, file) in [("event", "events.md"), ("key", "configuration.md")] {
+        let text = page(file)?;
+        let cells = text.lines().filter_map(|line| line.strip_prefix("| ")?.split('|').next());
+        let quoted = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+        names.extend(quoted.map(|name| format!("{kind} {name}")));
+    }
+    Ok(names)
+}
+
+fn page(name: &str) -> Result<String> {
+    let path = tests::pages::root().join("docs/reference").join(name);
+    fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))
+}
+
+/// Adds the command with these words, and all below it.
+fn add_commands(names: &mut Names, program: &Path, words: &[&str]) -> Result<()> {
+    let output = Command::new(program).args(&words[1..]).arg("--help").output();
+    let output = output.with_context(|| format!("cannot run {}", program.display()))?;
+    let (help, command) = (String::from_utf8(output.stdout)?, words.join(" "));
+    ensure!(output.status.success(), "`{command} --help` fails");
+    names.insert(format!("command {command}"));
+    // Descriptions are indented further than the names that they explain.
+    for line in help.lines().filter(|line| line.starts_with("  ") && !line.starts_with("       ")) {
+        let mut flags = line.split_whitespace().take_while(|word| word.starts_with('-'));
+        let long = flags.find(|flag| flag.starts_with("--"));
+        let long = long.and_then(|flag| flag.split(['.', '[', '=']).next());
+        names.extend(long.map(|flag| format!("flag {command} {flag}")));
+    }
+    let listed = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+    for line in listed.take_while(|line| !line.is_empty()).filter(|line| !line.starts_with("   ")) {
+        match line.split_whitespace().next() {
+            None | Some("help") => {}
+            Some(word) => add_commands(names, program, &[words, &[word]].concat())?,
+        }
+    }
+    Ok(())
+}
+
+fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    object.as_object().into_iter().flatten()
+}
+
+fn elements(array: &Value) -> impl Iterator<Item = &Value> {
+    array.as_array().into_iter().flatten()
+}
+
+fn add_routes(names: &mut Names, api: &Value) {
+    for (path, methods) in entries(&api["paths"]) {
+        for (method, operation) in entries(methods) {
+            let call = format!("{} {path}", method.to_uppercase());
+            names.insert(format!("route {call}"));
+            let parameters = elements(&operation["parameters"]).filter_map(|p| p["name"].as_str());
+            names.extend(parameters.map(|name| format!("parameter {call} {name}")));
+            let replies = entries(&operation["responses"]);
+            let successes = replies.filter(|(status, _)| status.starts_with('2'));
+            let bodies = successes.map(|(_, reply)| ("reply", reply));
+            for (kind, body) in bodies.chain([("request", &operation["requestBody"])]) {
+                for (_, content) in entries(&body["content"]) {
+                    add_fields(names, api, &content["schema"], &format!("{kind} {call} "), &[]);
+                }
+            }
+        }
+    }
+}
+
+/// Adds the path of each field of a schema. `within` has the references that led here.
+fn add_fields(names: &mut Names, api: &Value, schema: &Value, path: &str, within: &[&str]) {
+    if let Some(reference) = schema["$ref"].as_str()
+        && !within.contains(&reference)
+        && let Some(named) = api.pointer(reference.trim_start_matches('#'))
+    {
+        add_fields(names, api, named, path, &[within, &[reference]].concat());
+    }
+    for (key, inner) in entries(&schema["properties"]) {
+        let path = format!("{path}.{key}");
+        add_fields(names, api, inner, &path, within);
+        names.insert(path);
+    }
+    let parts = ["oneOf", "allOf", "anyOf"].into_iter().flat_map(|key| elements(&schema[key]));
+    for inner in parts.chain(schema.get("items")) {
+        add_fields(names, api, inner, path, within);
+    }
+}
