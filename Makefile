@@ -1,10 +1,14 @@
 # Leasehold. `make demo` and `make test` do everything by themselves on a fresh Debian machine.
 
-# Outside the clone, so that RocksDB is compiled once for every clone; it need not exist.
+# Outside the clone, so that dependencies are compiled once for all clones; it need not exist.
 CACHE := $(if $(XDG_CACHE_HOME),$(XDG_CACHE_HOME),$(HOME)/.cache)
 export CARGO_TARGET_DIR ?= $(CACHE)/leasehold/target
 # Where rustup puts cargo; a shell that was open before the installation does not know.
 export PATH := $(HOME)/.cargo/bin:$(PATH)
+
+# Runs a command with the cached RocksDB, which it compiles first if need be.
+WITH_ROCKSDB := storage/with-rocksdb.sh
+CARGO := $(WITH_ROCKSDB) cargo
 
 DEMO_OPTIONS ?=
 PACKAGES ?= target/packages
@@ -25,8 +29,8 @@ CONSOLE_PICTURES ?=
 FUZZ_SECONDS ?= 60
 FUZZ_TARGETS ?=
 
-.PHONY: help toolchain build demo package test simulate mutations endurance soak fuzz schemathesis console audit
-.PHONY: bench alerts lint fix
+.PHONY: help toolchain compilers build demo package test simulate mutations endurance soak fuzz schemathesis
+.PHONY: console audit bench alerts lint fix shell
 
 help:
 	@echo "make demo    build, then run a pair and a witness with clients (DEMO_OPTIONS=...); as root the"
@@ -51,51 +55,53 @@ help:
 	@echo "make audit   known weaknesses of our dependencies; needs github.com"
 	@echo "make bench   measures our goals for speed beside ISC Kea and an earlier commit; needs root, and"
 	@echo "             half an hour (BENCH_OPTIONS=... measures something else; --help shows what)"
-	@echo "make lint    formatting and clippy, read-only"
+	@echo "make lint    formatting, clippy, and the linters of other languages, read-only"
 	@echo "make fix     format, and let clippy mend what it can"
+	@echo "make shell   a shell in which plain cargo uses the same RocksDB and target folder as make"
 
 toolchain:
 	@tests/install-toolchain.sh
 
-# The example makes cargo choose the same features of all crates as for tests: both are one build.
-build: toolchain
-	tests/install-packages.sh build
-	cargo build --release --locked --workspace --bins --example guard
+compilers: toolchain
+	@tests/install-packages.sh build
 
-demo: build
+# The example makes cargo choose the same features of all crates as for tests: both are one build.
+build: compilers
+	$(CARGO) build --release --locked --workspace --bins --example guard
+
+demo: compilers
+	$(CARGO) build --release --locked --workspace --bin leasehold --bin leasehold-relay --example guard
 	$(CARGO_TARGET_DIR)/release/leasehold demo $(DEMO_OPTIONS)
 
-package: toolchain
-	tests/install-packages.sh build
+package: compilers
 	ops/deploy/build.sh
 	ops/deploy/package.sh $(CARGO_TARGET_DIR)/programs $(PACKAGES)
 
-test: toolchain
-	tests/run.sh
+test: compilers
+	$(WITH_ROCKSDB) tests/run.sh
 
 simulate: toolchain
 	SIMULATE_STEPS=$(SIMULATE_STEPS) SIMULATE_FIRST=$(SIMULATE_FIRST) SIMULATE_STORY_SEEDS=2000 \
-	  cargo test --release --locked --workspace --test simulation -- --nocapture
+	  $(CARGO) test --release --locked --workspace --test simulation -- --nocapture
 	SIMULATE_SEEDS=$(SIMULATE_SEEDS) SIMULATE_FIRST=$(SIMULATE_FIRST) \
-	  cargo test --release --locked --workspace --test simulated -- --nocapture openraft_simulation
+	  $(CARGO) test --release --locked --workspace --test simulated -- --nocapture openraft_simulation
 
 mutations: toolchain
-	cargo run --release --locked --package tests --bin leasehold-mutations -- $(MUTATIONS)
+	$(CARGO) run --release --locked --package tests --bin leasehold-mutations -- $(MUTATIONS)
 
 endurance: build
-	LEASEHOLD_LONG=1 cargo test --release --locked --workspace --test cluster -- --nocapture \
+	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test cluster -- --nocapture \
 	  kill_loop day_alone
-	LEASEHOLD_LONG=1 cargo test --release --locked --workspace --test availability -- "disk hangs"
+	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test availability -- "disk hangs"
 
 soak: build
-	SOAK_SECONDS=$(SOAK_SECONDS) SOAK_SEED=$(SOAK_SEED) tests/run.sh soak
+	SOAK_SECONDS=$(SOAK_SECONDS) SOAK_SEED=$(SOAK_SEED) $(WITH_ROCKSDB) tests/run.sh soak
 
 alerts: build
-	cargo build --release --locked --package tests --bin leasehold-load
 	tests/run.sh alerts
 
 fuzz: toolchain
-	tests/fuzz/run.sh $(FUZZ_SECONDS) $(FUZZ_TARGETS)
+	$(WITH_ROCKSDB) tests/fuzz/run.sh $(FUZZ_SECONDS) $(FUZZ_TARGETS)
 
 schemathesis: build
 	tests/schemathesis/run.sh $(SCHEMATHESIS_OPTIONS)
@@ -110,9 +116,12 @@ bench: toolchain
 	tests/bench/run.sh $(BENCH_OPTIONS)
 
 lint: toolchain
-	tests/run.sh lint
+	$(WITH_ROCKSDB) tests/run.sh lint
 
 fix: toolchain
 	cargo fmt --all
-	cargo clippy --release --workspace --all-targets --fix --allow-dirty --allow-staged
+	$(CARGO) clippy --release --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
+
+shell: toolchain
+	@$(WITH_ROCKSDB) "$${SHELL:-bash}"

@@ -54,6 +54,7 @@ for part in "$@"; do
       ;;
     unit)
       tests/install-toolchain-test.sh
+      tests/with-rocksdb-test.sh
       cargo test --release --workspace --locked
       ;;
     monitoring)

@@ -22,20 +22,6 @@ server=$target/$host/delivery/leasehold
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# RocksDB takes longest to compile, so all builds use the library of the release profile. The folder
-# may also have libraries of other versions, which would not fit the program.
-find_rocksdb() {
-  local version output
-  version=$(sed -n '/^name = "librocksdb-sys"$/{n;s/^version = "\(.*\)"$/\1/p}' Cargo.lock)
-  while read -r output; do
-    if grep -qF "/librocksdb-sys-$version" "$output" && [ -e "${output%put}/librocksdb.a" ]; then
-      export ROCKSDB_LIB_DIR=${output%put} ROCKSDB_STATIC=1
-      return
-    fi
-  done < <(ls -t "$target"/release/build/librocksdb-sys-*/output 2>/dev/null)
-  return 1
-}
-
 # The format of profiles changes with some versions of LLVM. An empty program shows that at once.
 find_profdata() {
   local advice="Run \`rustup component add llvm-tools\`, or build with TRAINING=no."
@@ -54,7 +40,7 @@ find_profdata() {
 
 # build_server FLAGS. With --target, build scripts and macros do not get the flags.
 build_server() {
-  RUSTFLAGS="${RUSTFLAGS:-} $1" \
+  RUSTFLAGS="${RUSTFLAGS:-} $1" storage/with-rocksdb.sh \
     cargo build --profile delivery --locked --target "$host" --package ops --bin leasehold
 }
 
@@ -78,10 +64,6 @@ mkdir -p "$target/profiles" "$target/programs"
 exec 9>"$target/programs/.lock"
 flock 9
 [ "$TRAINING" != yes ] || find_profdata
-if [ -z "${ROCKSDB_LIB_DIR:-}" ] && ! find_rocksdb; then
-  cargo build --release --locked --package storage
-  find_rocksdb || fail "librocksdb.a is not in $target/release/build"
-fi
 [ "$TRAINING" != yes ] || train
 if [ "$TRAINING" = no ]; then
   build_server ""
