@@ -2,7 +2,7 @@
 # install-packages.sh: installs, from Debian's own packages, what the build and the tests need
 # and this machine lacks. No service of any of them is started.
 #
-# Usage: install-packages.sh [build] [peers] [console] [monitoring] [profiles]
+# Usage: install-packages.sh [build] [peers] [console] [monitoring] [profiles] [shellcheck] [python] [node]
 #        (none named: build and peers)
 #   build  what compiling the workspace needs beside the Rust toolchain (RocksDB: clang, libclang)
 #   monitoring  Prometheus, for the suite of the alerts
@@ -10,6 +10,7 @@
 #          that we did not write, a dissector, and the network tools
 #   profiles  llvm-profdata, for ops/deploy/build.sh
 #   console  the browser that tests the console
+#   `shellcheck`, python, node  for tests/lint/run.sh
 # Run by a user who is not root it uses sudo, and says what to do where there is none.
 # Exit status: 0 everything named is installed, 1 something is missing and could not be had.
 set -euo pipefail
@@ -27,6 +28,9 @@ for group in "$@"; do
     peers) wanted+=("${PEERS[@]}") ;;
     console) wanted+=("${CONSOLE[@]}") ;;
     profiles) wanted+=(llvm-19) ;;
+    shellcheck) wanted+=(shellcheck) ;;
+    python) wanted+=(python3-venv) ;;
+    node) wanted+=(nodejs npm) ;;
     monitoring) wanted+=(prometheus) ;;
     *) sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2; exit 2 ;;
   esac

@@ -5,7 +5,8 @@
 #        [cluster] [namespaces] [install] [availability] [alerts] [soak] [audit]   (none: all but the last three)
 #   packages     installs what is missing (install-packages.sh)
 #   build        the whole workspace, release
-#   lint         formatting and clippy, without warnings; licences and sources of dependencies
+#   lint         formatting and clippy, without warnings; licences and sources of dependencies; the
+#                linters of shell, Python and JavaScript (lint/run.sh)
 #   unit         unit, contract, tidy and simulation tests of every crate
 #   monitoring   the alert rules, as Prometheus reads them
 #   released     the stores of released commits open, and none of their names is gone
@@ -51,6 +52,8 @@ for part in "$@"; do
       cargo clippy --release --workspace --test '*' --locked -- -D warnings
       tests/install-cargo-deny.sh
       cargo deny check licenses bans sources
+      tests/lint/run.sh
+      tests/lint/run-test.sh
       ;;
     unit)
       tests/install-toolchain-test.sh
