@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, ensure};
 use tests::client::{Client, Relay};
+use tests::lab::relay;
 use tests::load::{Ack, AckKind, AckTail};
 use tests::netns::Namespace;
 use tests::packet::{Packet, kind, option};
@@ -16,7 +17,6 @@ use tests::random::{Random, junk};
 use tests::requestor::{Key, bulk_query, query};
 use tests::stream::Framing;
 
-use crate::lab::relay;
 use crate::stage::Stage;
 
 /// Numbers of clients that do not behave: far from the others'.

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::cluster::Cluster;
+use tests::lab::{Lab, shell};
 use tests::member::MemberProcess;
 use tests::wait;
-
-use crate::lab::{Lab, shell};
 
 /// A fault of one member's process, host or network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -23,7 +23,6 @@
 
 mod attack;
 mod fault;
-mod lab;
 mod scarce;
 mod sides;
 mod soak;
@@ -36,6 +35,7 @@ use std::process::{Command, ExitCode};
 use std::time::Instant;
 
 use anyhow::Result;
+use tests::lab;
 
 /// Set in the environment of the process that is in namespaces of its own.
 const INSIDE: &str = "LEASEHOLD_AVAILABILITY_INSIDE";

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use tests::client::Relay;
+use tests::lab::relay;
 use tests::load::{Ack, AckKind, AckTail, Background, RelayTargets, read_acks};
 use tests::member::binary;
 use tests::packet::option;
@@ -15,7 +16,6 @@ use tests::requestor::{Key, query};
 use tests::wait;
 
 use crate::fault::Fault;
-use crate::lab::relay;
 use crate::stage::{NETWORK, Shape, Stage, Window, hold_rest, wall_us};
 
 /// Addresses that are asked about in the end of a split.

@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use tests::cluster::has_its_share;
+use tests::lab::relay;
 use tests::load::AckTail;
 use tests::member::{MemberProcess, Role};
 use tests::random::Random;
@@ -26,7 +27,6 @@ use tests::wait;
 
 use crate::attack::Attack;
 use crate::fault::Fault;
-use crate::lab::relay;
 use crate::stage::{self, Shape, Stage, hold_rest, wall_us};
 use crate::stories;
 

@@ -8,12 +8,12 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::{Context, Result, ensure};
 use tests::check::{Listing, check};
 use tests::cluster::Cluster;
+use tests::lab::{Lab, address, relay};
 use tests::load::{Ack, AckKind, AckTail, Background, LoadOptions, Retransmit, Summary, read_acks};
 use tests::member::{MemberProcess, Role};
 use tests::wait;
 
 use crate::fault::{Fault, build_library};
-use crate::lab::{Lab, address, relay};
 
 /// Which members there are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use tests::lab::address;
 use tests::load::AckTail;
 use tests::member::Role;
 
 use crate::fault::Fault;
-use crate::lab::address;
 use crate::scarce;
 use crate::sides;
 use crate::soak;

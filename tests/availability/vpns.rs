@@ -7,11 +7,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use tests::client::{Client, Relay};
+use tests::lab::{address, relay};
 use tests::packet::kind;
 use tests::wait;
 
 use crate::fault::Fault;
-use crate::lab::{address, relay};
 use crate::stage::{NETWORK, Shape, Stage, hold_rest};
 
 /// As network.toml names them, and as relay agents do. The load's clients are in the global one.

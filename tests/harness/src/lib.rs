@@ -13,6 +13,7 @@ pub mod authentication;
 pub mod check;
 pub mod client;
 pub mod cluster;
+pub mod lab;
 pub mod load;
 pub mod member;
 pub mod netns;

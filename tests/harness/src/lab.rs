@@ -6,9 +6,10 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
 use tempfile::TempDir;
-use tests::cluster::Cluster;
-use tests::member::{ListenAddresses, MemberProcess, Role};
-use tests::netns::Namespace;
+
+use crate::cluster::Cluster;
+use crate::member::{ListenAddresses, MemberProcess, Role};
+use crate::netns::Namespace;
 
 /// RFC 2131 §4.1.
 const DHCP_PORT: u16 = 67;
@@ -20,13 +21,13 @@ const CLIENTS: &str = "clients";
 const SWITCH: &str = "switch";
 
 /// The namespaces of one cluster; they end with this value, or with the mount namespace they are in.
-pub(crate) struct Lab {
+pub struct Lab {
     members: Vec<u64>,
 }
 
 impl Lab {
     /// Makes the namespaces of so many members.
-    pub(crate) fn up(members: u64) -> Result<Self> {
+    pub fn up(members: u64) -> Result<Self> {
         let lab = Lab { members: (1..=members).collect() };
         let mut script = String::new();
         for place in lab.places() {
@@ -60,7 +61,7 @@ impl Lab {
     }
 
     /// The members that live in it, `servers` of them servers, the others witnesses; none is started.
-    pub(crate) fn cluster(&self, servers: u64) -> Result<Cluster> {
+    pub fn cluster(&self, servers: u64) -> Result<Cluster> {
         let mut folder = TempDir::with_prefix_in("leasehold-availability.", "/var/tmp")?;
         if std::env::var_os("LEASEHOLD_KEEP").is_some() {
             folder.disable_cleanup(true);
@@ -84,22 +85,22 @@ impl Lab {
     }
 
     /// Where relay agents and requestors are.
-    pub(crate) fn clients(&self) -> Namespace {
+    pub fn clients(&self) -> Namespace {
         Namespace::named(CLIENTS)
     }
 
     /// Takes a member's cable out.
-    pub(crate) fn cut(&self, id: u64) -> Result<()> {
+    pub fn cut(&self, id: u64) -> Result<()> {
         shell(&format!("ip -n switch link set {} down", place(id)))
     }
 
     /// Puts a member's cable back.
-    pub(crate) fn plug(&self, id: u64) -> Result<()> {
+    pub fn plug(&self, id: u64) -> Result<()> {
         shell(&format!("ip -n switch link set {} up", place(id)))
     }
 
     /// From now on a member hears nothing from these other ones; clients it hears.
-    pub(crate) fn deafen(&self, id: u64, to: &[u64]) -> Result<()> {
+    pub fn deafen(&self, id: u64, to: &[u64]) -> Result<()> {
         let from: Vec<String> = to.iter().map(|id| address(*id).to_string()).collect();
         let rules = format!(
             "table ip lab {{\n chain heard {{\n type filter hook input priority 0\n \
@@ -110,12 +111,12 @@ impl Lab {
     }
 
     /// The members other than this one.
-    pub(crate) fn others(&self, id: u64) -> Vec<u64> {
+    pub fn others(&self, id: u64) -> Vec<u64> {
         self.members.iter().copied().filter(|other| *other != id).collect()
     }
 
     /// Every member hears every other one again.
-    pub(crate) fn hear_all(&self) -> Result<()> {
+    pub fn hear_all(&self) -> Result<()> {
         self.members.iter().try_for_each(|id| {
             shell(&format!("nsenter --net=/run/netns/{} nft flush ruleset", place(*id)))
         })
@@ -137,17 +138,17 @@ fn place(id: u64) -> String {
 }
 
 /// The address of a member.
-pub(crate) fn address(id: u64) -> Ipv4Addr {
+pub fn address(id: u64) -> Ipv4Addr {
     Ipv4Addr::new(192, 0, 2, id as u8)
 }
 
 /// Where relay agent `number` (1 to 4) is.
-pub(crate) fn relay(number: u8) -> SocketAddrV4 {
+pub fn relay(number: u8) -> SocketAddrV4 {
     SocketAddrV4::new(Ipv4Addr::new(10, 16, 0, 1 + number), DHCP_PORT)
 }
 
 /// Runs a script that stops at the first failure.
-pub(crate) fn shell(script: &str) -> Result<()> {
+pub fn shell(script: &str) -> Result<()> {
     let mut command = Command::new("sh");
     command.args(["-euc", script]).stdin(Stdio::null());
     let output = command.output().context("no shell")?;
