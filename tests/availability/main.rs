@@ -30,15 +30,10 @@ mod stage;
 mod stories;
 mod vpns;
 
-use std::os::unix::process::CommandExt;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 use std::time::Instant;
 
-use anyhow::Result;
 use tests::lab;
-
-/// Set in the environment of the process that is in namespaces of its own.
-const INSIDE: &str = "LEASEHOLD_AVAILABILITY_INSIDE";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
@@ -53,7 +48,7 @@ fn main() -> ExitCode {
         chosen.iter().for_each(|story| println!("{}", story.name));
         return ExitCode::SUCCESS;
     }
-    match inside() {
+    match lab::inside("availability") {
         Ok(true) => tell(&chosen),
         Ok(false) => ExitCode::SUCCESS,
         Err(error) => {
@@ -61,27 +56,6 @@ fn main() -> ExitCode {
             ExitCode::from(1)
         }
     }
-}
-
-/// Whether this process is in namespaces of its own; if it is not yet, it starts again inside some.
-fn inside() -> Result<bool> {
-    if std::env::var_os(INSIDE).is_some() {
-        lab::shell("mkdir -p /run/netns && mount -t tmpfs tmpfs /run/netns")?;
-        return Ok(true);
-    }
-    if !nix::unistd::geteuid().is_root() {
-        eprintln!("SKIPPED availability: network namespaces need root");
-        return Ok(false);
-    }
-    let namespaces = ["--mount", "--net", "--propagation", "private"];
-    let probe = Command::new("unshare").args(namespaces).arg("true").status();
-    if !probe.is_ok_and(|status| status.success()) {
-        eprintln!("SKIPPED availability: this machine does not permit namespaces");
-        return Ok(false);
-    }
-    let mut again = Command::new("unshare");
-    again.args(namespaces).arg("--").arg(std::env::current_exe()?);
-    Err(again.args(std::env::args_os().skip(1)).env(INSIDE, "1").exec().into())
 }
 
 fn tell(chosen: &[stories::Story]) -> ExitCode {

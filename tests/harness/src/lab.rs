@@ -1,7 +1,11 @@
 //! The network of the lab: a namespace for each member, one for relay agents and requestors, one
 //! that is the switch between them. Nothing of it touches the machine's own network.
+//!
+//! The namespaces have fixed names. So a suite has its own `main` (`harness = false`), calls
+//! [`inside`] first to get a private `/run/netns`, and has one [`Lab`] at a time.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::os::unix::process::CommandExt;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
@@ -19,6 +23,32 @@ const ADMIN_PORT: u16 = 6780;
 /// Where relay agents and requestors are.
 const CLIENTS: &str = "clients";
 const SWITCH: &str = "switch";
+
+/// Set in the environment of the process that is in namespaces of its own.
+const INSIDE: &str = "LEASEHOLD_LAB_INSIDE";
+
+/// Whether this process is in namespaces of its own; if it is not yet, it starts again inside some.
+///
+/// Returns false, after a notice that names `suite`, if the machine permits no namespaces.
+pub fn inside(suite: &str) -> Result<bool> {
+    if std::env::var_os(INSIDE).is_some() {
+        shell("mkdir -p /run/netns && mount -t tmpfs tmpfs /run/netns")?;
+        return Ok(true);
+    }
+    if !nix::unistd::geteuid().is_root() {
+        eprintln!("SKIPPED {suite}: network namespaces need root");
+        return Ok(false);
+    }
+    let namespaces = ["--mount", "--net", "--propagation", "private"];
+    let probe = Command::new("unshare").args(namespaces).arg("true").status();
+    if !probe.is_ok_and(|status| status.success()) {
+        eprintln!("SKIPPED {suite}: this machine does not permit namespaces");
+        return Ok(false);
+    }
+    let mut again = Command::new("unshare");
+    again.args(namespaces).arg("--").arg(std::env::current_exe()?);
+    Err(again.args(std::env::args_os().skip(1)).env(INSIDE, "1").exec().into())
+}
 
 /// The namespaces of one cluster; they end with this value, or with the mount namespace they are in.
 pub struct Lab {
@@ -62,7 +92,7 @@ impl Lab {
 
     /// The members that live in it, `servers` of them servers, the others witnesses; none is started.
     pub fn cluster(&self, servers: u64) -> Result<Cluster> {
-        let mut folder = TempDir::with_prefix_in("leasehold-availability.", "/var/tmp")?;
+        let mut folder = TempDir::with_prefix_in("leasehold-lab.", "/var/tmp")?;
         if std::env::var_os("LEASEHOLD_KEEP").is_some() {
             folder.disable_cleanup(true);
             println!("kept: {}", folder.path().display());
