@@ -30,5 +30,4 @@ mod rfc7724;
 mod rfc8357;
 mod rfc8910;
 mod rfc8925;
-mod site;
 mod test_links;

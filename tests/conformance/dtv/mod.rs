@@ -15,9 +15,8 @@ use std::sync::LazyLock;
 use anyhow::Result;
 use tests::packet::Packet;
 use tests::requestor::{Key, draft_bulk_query};
+use tests::site::{Shared, Site};
 use tests::stream::Framing;
-
-use crate::site::{Shared, Site};
 
 /// The server of this suite. Requestors of 127.0.4.0/24 may query only by hardware address. Those
 /// of 127.0.5.0/24 are configured to use RFC 6926, and those of 127.0.6.0/24 this draft, whatever
@@ -46,7 +45,7 @@ static LIMITED: Shared =
     LazyLock::new(|| Site::start("draft_data_timeout = \"1s\"\nfirst_query_timeout = \"1s\"\n"));
 
 pub(crate) fn site() -> Result<&'static Site> {
-    crate::site::of(&SITE)
+    tests::site::of(&SITE)
 }
 
 /// Returns the whole answer to one query by this key.

@@ -5,10 +5,10 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, bulk_query, draft_bulk_query};
+use tests::site::{client, kinds};
 use tests::stream::Framing;
 
 use crate::dtv::site;
-use crate::site::{client, kinds};
 
 // proves [D-02]
 // proves [D-04]

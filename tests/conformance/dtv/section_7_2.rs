@@ -3,10 +3,10 @@
 use anyhow::{Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::Key;
+use tests::site::{addresses, client, client_id, kinds, neighbour_of, relay_id, remote_id};
 
 use crate::dtv::{answer, site};
 use crate::fixture::LEASE_SECONDS;
-use crate::site::{addresses, client, client_id, kinds, neighbour_of, relay_id, remote_id};
 
 // proves [D-24]
 // proves [D-25]

@@ -4,11 +4,11 @@ use anyhow::{Result, ensure};
 use tests::client::Client;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, RELAY_ID, REMOTE_ID, draft_bulk_query, sub_option};
+use tests::site::{addresses, client, client_id, kinds, relay_id, remote_id};
 use tests::stream::Framing;
 use tests::wait::TIMEOUT;
 
 use crate::dtv::{answer, site};
-use crate::site::{addresses, client, client_id, kinds, relay_id, remote_id};
 
 // proves [D-10]
 // proves [D-11]

@@ -5,10 +5,10 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, draft_bulk_query};
+use tests::site::{client, client_id, kinds};
 use tests::stream::Framing;
 
 use crate::dtv::site;
-use crate::site::{client, client_id, kinds};
 
 /// Status codes of §7.4.1, which are not those of RFC 6926.
 const UNKNOWN_QUERY_TYPE: u16 = 2;

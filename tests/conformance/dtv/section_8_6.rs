@@ -2,10 +2,10 @@
 
 use anyhow::{Context, Result, ensure};
 use tests::requestor::{Key, draft_bulk_query};
+use tests::site::{addresses, client, neighbour_of, relay_id};
 use tests::stream::Framing;
 
 use crate::dtv::site;
-use crate::site::{addresses, client, neighbour_of, relay_id};
 
 // proves [D-50]
 // proves [D-59]

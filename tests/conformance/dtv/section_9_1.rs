@@ -5,10 +5,10 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result};
 use tests::packet::Packet;
 use tests::requestor::{Key, draft_bulk_query};
+use tests::site::{STRANGER, Site, client, of};
 use tests::stream::Framing;
 
 use crate::dtv::{LIMITED, site};
-use crate::site::{STRANGER, Site, client, of};
 
 /// BULK_LQ_MAX_CONNS, draft-dtv §7.5.
 const CONNECTIONS_MAX: usize = 10;

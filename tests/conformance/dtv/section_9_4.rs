@@ -3,10 +3,10 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, draft_bulk_query};
+use tests::site::{client, kinds, neighbour_of, relay_id};
 use tests::stream::Framing;
 
 use crate::dtv::site;
-use crate::site::{client, kinds, neighbour_of, relay_id};
 
 // proves [D-53]
 // proves [D-66]

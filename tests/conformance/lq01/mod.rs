@@ -5,12 +5,11 @@ mod section_6_3;
 mod section_6_4;
 
 use anyhow::Result;
-
-use crate::site::Site;
+use tests::site::Site;
 
 /// The RESERVATION flag at its default position (§6.1).
 const RESERVATION: u16 = 0x4000;
 
 fn site() -> Result<&'static Site> {
-    crate::site::of(&crate::rfc6148::SITE)
+    tests::site::of(&crate::rfc6148::SITE)
 }

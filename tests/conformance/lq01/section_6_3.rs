@@ -5,11 +5,11 @@ use std::net::Ipv4Addr;
 use anyhow::{Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, draft_query};
+use tests::site::{client, client_id};
 use tests::wait::TIMEOUT;
 
 use crate::fixture::is;
 use crate::lq01::site;
-use crate::site::{client, client_id};
 
 // proves [L-01]
 // proves [L-20]

@@ -6,11 +6,11 @@ use anyhow::{Context, Result, ensure};
 use tests::client::Relay;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, draft_query};
+use tests::site::{RESERVED, RESERVED_FOR, Site, client, client_id};
 use tests::wait::TIMEOUT;
 
 use crate::fixture::{LEASE_SECONDS, is};
 use crate::lq01::{RESERVATION, site};
-use crate::site::{RESERVED, RESERVED_FOR, Site, client, client_id};
 
 fn with_reservations(key: &Key) -> Packet {
     let asked = draft_query(key);

@@ -11,8 +11,7 @@ use std::sync::LazyLock;
 use anyhow::{Result, ensure};
 use tests::client::{Relay, fresh_xid};
 use tests::packet::{Packet, option};
-
-use crate::site::{Shared, Site};
+use tests::site::{Shared, Site};
 
 /// The IDs of the secrets for delayed authentication. Each test has one of its own, because the
 /// server remembers the last counter of each.

@@ -3,11 +3,11 @@
 use anyhow::{Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, query};
+use tests::site::{client, of, remote_id};
 use tests::stream::Framing;
 
 use crate::fixture::is;
 use crate::rfc3118::{OPTIONAL, REQUIRED, authenticated, signed};
-use crate::site::{client, of, remote_id};
 
 // proves [O-41]
 #[test]

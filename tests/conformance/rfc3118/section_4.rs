@@ -4,10 +4,10 @@ use anyhow::Result;
 use tests::authentication::token;
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, query};
+use tests::site::{client, of};
 
 use crate::fixture::is;
 use crate::rfc3118::{OPTIONAL, REQUIRED, TOKEN, datagram, silent};
-use crate::site::{client, of};
 
 // proves [O-43]
 #[test]

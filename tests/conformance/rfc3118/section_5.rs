@@ -5,11 +5,11 @@ use tests::authentication::{request, sign, unsigned};
 use tests::client::fresh_xid;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, query};
+use tests::site::{client, of};
 use tests::wait::TIMEOUT;
 
 use crate::fixture::is;
 use crate::rfc3118::{OPTIONAL, REQUIRED, authenticated, datagram, key, signed, silent};
-use crate::site::{client, of};
 
 // proves [O-41]
 #[test]

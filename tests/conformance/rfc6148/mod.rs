@@ -5,8 +5,7 @@ mod section_4_3;
 use std::sync::LazyLock;
 
 use anyhow::Result;
-
-use crate::site::{Shared, Site};
+use tests::site::{Shared, Site};
 
 /// The server of this suite and of that for draft-ietf-dhc-leasequery-01. For requestors of
 /// 127.0.6.0/24, the message type of RFC 4388 means that draft.
@@ -15,5 +14,5 @@ pub(crate) static SITE: Shared = LazyLock::new(|| {
 });
 
 fn site() -> Result<&'static Site> {
-    crate::site::of(&SITE)
+    tests::site::of(&SITE)
 }

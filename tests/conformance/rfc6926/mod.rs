@@ -13,9 +13,8 @@ use std::sync::LazyLock;
 use anyhow::Result;
 use tests::packet::Packet;
 use tests::requestor::{Key, bulk_query};
+use tests::site::{Shared, Site};
 use tests::stream::Framing;
-
-use crate::site::{Shared, Site};
 
 /// The server of most tests. It permits many connections, because tests run at the same time.
 /// Requestors of 127.0.4.0/24 may query only by hardware address.
@@ -37,7 +36,7 @@ static LIMITED: Shared =
     LazyLock::new(|| Site::start("rfc_data_timeout = \"1s\"\nfirst_query_timeout = \"1s\"\n"));
 
 pub(crate) fn site() -> Result<&'static Site> {
-    crate::site::of(&SITE)
+    tests::site::of(&SITE)
 }
 
 /// Returns the whole answer to one bulk query by this key.

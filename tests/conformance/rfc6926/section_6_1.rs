@@ -4,10 +4,10 @@ use anyhow::{Context, Result, ensure};
 use tests::client::fresh_xid;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, bulk_query, query};
+use tests::site::client;
 use tests::stream::Framing;
 
 use crate::rfc6926::site;
-use crate::site::client;
 
 // proves [B-02]
 #[test]

@@ -3,10 +3,10 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::{Key, bulk_query};
+use tests::site::{client, status};
 use tests::stream::Framing;
 
 use crate::rfc6926::{answer, site};
-use crate::site::{client, status};
 
 /// Dhcp-state, RFC 6926 §6.2.7.
 const AVAILABLE: u8 = 1;

@@ -5,11 +5,11 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, bulk_query};
+use tests::site::{STRANGER, Site, client, client_id, kinds, of, status};
 use tests::stream::Framing;
 use tests::wait::{self, TIMEOUT};
 
 use crate::rfc6926::{LIMITED, site};
-use crate::site::{STRANGER, Site, client, client_id, kinds, of, status};
 
 /// BULK_LQ_MAX_CONNS, RFC 6926 §6.3.
 const CONNECTIONS_MAX: usize = 10;

@@ -6,12 +6,12 @@ use anyhow::{Context, Result, ensure};
 use tests::client::Client;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, REMOTE_ID, bulk_query, sub_option};
+use tests::site::{
+    addresses, client, client_id, configured, kinds, neighbour_of, relay_id, remote_id, status,
+};
 use tests::stream::Framing;
 
 use crate::rfc6926::{answer, site};
-use crate::site::{
-    addresses, client, client_id, configured, kinds, neighbour_of, relay_id, remote_id, status,
-};
 
 /// Sub-option 151 and a VPN by its name (RFC 6607 §3.3, §3.5).
 const VSS: u8 = 151;

@@ -3,10 +3,10 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, bulk_query};
+use tests::site::{addresses, client, configured};
 use tests::stream::Framing;
 
 use crate::rfc6926::site;
-use crate::site::{addresses, client, configured};
 
 /// Returns the transaction ids of the messages that end an answer, in their order.
 fn order_of_ends(messages: &[Packet]) -> Vec<u32> {

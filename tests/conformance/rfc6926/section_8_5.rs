@@ -3,10 +3,10 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::kind;
 use tests::requestor::{Key, bulk_query};
+use tests::site::{Site, client, status};
 use tests::stream::Framing;
 
 use crate::rfc6926::site;
-use crate::site::{Site, client, status};
 
 /// QueryTerminated, RFC 6926 §6.2.2.
 const QUERY_TERMINATED: u8 = 2;

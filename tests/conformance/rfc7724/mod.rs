@@ -13,10 +13,9 @@ use std::time::Instant;
 use anyhow::{Result, bail, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::active_query;
+use tests::site::{Shared, Site, status};
 use tests::stream::{Connection, Framing};
 use tests::wait::TIMEOUT;
-
-use crate::site::{Shared, Site, status};
 
 /// Status codes of RFC 6926 §6.2.2 and RFC 7724 §5.2.2.
 const QUERY_TERMINATED: u8 = 2;
@@ -43,7 +42,7 @@ history = "1m"
 });
 
 fn site() -> Result<&'static Site> {
-    crate::site::of(&SITE)
+    tests::site::of(&SITE)
 }
 
 /// Returns the next message for which `wanted` is true. Other messages may be about the clients of

@@ -3,6 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::active_query;
+use tests::site::client;
 use tests::stream::Framing;
 
 use crate::fixture::LEASE_SECONDS;
@@ -10,7 +11,6 @@ use crate::rfc7724::{
     CATCH_UP_COMPLETE, CONNECTION_ACTIVE, DATA_MISSING, active, since, site, until_status,
     until_told,
 };
-use crate::site::client;
 
 // proves
 // proves
@@ -69,7 +69,7 @@ fn who_comes_back_is_told_what_changed_meanwhile_and_that_it_is_all() -> Result<
         ensure!(message.xid == xid, "{message:?}");
         received |= message.kind() == kind::LEASEACTIVE && message.ciaddr == address;
         ended |= message.kind() == kind::LEASEUNASSIGNED && message.ciaddr == gone;
-        let code = crate::site::status(&message).map(|(code, _)| code);
+        let code = tests::site::status(&message).map(|(code, _)| code);
         if message.kind() == kind::LEASEQUERYSTATUS && code != Some(CONNECTION_ACTIVE) {
             ensure!(code == Some(CATCH_UP_COMPLETE), "{message:?}");
             break;
@@ -96,7 +96,7 @@ fn what_did_not_change_is_not_told() -> Result<()> {
     loop {
         let message = connection.expect_message()?;
         ensure!(message.ciaddr != address, "{message:?}");
-        if crate::site::status(&message).is_some_and(|(code, _)| code == CATCH_UP_COMPLETE) {
+        if tests::site::status(&message).is_some_and(|(code, _)| code == CATCH_UP_COMPLETE) {
             return Ok(());
         }
     }

@@ -5,10 +5,10 @@ use std::sync::LazyLock;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, active_query, bulk_query, tls_request};
+use tests::site::{Shared, Site, client, of, status};
 use tests::stream::Framing;
 
 use crate::rfc7724::{TLS_CONNECTION_REFUSED, ends_without_data, site};
-use crate::site::{Shared, Site, client, of, status};
 
 /// A server with active leasequery, which is not enabled without TLS. The server has no
 /// certificates.

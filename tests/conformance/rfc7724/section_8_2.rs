@@ -6,10 +6,10 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, active_query, bulk_query};
+use tests::site::{client, status};
 use tests::stream::Framing;
 
 use crate::rfc7724::{MALFORMED_QUERY, active, site, until};
-use crate::site::{client, status};
 
 // proves
 // proves

@@ -3,10 +3,10 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::active_query;
+use tests::site::{Site, status};
 use tests::stream::Framing;
 
 use crate::rfc7724::{CONNECTION_ACTIVE, QUERY_TERMINATED, active, until_status};
-use crate::site::{Site, status};
 
 // proves
 #[test]

@@ -14,11 +14,11 @@ use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use tempfile::TempDir;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, active_query, bulk_query, tls_request};
+use tests::site::{Site, client, status};
 use tests::stream::{Connection, Framing};
 use tests::wait::TIMEOUT;
 
 use crate::rfc7724::{CONNECTION_ACTIVE, ends_without_data, until_status, until_told};
-use crate::site::{Site, client, status};
 
 const SERVER: &str = "dhcp-a.example";
 /// The name that the certificates of requestors of 127.0.6.0/24 must have.

@@ -22,5 +22,6 @@ pub mod pages;
 pub mod process;
 pub mod random;
 pub mod requestor;
+pub mod site;
 pub mod stream;
 pub mod wait;

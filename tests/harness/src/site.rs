@@ -6,12 +6,13 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use anyhow::{Context, Result, anyhow, ensure};
-use tests::client::{Client, Relay};
-use tests::cluster::Cluster;
-use tests::packet::{Packet, kind, option};
-use tests::requestor::{Key, RELAY_ID, REMOTE_ID, query, sub_option};
-use tests::stream::{Connection, Framing};
-use tests::wait::{self, TIMEOUT};
+
+use crate::client::{Client, Relay};
+use crate::cluster::Cluster;
+use crate::packet::{Packet, kind, option};
+use crate::requestor::{Key, RELAY_ID, REMOTE_ID, query, sub_option};
+use crate::stream::{Connection, Framing};
+use crate::wait::{self, TIMEOUT};
 
 /// The addresses in the pool of the first link: 10.16.1.0 to 10.16.2.255.
 const FIRST_POOL: std::ops::RangeInclusive<u32> = 0x0a10_0100..=0x0a10_02ff;
@@ -19,11 +20,11 @@ const FIRST_POOL: std::ops::RangeInclusive<u32> = 0x0a10_0100..=0x0a10_02ff;
 /// them is too long for the buffers of the kernel.
 const SECOND_POOL: std::ops::RangeInclusive<u32> = 0x0a11_0100..=0x0a11_fffa;
 /// The reserved address, outside of the pools.
-pub(crate) const RESERVED: Ipv4Addr = Ipv4Addr::new(10, 16, 0, 7);
+pub const RESERVED: Ipv4Addr = Ipv4Addr::new(10, 16, 0, 7);
 /// The hardware address of the client of this reservation.
-pub(crate) const RESERVED_FOR: [u8; 6] = [2, 0x5a, 0, 0, 0, 7];
+pub const RESERVED_FOR: [u8; 6] = [2, 0x5a, 0, 0, 0, 7];
 /// The address of a requestor without permission at any site.
-pub(crate) const STRANGER: Ipv4Addr = Ipv4Addr::new(127, 9, 9, 9);
+pub const STRANGER: Ipv4Addr = Ipv4Addr::new(127, 9, 9, 9);
 
 /// The relay agents of the first link are 127.0.1.1 to .99, and those of the second 127.0.1.101 to
 /// .199. 127.0.0.0/16 may send leasequeries. The tests connect from 127.0.0.1.
@@ -68,29 +69,30 @@ permitted = ["127.0.0.0/16"]
 static NEXT_CLIENT: AtomicU32 = AtomicU32::new(0x0100_0000);
 
 /// One server with its relay agents.
-pub(crate) struct Site {
-    pub(crate) cluster: Cluster,
+pub struct Site {
+    /// The cluster whose only member is the server.
+    pub cluster: Cluster,
     next_first: AtomicU32,
     next_second: AtomicU32,
 }
 
 /// The server of a suite. It is started when the first test needs it.
-pub(crate) type Shared = LazyLock<Result<Site>>;
+pub type Shared = LazyLock<Result<Site>>;
 
 /// Returns the server of a suite.
-pub(crate) fn of(shared: &'static Shared) -> Result<&'static Site> {
+pub fn of(shared: &'static Shared) -> Result<&'static Site> {
     shared.as_ref().map_err(|error| anyhow!("no server: {error:#}"))
 }
 
 impl Site {
     /// Starts a server with these lines in the section `[leasequery]`, in addition to `permitted`.
-    pub(crate) fn start(leasequery: &str) -> Result<Self> {
+    pub fn start(leasequery: &str) -> Result<Self> {
         Site::start_configured(leasequery, "")
     }
 
     /// Does the same as [`Site::start`], with these lines at the end of member.toml, in its section
     /// `[leasequery]`.
-    pub(crate) fn start_configured(leasequery: &str, member: &str) -> Result<Self> {
+    pub fn start_configured(leasequery: &str, member: &str) -> Result<Self> {
         let list = |hosts: std::ops::RangeInclusive<u8>| {
             let texts: Vec<String> = hosts.map(|host| format!("\"127.0.1.{host}\"")).collect();
             texts.join(", ")
@@ -112,55 +114,55 @@ impl Site {
     }
 
     /// Returns a relay agent of the first link that no other test uses.
-    pub(crate) fn first_link(&self) -> Result<Relay> {
+    pub fn first_link(&self) -> Result<Relay> {
         self.relay(&self.next_first, 99)
     }
 
     /// Returns a relay agent of the second link that no other test uses.
-    pub(crate) fn second_link(&self) -> Result<Relay> {
+    pub fn second_link(&self) -> Result<Relay> {
         self.relay(&self.next_second, 199)
     }
 
     /// Returns a relay agent with this address of 127.0.0.0/8. It is on no link, so it can only
     /// send leasequeries.
-    pub(crate) fn requestor(&self, address: Ipv4Addr) -> Result<Relay> {
+    pub fn requestor(&self, address: Ipv4Addr) -> Result<Relay> {
         let server = self.cluster.members[0].addresses.dhcp;
         Relay::bind(SocketAddrV4::new(address, server.port()), server)
     }
 
     /// Returns the address for leasequery over TCP.
-    pub(crate) fn tcp(&self) -> SocketAddrV4 {
+    pub fn tcp(&self) -> SocketAddrV4 {
         self.cluster.members[0].addresses.leasequery
     }
 
     /// Opens a connection from 127.0.0.1.
-    pub(crate) fn open(&self, framing: Framing) -> Result<Connection> {
+    pub fn open(&self, framing: Framing) -> Result<Connection> {
         Connection::open(self.tcp(), framing)
     }
 
     /// Opens a connection from this address of the machine.
-    pub(crate) fn open_from(&self, source: Ipv4Addr, framing: Framing) -> Result<Connection> {
+    pub fn open_from(&self, source: Ipv4Addr, framing: Framing) -> Result<Connection> {
         Connection::open_from(source, self.tcp(), framing)
     }
 
     /// Returns the whole answer to one query, which has a connection of its own.
-    pub(crate) fn ask(&self, framing: Framing, packet: &Packet) -> Result<Vec<Packet>> {
+    pub fn ask(&self, framing: Framing, packet: &Packet) -> Result<Vec<Packet>> {
         self.open(framing)?.exchange(packet)
     }
 
     /// Returns the server identifier.
-    pub(crate) fn server_id(&self) -> Ipv4Addr {
+    pub fn server_id(&self) -> Ipv4Addr {
         *self.cluster.members[0].addresses.dhcp.ip()
     }
 
     /// Releases a lease, and waits until the server has recorded that.
-    pub(crate) fn release(&self, relay: &Relay, client: &Client, address: Ipv4Addr) -> Result<()> {
+    pub fn release(&self, relay: &Relay, client: &Client, address: Ipv4Addr) -> Result<()> {
         relay.send(&client.release(address, self.server_id()))?;
         self.until_told(relay, address, kind::LEASEUNASSIGNED)
     }
 
     /// Declines a lease, and waits until the server has recorded that.
-    pub(crate) fn decline(&self, relay: &Relay, client: &Client, address: Ipv4Addr) -> Result<()> {
+    pub fn decline(&self, relay: &Relay, client: &Client, address: Ipv4Addr) -> Result<()> {
         relay.send(&client.decline(address, self.server_id()))?;
         self.until_told(relay, address, kind::LEASEUNASSIGNED)
     }
@@ -173,7 +175,7 @@ impl Site {
     }
 
     /// Waits until so many seconds have passed since the client's last transaction.
-    pub(crate) fn until_seconds_ago(&self, relay: &Relay, at: Ipv4Addr, ago: u32) -> Result<()> {
+    pub fn until_seconds_ago(&self, relay: &Relay, at: Ipv4Addr, ago: u32) -> Result<()> {
         wait::until("seconds since a transaction", TIMEOUT, || {
             let reply = relay.exchange(&query(&Key::Ip(at)), TIMEOUT).ok()?;
             reply.number(option::LAST_TRANSACTION).filter(|received| *received >= ago).map(drop)
@@ -181,7 +183,7 @@ impl Site {
     }
 
     /// Returns the seconds since 1970, by the clock that server and tests share.
-    pub(crate) fn now(&self) -> Result<u32> {
+    pub fn now(&self) -> Result<u32> {
         let since = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?;
         u32::try_from(since.as_secs()).context("a clock after 2106")
     }
@@ -189,7 +191,7 @@ impl Site {
 
 /// Returns a client that no other test uses. Its option 82 has a circuit-id, a remote-id and a
 /// relay-id of its own.
-pub(crate) fn client() -> Client {
+pub fn client() -> Client {
     let number = NEXT_CLIENT.fetch_add(1, Ordering::Relaxed);
     let client = Client::new(number);
     let relay_id = sub_option(RELAY_ID, format!("relay {number}").as_bytes());
@@ -198,12 +200,12 @@ pub(crate) fn client() -> Client {
 }
 
 /// Returns a new client behind the same device and the same relay agent.
-pub(crate) fn neighbour_of(other: &Client) -> Client {
+pub fn neighbour_of(other: &Client) -> Client {
     Client { relay_agent: other.relay_agent.clone(), ..client() }
 }
 
 /// Returns a sub-option of the client's option 82.
-pub(crate) fn sub_option_of(client: &Client, code: u8) -> Vec<u8> {
+pub fn sub_option_of(client: &Client, code: u8) -> Vec<u8> {
     let mut rest = client.relay_agent.as_deref().unwrap_or_default();
     while let [each, length, tail @ ..] = rest {
         let (value, next) = tail.split_at(usize::from(*length));
@@ -216,27 +218,27 @@ pub(crate) fn sub_option_of(client: &Client, code: u8) -> Vec<u8> {
 }
 
 /// Returns the remote-id of the client's device as a key.
-pub(crate) fn remote_id(client: &Client) -> Key {
+pub fn remote_id(client: &Client) -> Key {
     Key::RemoteId(sub_option_of(client, REMOTE_ID))
 }
 
 /// Returns the relay-id of the client's relay agent as a key.
-pub(crate) fn relay_id(client: &Client) -> Key {
+pub fn relay_id(client: &Client) -> Key {
     Key::RelayId(sub_option_of(client, RELAY_ID))
 }
 
 /// Returns the client identifier as a key.
-pub(crate) fn client_id(client: &Client) -> Key {
+pub fn client_id(client: &Client) -> Key {
     Key::ClientId(client.client_id.clone().unwrap_or_default())
 }
 
 /// Returns the message types in their order.
-pub(crate) fn kinds(messages: &[Packet]) -> Vec<u8> {
+pub fn kinds(messages: &[Packet]) -> Vec<u8> {
     messages.iter().map(Packet::kind).collect()
 }
 
 /// Returns the addresses of all messages that are about one, sorted.
-pub(crate) fn addresses(messages: &[Packet]) -> Vec<Ipv4Addr> {
+pub fn addresses(messages: &[Packet]) -> Vec<Ipv4Addr> {
     let received = messages.iter().map(|message| message.ciaddr);
     let mut addresses: Vec<Ipv4Addr> =
         received.filter(|address| !address.is_unspecified()).collect();
@@ -245,14 +247,14 @@ pub(crate) fn addresses(messages: &[Packet]) -> Vec<Ipv4Addr> {
 }
 
 /// Returns the code and the text of the status-code option of RFC 6926.
-pub(crate) fn status(message: &Packet) -> Option<(u8, Vec<u8>)> {
+pub fn status(message: &Packet) -> Option<(u8, Vec<u8>)> {
     let value = message.option(option::STATUS_CODE)?;
     let (code, text) = value.split_first()?;
     Some((*code, text.to_vec()))
 }
 
 /// Returns every configured address, sorted.
-pub(crate) fn configured() -> Vec<Ipv4Addr> {
+pub fn configured() -> Vec<Ipv4Addr> {
     let mut all = vec![RESERVED];
     all.extend(FIRST_POOL.chain(SECOND_POOL).map(Ipv4Addr::from_bits));
     all.sort_unstable();
