@@ -1,4 +1,4 @@
-//! The server of the suite, and relay agents for its tests.
+//! The site for the tests of DHCP itself.
 //!
 //! `CONFORMANCE_AGAINST=ADDRESS:PORT` runs the suite against another server that serves the same
 //! network. `CONFORMANCE_RELAYS` is then the first address of a /24 for the relay agents, such as
@@ -11,21 +11,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use tests::client::{Client, Relay};
-use tests::cluster::Cluster;
 use tests::packet::Packet;
+use tests::site::{self, LOOPBACK_RELAYS, Links, Shared, Site};
 
-/// The lease time of the network in seconds.
-pub(crate) const LEASE_SECONDS: u32 = 3600;
-
-/// The relay agents of the first link are 127.0.1.1 to .99, and those of the second 127.0.1.101 to
-/// .199.
-const NETWORK: &str = r#"
-[lease]
-default = "1h"
-
-[options]
-domain-name-servers = ["192.0.2.53", "192.0.2.54"]
-
+/// Unlike the subnets for leasequery, these have a large first pool and no VPN.
+const SUBNETS: &str = r#"
 [[subnet]]
 prefix = "10.16.0.0/16"
 network = "first"
@@ -52,26 +42,31 @@ options = { routers = ["10.17.0.1"] }
 permitted = ["127.0.0.0/8"]
 "#;
 
-static SERVER: LazyLock<Result<Cluster>> = LazyLock::new(|| {
-    let list = |hosts: std::ops::RangeInclusive<u8>| {
-        let texts: Vec<String> = hosts.map(|host| format!("\"127.0.1.{host}\"")).collect();
-        texts.join(", ")
-    };
-    let network = NETWORK.replace("FIRST", &list(1..=99)).replace("SECOND", &list(101..=199));
-    Cluster::start_with(1, false, &network)
-});
+static SITE: Shared = LazyLock::new(|| Site::serving(&site::network(SUBNETS), ""));
+
+/// The links of the server in `CONFORMANCE_AGAINST`, if that is set.
+static OTHER: LazyLock<Option<Result<Links>>> =
+    LazyLock::new(|| std::env::var("CONFORMANCE_AGAINST").ok().map(|other| links_of(&other)));
 
 static NEXT_CLIENT: AtomicU32 = AtomicU32::new(1000);
-static NEXT_FIRST: AtomicU32 = AtomicU32::new(1);
-static NEXT_SECOND: AtomicU32 = AtomicU32::new(101);
+
+fn links_of(other: &str) -> Result<Links> {
+    let server = other.parse().with_context(|| format!("CONFORMANCE_AGAINST={other}"))?;
+    let relays = std::env::var("CONFORMANCE_RELAYS");
+    let relays = relays.map_or(Ok(LOOPBACK_RELAYS), |relays| relays.parse());
+    Ok(Links::new(server, relays.context("CONFORMANCE_RELAYS")?))
+}
+
+fn links() -> Result<&'static Links> {
+    match &*OTHER {
+        Some(other) => other.as_ref().map_err(|error| anyhow!("{error:#}")),
+        None => Ok(&site::of(&SITE)?.links),
+    }
+}
 
 /// Returns the address of the suite's server.
 pub(crate) fn server() -> Result<SocketAddrV4> {
-    if let Ok(other) = std::env::var("CONFORMANCE_AGAINST") {
-        return other.parse().with_context(|| format!("CONFORMANCE_AGAINST={other}"));
-    }
-    let cluster = SERVER.as_ref().map_err(|error| anyhow!("no server: {error:#}"))?;
-    Ok(cluster.members[0].addresses.dhcp)
+    Ok(links()?.server())
 }
 
 /// Returns the server identifier of the server.
@@ -79,24 +74,14 @@ pub(crate) fn server_id() -> Result<Ipv4Addr> {
     Ok(*server()?.ip())
 }
 
-fn relay(next: &AtomicU32, last: u32) -> Result<Relay> {
-    let server = server()?;
-    let host = next.fetch_add(1, Ordering::Relaxed);
-    ensure!(host <= last, "the suite has more tests than this link has relay agents");
-    let relays = std::env::var("CONFORMANCE_RELAYS").unwrap_or_else(|_| "127.0.1.0".to_owned());
-    let relays: Ipv4Addr = relays.parse().context("CONFORMANCE_RELAYS")?;
-    let address = Ipv4Addr::from_bits(relays.to_bits() | host);
-    Relay::bind(SocketAddrV4::new(address, server.port()), server)
-}
-
 /// Returns a relay agent of the first link (10.16.0.0/16) that no other test uses.
 pub(crate) fn first_link() -> Result<Relay> {
-    relay(&NEXT_FIRST, 99)
+    links()?.first()
 }
 
 /// Returns a relay agent of the second link (10.17.0.0/16) that no other test uses.
 pub(crate) fn second_link() -> Result<Relay> {
-    relay(&NEXT_SECOND, 199)
+    links()?.second()
 }
 
 /// Returns a client that no other test uses.

@@ -12,10 +12,8 @@ use dhcproto::{Decodable, Decoder};
 use tests::client::Client;
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, RELAY_ID, REMOTE_ID, bulk_query, draft_bulk_query};
-use tests::site::{Site, client, configured, neighbour_of, relay_id, sub_option_of};
+use tests::site::{LEASE_SECONDS, Site, client, configured, neighbour_of, relay_id, sub_option_of};
 use tests::stream::Framing;
-
-use crate::fixture::LEASE_SECONDS;
 
 /// Decodes every message of the answer with the foreign library. Checks that it has read all
 /// octets.

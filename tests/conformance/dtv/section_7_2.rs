@@ -3,10 +3,11 @@
 use anyhow::{Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::Key;
-use tests::site::{addresses, client, client_id, kinds, neighbour_of, relay_id, remote_id};
+use tests::site::{
+    LEASE_SECONDS, addresses, client, client_id, kinds, neighbour_of, relay_id, remote_id,
+};
 
 use crate::dtv::{answer, site};
-use crate::fixture::LEASE_SECONDS;
 
 // proves [D-24]
 // proves [D-25]

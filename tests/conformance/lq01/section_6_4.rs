@@ -6,10 +6,10 @@ use anyhow::{Context, Result, ensure};
 use tests::client::Relay;
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, draft_query};
-use tests::site::{RESERVED, RESERVED_FOR, Site, client, client_id};
+use tests::site::{LEASE_SECONDS, RESERVED, RESERVED_FOR, Site, client, client_id};
 use tests::wait::TIMEOUT;
 
-use crate::fixture::{LEASE_SECONDS, is};
+use crate::fixture::is;
 use crate::lq01::{RESERVATION, site};
 
 fn with_reservations(key: &Key) -> Packet {

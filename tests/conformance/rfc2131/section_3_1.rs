@@ -2,9 +2,10 @@
 
 use anyhow::{Result, ensure};
 use tests::packet::{kind, option};
+use tests::site::LEASE_SECONDS;
 use tests::wait::TIMEOUT;
 
-use crate::fixture::{LEASE_SECONDS, client, first_link, in_first_pool, is, server_id};
+use crate::fixture::{client, first_link, in_first_pool, is, server_id};
 
 // proves [H-01]
 // proves [H-42]

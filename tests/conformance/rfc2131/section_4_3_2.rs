@@ -4,9 +4,10 @@ use std::net::Ipv4Addr;
 
 use anyhow::{Result, ensure};
 use tests::packet::{kind, option};
+use tests::site::LEASE_SECONDS;
 use tests::wait::TIMEOUT;
 
-use crate::fixture::{LEASE_SECONDS, client, first_link, is, second_link};
+use crate::fixture::{client, first_link, is, second_link};
 
 // proves [H-41]
 #[test]

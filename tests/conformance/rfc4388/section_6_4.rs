@@ -5,9 +5,10 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::{Key, query};
+use tests::site::LEASE_SECONDS;
 use tests::wait::{self, TIMEOUT};
 
-use crate::fixture::{LEASE_SECONDS, client, first_link, is, second_link};
+use crate::fixture::{client, first_link, is, second_link};
 
 // proves
 // proves

@@ -5,10 +5,10 @@ use std::net::Ipv4Addr;
 use anyhow::{Context, Result, ensure};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, REMOTE_ID, query, sub_option};
-use tests::site::{client, neighbour_of, remote_id, sub_option_of};
+use tests::site::{LEASE_SECONDS, client, neighbour_of, remote_id, sub_option_of};
 use tests::wait::TIMEOUT;
 
-use crate::fixture::{LEASE_SECONDS, is};
+use crate::fixture::is;
 use crate::rfc6148::site;
 
 // proves [M-04]

@@ -3,10 +3,9 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::{BULK_WANTED, Key, bulk_query};
-use tests::site::{client, client_id, kinds, neighbour_of, relay_id};
+use tests::site::{LEASE_SECONDS, client, client_id, kinds, neighbour_of, relay_id};
 use tests::stream::Framing;
 
-use crate::fixture::LEASE_SECONDS;
 use crate::rfc6926::{answer, site};
 
 // proves [B-29]

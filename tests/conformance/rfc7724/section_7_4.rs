@@ -3,10 +3,9 @@
 use anyhow::{Context, Result, ensure};
 use tests::packet::{kind, option};
 use tests::requestor::active_query;
-use tests::site::client;
+use tests::site::{LEASE_SECONDS, client};
 use tests::stream::Framing;
 
-use crate::fixture::LEASE_SECONDS;
 use crate::rfc7724::{
     CATCH_UP_COMPLETE, CONNECTION_ACTIVE, DATA_MISSING, active, since, site, until_status,
     until_told,

@@ -1,7 +1,8 @@
-//! Servers for the suites of leasequery. Each document has a server of its own, because their
-//! settings and limits would disturb each other.
+//! Servers with two links, for the conformance tests. Each leasequery document has a server of its
+//! own, because their settings and limits would disturb each other.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -15,10 +16,10 @@ use crate::stream::{Connection, Framing};
 use crate::wait::{self, TIMEOUT};
 
 /// The addresses in the pool of the first link: 10.16.1.0 to 10.16.2.255.
-const FIRST_POOL: std::ops::RangeInclusive<u32> = 0x0a10_0100..=0x0a10_02ff;
+const FIRST_POOL: RangeInclusive<u32> = 0x0a10_0100..=0x0a10_02ff;
 /// The addresses in the pool of the second link: 10.17.1.0 to 10.17.255.250. An answer about all of
 /// them is too long for the buffers of the kernel.
-const SECOND_POOL: std::ops::RangeInclusive<u32> = 0x0a11_0100..=0x0a11_fffa;
+const SECOND_POOL: RangeInclusive<u32> = 0x0a11_0100..=0x0a11_fffa;
 /// The reserved address, outside of the pools.
 pub const RESERVED: Ipv4Addr = Ipv4Addr::new(10, 16, 0, 7);
 /// The hardware address of the client of this reservation.
@@ -26,15 +27,26 @@ pub const RESERVED_FOR: [u8; 6] = [2, 0x5a, 0, 0, 0, 7];
 /// The address of a requestor without permission at any site.
 pub const STRANGER: Ipv4Addr = Ipv4Addr::new(127, 9, 9, 9);
 
-/// The relay agents of the first link are 127.0.1.1 to .99, and those of the second 127.0.1.101 to
-/// .199. 127.0.0.0/16 may send leasequeries. The tests connect from 127.0.0.1.
-const NETWORK: &str = r#"
+/// The lease time of every [`network`] in seconds.
+pub const LEASE_SECONDS: u32 = 3600;
+
+/// The relay agents are in the /24 that starts here, unless the server is on another machine.
+pub const LOOPBACK_RELAYS: Ipv4Addr = Ipv4Addr::new(127, 0, 1, 0);
+/// The last octets of the addresses of each link's relay agents.
+const FIRST_RELAYS: RangeInclusive<u32> = 1..=99;
+const SECOND_RELAYS: RangeInclusive<u32> = 101..=199;
+
+/// The start of every [`network`].
+const DEFAULTS: &str = r#"
 [lease]
 default = "1h"
 
 [options]
 domain-name-servers = ["192.0.2.53", "192.0.2.54"]
+"#;
 
+/// 127.0.0.0/16 may send leasequeries. The tests connect from 127.0.0.1.
+const SUBNETS: &str = r#"
 [[subnet]]
 prefix = "10.16.0.0/16"
 network = "first"
@@ -65,15 +77,74 @@ relays = [FIRST]
 permitted = ["127.0.0.0/16"]
 "#;
 
-/// The number of the next client of these suites. The clients of `fixture` have other numbers.
+/// The number of the next client of these suites. Lower numbers are free for other suites.
 static NEXT_CLIENT: AtomicU32 = AtomicU32::new(0x0100_0000);
+
+/// Returns a network.toml with these subnets, in which `FIRST` and `SECOND` stand for the relay
+/// agents of the two [`Links`].
+pub fn network(subnets: &str) -> String {
+    let list = |hosts: RangeInclusive<u32>| {
+        let texts: Vec<String> =
+            hosts.map(|host| format!("\"{}\"", relay_address(LOOPBACK_RELAYS, host))).collect();
+        texts.join(", ")
+    };
+    let subnets =
+        subnets.replace("FIRST", &list(FIRST_RELAYS)).replace("SECOND", &list(SECOND_RELAYS));
+    format!("{DEFAULTS}{subnets}")
+}
+
+fn relay_address(relays: Ipv4Addr, host: u32) -> Ipv4Addr {
+    Ipv4Addr::from_bits(relays.to_bits() | host)
+}
+
+/// The relay agents of a server's two links. Each is handed out once, so tests can run in parallel.
+pub struct Links {
+    server: SocketAddrV4,
+    relays: Ipv4Addr,
+    next_first: AtomicU32,
+    next_second: AtomicU32,
+}
+
+impl Links {
+    /// Returns the links of `server`, with relay agents in the /24 that starts at `relays`.
+    pub fn new(server: SocketAddrV4, relays: Ipv4Addr) -> Self {
+        Links {
+            server,
+            relays,
+            next_first: AtomicU32::new(*FIRST_RELAYS.start()),
+            next_second: AtomicU32::new(*SECOND_RELAYS.start()),
+        }
+    }
+
+    /// Returns an unused relay agent of the first link.
+    pub fn first(&self) -> Result<Relay> {
+        self.relay(&self.next_first, FIRST_RELAYS)
+    }
+
+    /// Returns an unused relay agent of the second link.
+    pub fn second(&self) -> Result<Relay> {
+        self.relay(&self.next_second, SECOND_RELAYS)
+    }
+
+    /// Returns the DHCP address of the server.
+    pub fn server(&self) -> SocketAddrV4 {
+        self.server
+    }
+
+    fn relay(&self, next: &AtomicU32, hosts: RangeInclusive<u32>) -> Result<Relay> {
+        let host = next.fetch_add(1, Ordering::Relaxed);
+        ensure!(hosts.contains(&host), "the suite has more tests than this link has relay agents");
+        let address = SocketAddrV4::new(relay_address(self.relays, host), self.server.port());
+        Relay::bind(address, self.server)
+    }
+}
 
 /// One server with its relay agents.
 pub struct Site {
     /// The cluster whose only member is the server.
     pub cluster: Cluster,
-    next_first: AtomicU32,
-    next_second: AtomicU32,
+    /// Its relay agents.
+    pub links: Links,
 }
 
 /// The server of a suite. It is started when the first test needs it.
@@ -93,34 +164,24 @@ impl Site {
     /// Does the same as [`Site::start`], with these lines at the end of member.toml, in its section
     /// `[leasequery]`.
     pub fn start_configured(leasequery: &str, member: &str) -> Result<Self> {
-        let list = |hosts: std::ops::RangeInclusive<u8>| {
-            let texts: Vec<String> = hosts.map(|host| format!("\"127.0.1.{host}\"")).collect();
-            texts.join(", ")
-        };
-        let network = NETWORK.replace("FIRST", &list(1..=99)).replace("SECOND", &list(101..=199));
-        Ok(Site {
-            cluster: Cluster::start_configured(1, false, &(network + leasequery), member)?,
-            next_first: AtomicU32::new(1),
-            next_second: AtomicU32::new(101),
-        })
+        Site::serving(&(network(SUBNETS) + leasequery), member)
     }
 
-    fn relay(&self, next: &AtomicU32, last: u32) -> Result<Relay> {
-        let host = next.fetch_add(1, Ordering::Relaxed);
-        ensure!(host <= last, "the suite has more tests than this link has relay agents");
-        let server = self.cluster.members[0].addresses.dhcp;
-        let address = Ipv4Addr::from_bits(Ipv4Addr::new(127, 0, 1, 0).to_bits() | host);
-        Relay::bind(SocketAddrV4::new(address, server.port()), server)
+    /// Starts a server with another [`network`], and with these lines at the end of member.toml.
+    pub fn serving(network: &str, member: &str) -> Result<Self> {
+        let cluster = Cluster::start_configured(1, false, network, member)?;
+        let links = Links::new(cluster.members[0].addresses.dhcp, LOOPBACK_RELAYS);
+        Ok(Site { cluster, links })
     }
 
     /// Returns a relay agent of the first link that no other test uses.
     pub fn first_link(&self) -> Result<Relay> {
-        self.relay(&self.next_first, 99)
+        self.links.first()
     }
 
     /// Returns a relay agent of the second link that no other test uses.
     pub fn second_link(&self) -> Result<Relay> {
-        self.relay(&self.next_second, 199)
+        self.links.second()
     }
 
     /// Returns a relay agent with this address of 127.0.0.0/8. It is on no link, so it can only
