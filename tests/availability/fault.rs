@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::cluster::Cluster;
-use tests::lab::{Lab, shell};
+use tests::lab::Lab;
 use tests::member::MemberProcess;
 use tests::wait;
 
@@ -43,7 +43,7 @@ pub(crate) enum Fault {
 const FLAPS: [u64; 10] = [300, 700, 1500, 300, 900, 1300, 400, 1100, 1200, 500];
 
 /// The file system of a disk that is going to be full; each member needs about a third of it.
-const SMALL_DISK: &str = "size=192m";
+const SMALL_DISK_MIB: u32 = 192;
 
 impl Fault {
     /// Whether the member answers clients while the fault lasts, as far as the fault itself goes.
@@ -57,13 +57,14 @@ impl Fault {
     }
 
     /// Makes ready, before its first start, a member that this will happen to.
-    pub(crate) fn prepare(self, member: &mut MemberProcess, library: &Path) -> Result<()> {
+    pub(crate) fn prepare(
+        self,
+        lab: &mut Lab,
+        member: &mut MemberProcess,
+        library: &Path,
+    ) -> Result<()> {
         match self {
-            Fault::FullDisk => {
-                let disk = member.data_dir();
-                fs::create_dir_all(&disk)?;
-                shell(&format!("mount -t tmpfs -o {SMALL_DISK} tmpfs {}", disk.display()))
-            }
+            Fault::FullDisk => lab.mount_disk(member.data_dir(), SMALL_DISK_MIB),
             Fault::ClockStep(_) | Fault::SlowDisk(_) | Fault::HungDisk(_) => {
                 let host = host_file(member);
                 fs::write(&host, [0; 16])?;

@@ -23,6 +23,7 @@
 
 mod attack;
 mod fault;
+mod full_disk;
 mod scarce;
 mod sides;
 mod soak;

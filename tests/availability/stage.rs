@@ -81,11 +81,11 @@ pub(crate) struct Stage {
 impl Stage {
     /// Starts a cluster on whose members `fault` can be let loose.
     pub(crate) fn set(shape: Shape, network: &str, fault: Fault) -> Result<Self> {
-        let lab = Lab::up(shape.servers() + u64::from(shape == Shape::PairWithWitness))?;
+        let mut lab = Lab::up(shape.servers() + u64::from(shape == Shape::PairWithWitness))?;
         let mut cluster = lab.cluster(shape.servers())?;
         let library = build_library(cluster.folder())?;
         for member in &mut cluster.members {
-            fault.prepare(member, &library)?;
+            fault.prepare(&mut lab, member, &library)?;
             member.limit_descriptors(DESCRIPTORS);
             member.start()?;
         }

@@ -8,6 +8,7 @@ use tests::load::AckTail;
 use tests::member::Role;
 
 use crate::fault::Fault;
+use crate::full_disk;
 use crate::scarce;
 use crate::sides;
 use crate::soak;
@@ -80,6 +81,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
         stories.push(Story { name: name.to_owned(), play: Box::new(play) });
     };
     add("pair: a member is stopped while its disk hangs", stop_with_hung_disk);
+    add("pair with witness: the disk of a server fills up", full_disk::play);
     add("pair: clients reach both sides", || sides::both(4 * SECOND));
     add("pair: both sides serve VPNs with the same addresses", || vpns::apart(3 * SECOND));
     add("pair: addresses are scarce and a member is split off", || {

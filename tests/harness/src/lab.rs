@@ -6,6 +6,7 @@
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
@@ -53,12 +54,13 @@ pub fn inside(suite: &str) -> Result<bool> {
 /// The namespaces of one cluster; they end with this value, or with the mount namespace they are in.
 pub struct Lab {
     members: Vec<u64>,
+    disks: Vec<PathBuf>,
 }
 
 impl Lab {
     /// Makes the namespaces of so many members.
     pub fn up(members: u64) -> Result<Self> {
-        let lab = Lab { members: (1..=members).collect() };
+        let lab = Lab { members: (1..=members).collect(), disks: Vec::new() };
         let mut script = String::new();
         for place in lab.places() {
             script += &format!("ip netns add {place}\nip -n {place} link set lo up\n");
@@ -119,6 +121,14 @@ impl Lab {
         Namespace::named(CLIENTS)
     }
 
+    /// Mounts an empty file system of `mebibytes` at `folder`, until the lab is dropped.
+    pub fn mount_disk(&mut self, folder: PathBuf, mebibytes: u32) -> Result<()> {
+        std::fs::create_dir_all(&folder)?;
+        shell(&format!("mount -t tmpfs -o size={mebibytes}m tmpfs {}", folder.display()))?;
+        self.disks.push(folder);
+        Ok(())
+    }
+
     /// Takes a member's cable out.
     pub fn cut(&self, id: u64) -> Result<()> {
         shell(&format!("ip -n switch link set {} down", place(id)))
@@ -155,8 +165,11 @@ impl Lab {
 
 impl Drop for Lab {
     fn drop(&mut self) {
-        for place in self.places() {
-            if let Err(error) = shell(&format!("ip netns del {place}")) {
+        // A mount point would keep the cluster's folder from being deleted. Its member may still run.
+        let disks = self.disks.iter().map(|disk| format!("umount --lazy {}", disk.display()));
+        let places = self.places().into_iter().map(|place| format!("ip netns del {place}"));
+        for command in disks.chain(places) {
+            if let Err(error) = shell(&command) {
                 eprintln!("{error:#}");
             }
         }
