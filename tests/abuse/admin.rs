@@ -4,14 +4,15 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use tests::client::Client;
 use tests::cluster::{Cluster, NETWORK};
+use tests::hostile::Crowd;
 use tests::stream::{Connection, Framing};
+use tests::task::Task;
 use tests::wait::{self, TIMEOUT};
 
 use crate::{Victim, victim};
@@ -171,30 +172,20 @@ fn a_body_that_never_ends_is_given_up() -> Result<()> {
 #[test]
 fn a_flood_of_connections_keeps_nobody_out() -> Result<()> {
     victim()?.withstands(|victim, scale| {
-        let is_over = AtomicBool::new(false);
         let admin = victim.cluster.members[0].addresses.admin;
-        std::thread::scope(|scope| {
-            let flood = scope.spawn(|| {
-                let mut kept = Vec::new();
-                while !is_over.load(Ordering::Relaxed) {
-                    if kept.len() == 500 {
-                        kept.clear();
-                    }
-                    kept.extend(TcpStream::connect_timeout(&admin.into(), Duration::from_secs(1)));
-                }
-            });
-            let served = (0..scale.of(20)).try_for_each(|_| {
-                wait::until("answer to the operator", TIMEOUT, || {
-                    victim.operator_is_answered().ok()
-                })?;
-                victim.others_are_served().context("beside the flood")
-            });
-            is_over.store(true, Ordering::Relaxed);
-            if flood.join().is_err() {
-                bail!("the flood ended early");
-            }
-            served
-        })
+        let crowd = Crowd {
+            open_max: 500,
+            closed_at_once: 500,
+            connect_timeout: Duration::from_secs(1),
+            pause: Duration::ZERO,
+        };
+        let flood = Task::start(None, move |stop| Ok(crowd.run(admin.into(), stop, |_| {})));
+        let served = (0..scale.of(20)).try_for_each(|_| {
+            wait::until("answer to the operator", TIMEOUT, || victim.operator_is_answered().ok())?;
+            victim.others_are_served().context("beside the flood")
+        });
+        flood.stop().context("the flood ended early")?;
+        served
     })
 }
 

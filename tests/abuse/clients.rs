@@ -1,29 +1,23 @@
 //! DHCP clients that never pause, devices that simulate thousands of clients, and datagrams that
 //! are no DHCP messages.
 
-use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::net::Ipv4Addr;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use tests::client::{Client, Relay};
 use tests::cluster::{Cluster, NETWORK};
+use tests::hostile::Line;
 use tests::packet::{Packet, kind, option};
 use tests::random::junk;
 use tests::wait::{self, TIMEOUT};
 
-use crate::{Scale, Victim, pause_after, victim};
+use crate::{FLOODING_RELAY, Scale, Victim, victim};
 
-/// The first number of the hostile clients. No other client has a number near it.
-const ABUSERS: u32 = 0x0200_0000;
+/// The line of all hostile clients.
+const ABUSERS: Line = Line { first_client: 0x0200_0000 };
 /// The most addresses that the clients of one circuit may put into quarantine. The server has the
 /// same limit.
 const DECLINED_PER_CIRCUIT_MAX: usize = 16;
-
-/// Returns hostile client `number`. All of them are behind one device.
-fn abuser(number: u32) -> Client {
-    let relay_agent = Client::new(ABUSERS).relay_agent;
-    Client { relay_agent, ..Client::new(ABUSERS + number) }
-}
 
 fn dropped(victim: &Victim, reason: &str) -> Result<f64> {
     let name = "leasehold_dhcp_drops_total";
@@ -36,44 +30,25 @@ fn dropped(victim: &Victim, reason: &str) -> Result<f64> {
 fn flood(
     victim: &mut Victim,
     scale: Scale,
-    datagram: impl Fn(u32) -> Vec<u8> + Sync,
+    datagram: impl Fn(u32) -> Vec<u8> + Send + 'static,
 ) -> Result<()> {
-    let source = SocketAddrV4::new(Ipv4Addr::new(127, 0, 1, 2), victim.dhcp().port());
-    let socket = UdpSocket::bind(source).context("the flood's address")?;
-    socket.connect(victim.dhcp())?;
-    let (stop, sent) = (AtomicBool::new(false), AtomicUsize::new(0));
-    let least = scale.of(100_000);
-    std::thread::scope(|scope| -> Result<()> {
-        let flood = scope.spawn(|| {
-            while !stop.load(Ordering::Relaxed) || sent.load(Ordering::Relaxed) < least {
-                // The flood lasts until the other clients are served. The numbers are repeated, so
-                // that the memory of the server does not depend on that time.
-                let number = (sent.fetch_add(1, Ordering::Relaxed) % least) as u32;
-                // This fails if a buffer of the kernel is full. Then the next datagram is sent.
-                let _ = socket.send(&datagram(number));
-                pause_after(number as usize);
-            }
-        });
-        let served = (0..scale.of(40)).try_for_each(|_| victim.others_are_served());
-        stop.store(true, Ordering::Relaxed);
-        flood.join().expect("no panic");
-        served.context("beside the flood")
-    })?;
-    ensure!(sent.load(Ordering::Relaxed) >= least);
-    Ok(())
+    let least = scale.of(100_000) as u32;
+    // The flood lasts until the other clients are served. The numbers are repeated, so that the
+    // memory of the server does not depend on that time.
+    victim.flood(scale, least, move |number| datagram(number % least))
 }
 
 /// Returns the datagram of a message from the second relay agent.
 fn relayed(packet: Packet, xid: u32) -> Vec<u8> {
-    Packet { xid, giaddr: Ipv4Addr::new(127, 0, 1, 2), ..packet }.encode()
+    Packet { xid, giaddr: FLOODING_RELAY, ..packet }.encode()
 }
 
 #[test]
 fn a_client_that_never_stops_asking_gets_its_rate() -> Result<()> {
     let mut victim = victim()?;
     victim.withstands(|victim, scale| {
-        let discover = abuser(1).discover();
-        flood(victim, scale, |xid| relayed(discover.clone(), xid))
+        let discover = ABUSERS.client(1).discover();
+        flood(victim, scale, move |xid| relayed(discover.clone(), xid))
     })?;
     let dropped = dropped(&victim, "client_rate")?;
     ensure!(dropped > 10_000.0, "{dropped} dropped");
@@ -84,7 +59,7 @@ fn a_client_that_never_stops_asking_gets_its_rate() -> Result<()> {
 fn a_client_that_never_stops_renewing_gets_its_rate() -> Result<()> {
     let mut victim = victim()?;
     victim.withstands(|victim, scale| {
-        let client = abuser(2);
+        let client = ABUSERS.client(2);
         let address = client.obtain(&victim.relay)?.yiaddr;
         let messages = [
             client.request_extension(address),
@@ -92,7 +67,9 @@ fn a_client_that_never_stops_renewing_gets_its_rate() -> Result<()> {
             client.inform(address),
             client.release(address, *victim.dhcp().ip()),
         ];
-        flood(victim, scale, |xid| relayed(messages[xid as usize % messages.len()].clone(), xid))
+        flood(victim, scale, move |xid| {
+            relayed(messages[xid as usize % messages.len()].clone(), xid)
+        })
     })
 }
 
@@ -100,7 +77,7 @@ fn a_client_that_never_stops_renewing_gets_its_rate() -> Result<()> {
 fn a_device_that_plays_thousands_of_clients_gets_its_rate() -> Result<()> {
     let mut victim = victim()?;
     victim.withstands(|victim, scale| {
-        flood(victim, scale, |number| relayed(abuser(number).discover(), number))
+        flood(victim, scale, |number| relayed(ABUSERS.client(number).discover(), number))
     })?;
     let dropped = dropped(&victim, "circuit_rate")?;
     ensure!(dropped > 10_000.0, "{dropped} dropped");
@@ -113,7 +90,7 @@ fn thousands_of_devices_that_nobody_has_seen_cost_no_memory() -> Result<()> {
         flood(victim, scale, |number| {
             let words = junk(number.into(), 60);
             let relay_agent = [&[1, 28][..], &words[..28], &[2, 30], &words[28..58]].concat();
-            let client = Client { relay_agent: Some(relay_agent), ..abuser(number) };
+            let client = Client { relay_agent: Some(relay_agent), ..ABUSERS.client(number) };
             // Some clients have no address, some claim to have one, and some request the address of
             // another client.
             let packet = match number % 3 {
@@ -130,8 +107,8 @@ fn thousands_of_devices_that_nobody_has_seen_cost_no_memory() -> Result<()> {
 fn what_is_no_message_costs_a_look() -> Result<()> {
     let mut victim = victim()?;
     victim.withstands(|victim, scale| {
-        let good = relayed(abuser(3).discover(), 7);
-        flood(victim, scale, |number| {
+        let good = relayed(ABUSERS.client(3).discover(), 7);
+        flood(victim, scale, move |number| {
             let noise = junk(number.into(), 600);
             match number % 4 {
                 // These are random octets of any length, a message with a random end, the start of
@@ -144,7 +121,7 @@ fn what_is_no_message_costs_a_look() -> Result<()> {
                 2 => good[..number as usize % good.len()].to_vec(),
                 _ => {
                     let words = noise[..usize::from(noise[599])].to_vec();
-                    let client = Client { relay_agent: Some(words), ..abuser(number) };
+                    let client = Client { relay_agent: Some(words), ..ABUSERS.client(number) };
                     relayed(client.discover(), number)
                 }
             }
@@ -172,12 +149,13 @@ fn a_device_that_declines_everything_takes_few_addresses_from_the_others() -> Re
     let mut victim = victim()?;
     let (server, before) = (*victim.dhcp().ip(), declined(&victim)?);
     for number in 0..3 * DECLINED_PER_CIRCUIT_MAX as u32 {
-        declines(&victim.relay, &abuser(0x1000 + number), server)?;
+        declines(&victim.relay, &ABUSERS.client(0x1000 + number), server)?;
     }
     let after = declined(&victim)? - before;
     ensure!((1..=DECLINED_PER_CIRCUIT_MAX).contains(&after), "{after} addresses are in quarantine");
     // One client without option 82 declines again and again.
-    let (alone, before) = (Client { relay_agent: None, ..abuser(0x2000) }, declined(&victim)?);
+    let (alone, before) =
+        (Client { relay_agent: None, ..ABUSERS.client(0x2000) }, declined(&victim)?);
     for _ in 0..10 {
         declines(&victim.relay, &alone, server)?;
     }
@@ -209,7 +187,7 @@ fn the_rates_are_the_operators() -> Result<()> {
             (taken >= sent as f64).then_some(())
         })
     };
-    let anonymous = |number| Client { relay_agent: None, ..abuser(number) };
+    let anonymous = |number| Client { relay_agent: None, ..ABUSERS.client(number) };
     let without = drops("client_rate")? + drops("circuit_rate")? + drops("relay_rate")?;
     ensure!(without == 0.0, "{without} dropped before");
     // The server receives these messages at once. They are many more than a client may send in some
@@ -217,7 +195,7 @@ fn the_rates_are_the_operators() -> Result<()> {
     send_all(vec![anonymous(1).discover(); 150])?;
     ensure!(drops("client_rate")? > 50.0, "of a client: {}", drops("client_rate")?);
     ensure!(drops("circuit_rate")? == 0.0 && drops("relay_rate")? == 0.0, "only of a client");
-    send_all((100..300).map(|number| abuser(number).discover()).collect())?;
+    send_all((100..300).map(|number| ABUSERS.client(number).discover()).collect())?;
     ensure!(drops("circuit_rate")? > 50.0, "of a circuit: {}", drops("circuit_rate")?);
     ensure!(drops("relay_rate")? == 0.0, "only of a circuit");
     send_all((1000..1500).map(|number| anonymous(number).discover()).collect())?;

@@ -26,6 +26,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, anyhow, ensure};
 use tests::client::{Client, Relay};
 use tests::cluster::{Cluster, NETWORK};
+use tests::hostile::Flood;
 use tests::load::{self, Background, LoadOptions, Retransmit, Summary};
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, bulk_query, query};
@@ -38,6 +39,8 @@ const GROWTH_MAX: u64 = 48 << 20;
 const DESCRIPTORS: u32 = 1024;
 /// The address of the requestor that is not hostile.
 const GOOD: Ipv4Addr = Ipv4Addr::new(127, 0, 3, 1);
+/// The second relay agent, from which floods come.
+const FLOODING_RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 1, 2);
 /// The first number of the clients that had the addresses before the tests.
 const FORMER_CLIENTS: u32 = 0x0400_0000;
 /// The first number of the clients that need addresses during an abuse, and the number of new ones
@@ -152,6 +155,26 @@ impl Victim {
         Ok(())
     }
 
+    /// Sends at least `least` datagrams from [`FLOODING_RELAY`]. Meanwhile others must be served.
+    fn flood(
+        &mut self,
+        scale: Scale,
+        least: u32,
+        datagram: impl Fn(u32) -> Vec<u8> + Send + 'static,
+    ) -> Result<()> {
+        let source = SocketAddrV4::new(FLOODING_RELAY, self.dhcp().port());
+        let sender = Relay::bind(source, self.dhcp()).context("the flood's address")?;
+        // Some ten thousand messages a second. If there were more, the kernel would drop some
+        // before the server receives them, and their number would depend on the machine.
+        let flood = Flood { burst: 16, pause: Duration::from_millis(1), least };
+        let flood = flood.start(sender, datagram);
+        let served = (0..scale.of(40)).try_for_each(|_| self.others_are_served());
+        let sent = flood.stop()?;
+        served.context("beside the flood")?;
+        ensure!(sent >= least);
+        Ok(())
+    }
+
     /// Abuses the server a little, then measures it, abuses it at full scale, and measures again.
     fn withstands(&mut self, abuse: impl Fn(&mut Self, Scale) -> Result<()>) -> Result<()> {
         abuse(self, Scale::Small)?;
@@ -168,14 +191,6 @@ impl Victim {
         ensure!(growth <= GROWTH_MAX, "grown by {} MiB to {}", growth >> 20, after >> 20);
         println!("grown by {} KiB", growth >> 10);
         Ok(())
-    }
-}
-
-/// Limits a flood to some ten thousand messages a second. If there were more, the kernel would drop
-/// some before the server receives them, and their number would depend on the machine.
-fn pause_after(number: usize) {
-    if number % 16 == 15 {
-        std::thread::sleep(Duration::from_millis(1));
     }
 }
 

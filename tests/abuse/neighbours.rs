@@ -1,12 +1,12 @@
 //! Clients that try to get the addresses of their neighbours. All settings have their defaults.
 
-use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::client::{Client, Relay};
 use tests::cluster::Cluster;
+use tests::hostile::{Flood, Line};
 use tests::packet::{Packet, kind};
 use tests::wait::{self, TIMEOUT};
 
@@ -19,14 +19,14 @@ relays = ["127.0.1.1", "127.0.1.2"]
 "#;
 const POOL_LEN: usize = 240;
 
-/// The first number of the hostile clients. No other client has a number near it.
-const ABUSERS: u32 = 0x0300_0000;
+/// The line of all hostile clients.
+const ABUSERS: Line = Line { first_client: 0x0300_0000 };
 
 /// Returns hostile client `number`. All of them are on one line, or have no option 82 if `is_named`
 /// is false.
 fn abuser(number: u32, is_named: bool) -> Client {
-    let relay_agent = Client::new(ABUSERS).relay_agent.filter(|_| is_named);
-    Client { relay_agent, ..Client::new(ABUSERS + number) }
+    let client = ABUSERS.client(number);
+    Client { relay_agent: client.relay_agent.filter(|_| is_named), ..client }
 }
 
 /// Returns the number of addresses in this state.
@@ -51,33 +51,23 @@ fn renewals_answered(
     address: Ipv4Addr,
     packets: &[Packet],
 ) -> Result<usize> {
-    let socket =
-        UdpSocket::bind((Ipv4Addr::new(127, 0, 1, 9), 0)).context("the flood's address")?;
-    let server: SocketAddrV4 = cluster.members[0].addresses.dhcp;
-    let (stop, sent) = (AtomicBool::new(false), AtomicU32::new(0));
-    std::thread::scope(|scope| {
-        scope.spawn(|| {
-            while !stop.load(Ordering::Relaxed) {
-                let xid = sent.fetch_add(1, Ordering::Relaxed);
-                let packet = packets[xid as usize % packets.len()].clone();
-                let _ = socket.send_to(&Packet { xid, ..packet }.encode(), server);
-                std::thread::sleep(Duration::from_millis(2));
-            }
-        });
-        let renewals = || -> Result<usize> {
-            // No sender may send so many messages at once, so the limits apply from now on.
-            wait::until("a flood", TIMEOUT, || (sent.load(Ordering::Relaxed) > 100).then_some(()))?;
-            let mut answered = 0;
-            for _ in 0..20 {
-                let reply = relay.answer_if_any(&client.request_extension(address))?;
-                answered += usize::from(reply.is_some_and(|reply| reply.kind() == kind::ACK));
-            }
-            Ok(answered)
-        };
-        let answered = renewals();
-        stop.store(true, Ordering::Relaxed);
-        answered
-    })
+    let source = SocketAddrV4::new(Ipv4Addr::new(127, 0, 1, 9), 0);
+    let server = cluster.members[0].addresses.dhcp;
+    let sender = Relay::bind(source, server).context("the flood's address")?;
+    let packets = packets.to_vec();
+    let flood = Flood { burst: 1, pause: Duration::from_millis(2), least: 0 };
+    let flood = flood.start(sender, move |xid| {
+        Packet { xid, ..packets[xid as usize % packets.len()].clone() }.encode()
+    });
+    // No sender may send so many messages at once, so the limits apply from now on.
+    wait::until("a flood", TIMEOUT, || (flood.sent() > 100).then_some(()))?;
+    let mut answered = 0;
+    for _ in 0..20 {
+        let reply = relay.answer_if_any(&client.request_extension(address))?;
+        answered += usize::from(reply.is_some_and(|reply| reply.kind() == kind::ACK));
+    }
+    flood.stop()?;
+    Ok(answered)
 }
 
 #[test]

@@ -1,34 +1,37 @@
 //! Hostile senders, as docs/operate/security.md lists them. Each goes on until it is stopped.
 
 use std::io::Write;
-use std::net::{Ipv4Addr, SocketAddrV4, TcpStream};
-use std::sync::Arc;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::JoinHandle;
 use std::time::Duration;
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::{Context, Result, ensure};
 use tests::client::{Client, Relay};
+use tests::hostile::{Crowd, Habit, Line};
 use tests::lab::relay;
 use tests::load::{Ack, AckKind, AckTail};
 use tests::netns::Namespace;
-use tests::packet::{Packet, kind, option};
+use tests::packet::{Packet, option};
 use tests::random::{Random, junk};
 use tests::requestor::{Key, bulk_query, query};
 use tests::stream::Framing;
+use tests::task::Task;
 
 use crate::stage::Stage;
 
-/// Numbers of clients that do not behave: far from the others'.
-const ABUSERS: u32 = 0xf000_0000;
+/// The line of the clients that do not behave.
+const ABUSERS: Line = Line { first_client: 0xf000_0000 };
 /// How many there are. All are on one line.
 const ABUSERS_COUNT: usize = 4000;
 /// Connections that a hostile sender keeps open to one port.
-const CONNECTIONS: usize = 200;
+const CROWD: Crowd = Crowd {
+    open_max: 200,
+    closed_at_once: 200,
+    connect_timeout: Duration::from_millis(200),
+    pause: Duration::from_millis(2),
+};
 /// Messages that it sends at once, before it looks for replies for a millisecond.
 const BURST: usize = 4;
-/// A member that is cut off accepts no connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The kinds of attack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +68,6 @@ impl Attack {
 
     /// Begins it, against all members.
     pub(crate) fn start(self, stage: &Stage, seed: u64) -> Attacker {
-        let mut attacker = Attacker { attack: self, stop: Arc::default(), threads: Vec::new() };
         let members = stage.cluster.members.iter();
         let clients = stage.lab.clients();
         let ports: Vec<(Namespace, SocketAddrV4)> = match self {
@@ -81,14 +83,14 @@ impl Attack {
             }
             _ => {
                 let (servers, acks) = (stage.cluster.servers(), AckTail::at_end(&stage.acks()));
-                attacker.add(clients, move |stop| self.send(&servers, acks, seed, stop));
-                return attacker;
+                let task =
+                    Task::start(Some(clients), move |stop| self.send(&servers, acks, seed, stop));
+                return Attacker { attack: self, tasks: vec![task] };
             }
         };
-        for (place, port) in ports {
-            attacker.add(place, move |stop| Ok(crowd(port, seed, stop)));
-        }
-        attacker
+        let start =
+            |(place, port)| Task::start(Some(place), move |stop| Ok(crowd(port, seed, stop)));
+        Attacker { attack: self, tasks: ports.into_iter().map(start).collect() }
     }
 
     /// Sends datagrams through a relay agent of its own. Returns how many.
@@ -124,14 +126,14 @@ impl Attack {
     }
 
     fn datagram(self, random: &mut Random, victims: &[Ack], giaddr: Ipv4Addr) -> Vec<u8> {
-        let number = ABUSERS + random.below(ABUSERS_COUNT) as u32;
-        let abuser = on_the_line(Client::new(number));
+        let number = random.below(ABUSERS_COUNT) as u32;
+        let abuser = ABUSERS.client(number);
         let packet = match self {
             Attack::Queries => query(&Key::Mac(abuser.mac)),
             Attack::Impostor if !victims.is_empty() => {
                 let Ack { mac, client_id, address, server, .. } =
                     victims[random.below(victims.len())].clone();
-                let client = on_the_line(Client { mac, client_id, relay_agent: None });
+                let client = ABUSERS.imitate(Client { mac, client_id, relay_agent: None });
                 match random.below(3) {
                     0 => client.release(address, server),
                     1 => client.decline(address, server),
@@ -141,7 +143,7 @@ impl Attack {
             Attack::HardwareAddress => Client { mac: [2; 6], ..abuser }.discover(),
             _ => abuser.discover(),
         };
-        let mut octets = Packet { xid: number, giaddr, ..packet }.encode();
+        let mut octets = Packet { xid: ABUSERS.first_client + number, giaddr, ..packet }.encode();
         if self == Attack::Junk {
             let at = random.below(octets.len());
             let noise = junk(random.draw(), random.below(600));
@@ -152,80 +154,41 @@ impl Attack {
     }
 }
 
-/// The client behind the one line of all abusers.
-fn on_the_line(client: Client) -> Client {
-    Client { relay_agent: Client::new(ABUSERS).relay_agent, ..client }
-}
-
 /// Takes what is offered. Of what it has it keeps a third, returns a third and declines a third.
 fn answer(reply: &Packet, random: &mut Random) -> Option<Packet> {
     let mac = reply.chaddr[..6].try_into().ok()?;
-    let client =
-        on_the_line(Client { mac, client_id: reply.option(option::CLIENT_ID), relay_agent: None });
+    let client = ABUSERS.imitate(Client {
+        mac,
+        client_id: reply.option(option::CLIENT_ID),
+        relay_agent: None,
+    });
     let server = reply.address(option::SERVER_ID)?;
-    match (reply.kind(), random.below(3)) {
-        (kind::OFFER, _) => Some(client.request_offered(reply)),
-        (kind::ACK, 0) => Some(client.release(reply.yiaddr, server)),
-        (kind::ACK, 1) => Some(client.decline(reply.yiaddr, server)),
-        _ => None,
-    }
+    random.pick(&[Habit::Release, Habit::Decline, Habit::Keep]).answer(&client, reply, server)
 }
 
 /// Opens connections and keeps them. Returns how many there were.
 fn crowd(port: SocketAddrV4, seed: u64, stop: &AtomicBool) -> usize {
     let mut random = Random::new(seed);
     let query = Framing::Two.frame(&bulk_query(&Key::All).encode_unpadded());
-    let (mut count, mut kept) = (0, Vec::new());
-    while !stop.load(Ordering::Relaxed) {
-        if kept.len() == CONNECTIONS {
-            kept.clear();
-        }
-        if let Ok(mut stream) = TcpStream::connect_timeout(&port.into(), CONNECT_TIMEOUT) {
-            let noise = junk(random.draw(), random.below(4096));
-            // It may be closed already: that is an answer too.
-            let _ = stream.write_all([&[][..], &noise, &query][random.below(3)]);
-            kept.push(stream);
-            count += 1;
-        }
-        std::thread::sleep(Duration::from_millis(2));
-    }
-    count
+    CROWD.run(port.into(), stop, |stream| {
+        let noise = junk(random.draw(), random.below(4096));
+        // It may be closed already: that is an answer too.
+        let _ = stream.write_all([&[][..], &noise, &query][random.below(3)]);
+    })
 }
 
 /// An attack that is under way.
 pub(crate) struct Attacker {
     attack: Attack,
-    stop: Arc<AtomicBool>,
-    threads: Vec<JoinHandle<Result<usize>>>,
+    tasks: Vec<Task<usize>>,
 }
 
 impl Attacker {
-    fn add(
-        &mut self,
-        place: Namespace,
-        work: impl FnOnce(&AtomicBool) -> Result<usize> + Send + 'static,
-    ) {
-        let stop = Arc::clone(&self.stop);
-        self.threads.push(std::thread::spawn(move || {
-            place.enter()?;
-            work(&stop)
-        }));
-    }
-
     /// Ends it. Returns the number of its messages or connections.
-    pub(crate) fn stop(mut self) -> Result<usize> {
-        self.stop.store(true, Ordering::Relaxed);
-        let mut count = 0;
-        for thread in self.threads.drain(..) {
-            count += thread.join().map_err(|_| anyhow!("{:?} panicked", self.attack))??;
-        }
+    pub(crate) fn stop(self) -> Result<usize> {
+        let counts = self.tasks.into_iter().map(Task::stop);
+        let count = counts.sum::<Result<usize>>().with_context(|| format!("{:?}", self.attack))?;
         ensure!(count > 0, "{:?} did nothing", self.attack);
         Ok(count)
-    }
-}
-
-impl Drop for Attacker {
-    fn drop(&mut self) {
-        self.stop.store(true, Ordering::Relaxed);
     }
 }

@@ -1,19 +1,25 @@
 //! The hostile sender of each attack. It simulates one relay agent with one line behind it.
 
-use std::collections::{BTreeSet, VecDeque};
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream};
+use std::collections::BTreeSet;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use tests::client::{Client, Relay};
+use tests::hostile::{Crowd, Habit, Line};
 use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, query};
 
-/// The first number of the clients that the attacker invents. No other client has a number near it.
-const INVENTED: u32 = 0x0300_0000;
-/// The number of silent connections that are kept open.
-const CONNECTIONS_MAX: usize = 3000;
+/// The line of the attacker.
+const LINE: Line = Line { first_client: 0x0300_0000 };
+/// The connections of [`Act::Connect`].
+pub(crate) const SILENT: Crowd = Crowd {
+    open_max: 3000,
+    closed_at_once: 1,
+    connect_timeout: Duration::from_millis(100),
+    pause: Duration::ZERO,
+};
 
 /// The messages of an attack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,14 +114,15 @@ impl<'a> Attacker<'a> {
                 let victim = victim(number / 2);
                 match number % 2 {
                     0 => on_own_line(victim.number).release(victim.address, self.server),
-                    _ => on_own_line(INVENTED + number)
+                    _ => LINE
+                        .client(number)
                         .discover()
                         .with(option::REQUESTED_ADDRESS, victim.address.octets()),
                 }
             }
             Act::Query => query(&Key::Ip(victim(number).address)),
             Act::Take | Act::Decline | Act::Release | Act::Connect => {
-                on_own_line(INVENTED + number).discover()
+                LINE.client(number).discover()
             }
         }
     }
@@ -128,19 +135,17 @@ impl<'a> Attacker<'a> {
             _ => true,
         };
         match reply.kind() {
-            kind::OFFER if is_wanted => {
-                self.relay.send(&client.request_offered(reply))?;
-            }
-            kind::ACK if is_wanted => {
-                self.gained.insert(reply.yiaddr);
-                match self.act {
-                    Act::Decline => self.relay.send(&client.decline(reply.yiaddr, self.server))?,
-                    Act::Release => self.relay.send(&client.release(reply.yiaddr, self.server))?,
-                    _ => 0,
-                };
-            }
+            kind::ACK if is_wanted => drop(self.gained.insert(reply.yiaddr)),
             kind::LEASEACTIVE => drop(self.gained.insert(reply.ciaddr)),
             _ => {}
+        }
+        let habit = match self.act {
+            Act::Decline => Habit::Decline,
+            Act::Release => Habit::Release,
+            _ => Habit::Keep,
+        };
+        if is_wanted && let Some(answer) = habit.answer(&client, reply, self.server) {
+            self.relay.send(&answer)?;
         }
         Ok(())
     }
@@ -148,24 +153,10 @@ impl<'a> Attacker<'a> {
 
 /// Returns client `number` on the attacker's line.
 fn on_own_line(number: u32) -> Client {
-    Client { relay_agent: Client::new(INVENTED).relay_agent, ..Client::new(number) }
+    LINE.imitate(Client::new(number))
 }
 
 /// Returns the number of the client that gets a reply. It is at the end of the hardware address.
 fn number_of(reply: &Packet) -> u32 {
     u32::from_be_bytes([reply.chaddr[2], reply.chaddr[3], reply.chaddr[4], reply.chaddr[5]])
-}
-
-/// Opens connections to a TCP port and sends nothing, until `stop` is set.
-pub(crate) fn connect_silently(port: SocketAddr, stop: &AtomicBool) {
-    let mut connections = VecDeque::new();
-    while !stop.load(Ordering::Relaxed) {
-        // This attempt times out if the server accepts no more connections.
-        if let Ok(connection) = TcpStream::connect_timeout(&port, Duration::from_millis(100)) {
-            connections.push_back(connection);
-        }
-        if connections.len() > CONNECTIONS_MAX {
-            connections.pop_front();
-        }
-    }
 }

@@ -8,16 +8,17 @@
 use std::fmt::Write as _;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use ::tests::load::{Ack, ExchangeKind, LoadOptions, Mix, RelayTargets, Summary, read_acks, run};
 use ::tests::netns::Namespace;
+use ::tests::task::Task;
 use anyhow::{Context, Result};
 use clap::ValueEnum;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-use crate::attacker::{Act, Attacker, Victim, connect_silently};
+use crate::attacker::{Act, Attacker, SILENT, Victim};
 use crate::case::{Case, Lab, RunningCase};
 
 /// The time between the start of the attack and the measurement.
@@ -139,38 +140,35 @@ pub(crate) fn attack(lab: &Lab, case: &Case, attack: &Attack) -> Result<Option<O
     let running = lab.start_with(case, &settings)?;
     let clients = Clients::new(lab, case, attack, &running)?;
     let victims = clients.victims()?;
-    let (stop, server) = (&AtomicBool::new(false), clients.servers[0]);
-    std::thread::scope(|scope| {
-        let attacker = scope.spawn(|| match (attack.act, port) {
-            (Act::Connect, Some(port)) => lab.namespace("server1").run(|| {
-                let (usual, most) = getrlimit(Resource::RLIMIT_NOFILE)?;
-                setrlimit(Resource::RLIMIT_NOFILE, most, most)?;
-                connect_silently(port, stop);
-                // Servers that are started later inherit this limit.
-                setrlimit(Resource::RLIMIT_NOFILE, usual, most)?;
-                Ok(0)
-            }),
-            _ => lab
-                .namespace("load")
-                .run(|| Attacker::new(attack.act, HOSTILE_RELAY, server, &victims)?.run(stop)),
-        });
-        std::thread::sleep(LEAD);
-        let during = clients.come(1_000_000, MEASURED);
-        stop.store(true, Ordering::Relaxed);
-        let gained = attacker.join().expect("the attacker does not panic")?;
-        // The server may not have processed the last messages of the attacker yet.
-        std::thread::sleep(AFTERWARDS);
-        let (during, afterwards) = (during?, clients.come(2_000_000, AFTERWARDS)?);
-        let latency = during.renew.as_ref().or(during.dora.as_ref());
-        Ok(Some(Outcome {
-            case: case.name,
-            title: attack.title,
-            during: answered_percent(&during),
-            p99_ms: latency.map(|latency| latency.p99_ms),
-            afterwards: answered_percent(&afterwards),
-            gained,
-        }))
-    })
+    let (act, server) = (attack.act, clients.servers[0]);
+    let attacker = match (act, port) {
+        (Act::Connect, Some(port)) => Task::start(Some(lab.namespace("server1")), move |stop| {
+            let (usual, most) = getrlimit(Resource::RLIMIT_NOFILE)?;
+            setrlimit(Resource::RLIMIT_NOFILE, most, most)?;
+            SILENT.run(port, stop, |_| {});
+            // Servers that are started later inherit this limit.
+            setrlimit(Resource::RLIMIT_NOFILE, usual, most)?;
+            Ok(0)
+        }),
+        _ => Task::start(Some(lab.namespace("load")), move |stop| {
+            Attacker::new(act, HOSTILE_RELAY, server, &victims)?.run(stop)
+        }),
+    };
+    std::thread::sleep(LEAD);
+    let during = clients.come(1_000_000, MEASURED);
+    let gained = attacker.stop()?;
+    // The server may not have processed the last messages of the attacker yet.
+    std::thread::sleep(AFTERWARDS);
+    let (during, afterwards) = (during?, clients.come(2_000_000, AFTERWARDS)?);
+    let latency = during.renew.as_ref().or(during.dora.as_ref());
+    Ok(Some(Outcome {
+        case: case.name,
+        title: attack.title,
+        during: answered_percent(&during),
+        p99_ms: latency.map(|latency| latency.p99_ms),
+        afterwards: answered_percent(&afterwards),
+        gained,
+    }))
 }
 
 /// Returns the part of the exchanges that were answered, in per cent. If an exchange could not

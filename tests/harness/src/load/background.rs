@@ -1,34 +1,20 @@
 //! A load that runs beside a test.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::JoinHandle;
-
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 
 use super::engine::run;
 use super::options::LoadOptions;
 use super::summary::Summary;
 use crate::netns::Namespace;
+use crate::task::Task;
 
 /// A load that runs beside a test until [`Background::stop`].
-pub struct Background {
-    stop: Arc<AtomicBool>,
-    thread: JoinHandle<Result<Summary>>,
-}
+pub struct Background(Task<Summary>);
 
 impl Background {
     /// Starts the load, in this network namespace if one is given.
     pub fn start(options: LoadOptions, namespace: Option<Namespace>) -> Self {
-        let stop = Arc::new(AtomicBool::new(false));
-        let seen = Arc::clone(&stop);
-        let thread = std::thread::spawn(move || {
-            if let Some(namespace) = namespace {
-                namespace.enter()?;
-            }
-            run(&options, &seen)
-        });
-        Background { stop, thread }
+        Background(Task::start(namespace, move |stop| run(&options, stop)))
     }
 
     /// Starts no more exchanges, and waits for the open ones as long as the options permit. Returns
@@ -37,7 +23,6 @@ impl Background {
     /// # Errors
     /// See [`super::run`].
     pub fn stop(self) -> Result<Summary> {
-        self.stop.store(true, Ordering::Relaxed);
-        self.thread.join().map_err(|_| anyhow!("the load generator panicked"))?
+        self.0.stop()
     }
 }
