@@ -172,7 +172,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "LossyEarly",
         breaks: "LossyRecovery: nothing is waited for",
-        file: "replication/ledger/src/partner_down.rs",
+        file: "replication/ledger/src/cluster/partner_down.rs",
         text: "assertion.lossy.is_some() && globals.log_time.at < assertion.wait_until",
         by: "assertion.lossy.is_some() && globals.log_time.at < assertion.at",
         noticed: Noticed::Story("PoolAfterBackup"),
@@ -188,7 +188,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "LostAtOnce",
         breaks: "AV-Q9: what a lost member knew is not waited for",
-        file: "replication/ledger/src/reuse.rs",
+        file: "replication/ledger/src/leases/reuse.rs",
         text: "member.settled_index >= index || authority_over(globals, member)",
         by: "member.settled_index >= index || member.lost.is_some() || authority_over(globals, member)",
         noticed: Noticed::Story("AssertedOverJournal"),
@@ -301,7 +301,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "RemovedAtOnce",
         breaks: "AV-Q9: what a removed member knew is not waited for",
-        file: "replication/ledger/src/reuse.rs",
+        file: "replication/ledger/src/leases/reuse.rs",
         text: "member.settled_index >= index || authority_over(globals, member)",
         by: "member.settled_index >= index || member.removed || authority_over(globals, member)",
         noticed: Noticed::Story("AssertedOverJournal"),
@@ -369,7 +369,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "VpnOfHolderIgnored",
         breaks: "the owner of an address is looked up in the global VPN",
-        file: "replication/ledger/src/ownership.rs",
+        file: "replication/ledger/src/leases/ownership.rs",
         text: "    pub fn of(&self, address: VpnAddress) -> Option<Ownership> {",
         by: r#"    pub fn of(&self, address: VpnAddress) -> Option<Ownership> {
         let address = VpnAddress::global(address.ip);"#,
@@ -416,7 +416,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "RetiredPoolBlocks",
         breaks: "row 3: what cannot be freed yet hides what can",
-        file: "replication/ledger/src/reference_table.rs",
+        file: "replication/ledger/src/testing/reference_table.rs",
         text: "b.state.is_ended() && b.until <= now",
         by: "b.state.is_ended()",
         noticed: Noticed::Test(&["--package", "replication-member", "leases_of_a_removed_pool"]),
@@ -539,7 +539,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "WaitCutShort",
         breaks: "section 5: a second partner-down ends the wait of a lossy one",
-        file: "replication/ledger/src/partner_down.rs",
+        file: "replication/ledger/src/cluster/partner_down.rs",
         text: "earlier.lossy.filter(|_| now < earlier.wait_until)",
         by: "earlier.lossy.filter(|_| now < earlier.at)",
         noticed: Noticed::Test(&["--package", "replication-member", "a_second_partner_down"]),

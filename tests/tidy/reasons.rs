@@ -9,7 +9,7 @@ const ENUMS: &[(&str, &str)] = &[
     ("server/rules/src/intent.rs", "SilentReason"),
     ("server/rules/src/leasequery/authentication.rs", "AuthenticationFault"),
     ("server/wire/src/error.rs", "DecodeReason"),
-    ("replication/ledger/src/command.rs", "Refusal"),
+    ("replication/ledger/src/log/command.rs", "Refusal"),
 ];
 
 /// Files and the beginning of the names of constants that are reasons.

@@ -15,11 +15,11 @@
 //!   stored log finds changes that do not.
 
 use self::record::{inherit, remember, renew, unpromised};
-use crate::binding::BindingEvent;
-use crate::checksum::Mixer;
-use crate::command::{Bind, Command, Outcome, Refusal};
-use crate::partner_down::{finite_lease_seconds_max, waits_for_unseen};
-use crate::reuse;
+use crate::cluster::partner_down::{finite_lease_seconds_max, waits_for_unseen};
+use crate::leases::binding::BindingEvent;
+use crate::leases::reuse;
+use crate::log::checksum::Mixer;
+use crate::log::command::{Bind, Command, Outcome, Refusal};
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Batch, Binding, BindingState, Checksum, ClientKey, Event, MemberId, MemberRecord, Ownership,

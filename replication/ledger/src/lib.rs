@@ -23,93 +23,67 @@
 //!   between members.
 
 mod apply;
-mod batch;
-mod binding;
-mod buckets;
-mod checksum;
-mod classes;
-mod client_rules;
-mod command;
-mod dns_names;
-mod dns_settings;
-mod event;
-mod globals;
-mod holding;
-mod host_revisions;
+mod cluster;
 mod hosts;
-mod identity;
-pub mod invariants;
-mod leasequery_settings;
-mod limited_classes;
-mod line;
-mod log_time;
-mod merge;
-mod octets;
-mod ownership;
-mod partner_down;
-mod past;
-mod pools;
-mod reference_table;
-mod reservations;
-mod reserved;
-mod reuse;
-mod revisions;
+mod leases;
+mod log;
 mod settings;
-mod short_octets;
-mod stable_hash;
-mod version;
+mod testing;
+mod types;
 pub mod view;
-mod vpn;
 
 pub use apply::{ConfigPreview, apply, may_bind};
-pub use batch::{Batch, Proposal};
-pub use binding::{Binding, BindingEvent, BindingState, TRANSITIONS, Transition, relay_sub_option};
-pub use buckets::{BUCKETS_LEN, BucketMap, bucket_of};
-pub use checksum::Checksum;
-pub use classes::{
-    Class, Condition, FAILS, Field, HOLDS, LeaseTimeOverrides, Part, Question, Step, Test,
+pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
+pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
+pub use cluster::partner_down::{
+    Assertion, LossyRecovery, PartnerDown, lease_seconds_max, waits_for_unseen,
 };
-pub use client_rules::{
-    Authoritative, Boot, BootpService, ClientRules, MessageRates, PacketRules, VendorClass,
+pub use hosts::reserved::{Reserved, reserved_in, rival_of_hosts};
+pub use hosts::revisions::HostRevision;
+pub use hosts::{Host, HostChange, HostKey, HostTable, ReplacedHost};
+pub use leases::binding::{
+    Binding, BindingEvent, BindingState, TRANSITIONS, Transition, relay_sub_option,
 };
-pub use command::{Bind, Command, ImportedLease, Outcome, Refusal};
-pub use dns_names::{
+pub use leases::dns_names::{
     ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameEntry, NameTable, RequestedNames,
 };
-pub use dns_settings::{DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, NameRules};
-pub use event::{Event, EventId, EventKind, Hook, LeaseEnd};
-pub use globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
-pub use holding::{Holding, WallClock};
-pub use host_revisions::HostRevision;
-pub use hosts::{Host, HostChange, HostKey, HostTable, ReplacedHost};
-pub use identity::{ClientKey, HardwareAddress, MemberId, Session};
-pub use leasequery_settings::{
-    ActiveLeasequerySettings, AuthenticationProtocol, DraftNumbers, LeasequeryDialect,
-    LeasequeryKind, LeasequerySecret, LeasequerySettings, RequestorSettings,
-};
-pub use limited_classes::{ClassNumber, LimitedClasses};
-pub use line::{Line, LineCounts};
-pub use log_time::{LogTime, Timestamp};
-pub use merge::{
+pub use leases::holding::{Holding, WallClock};
+pub use leases::limited_classes::{ClassNumber, LimitedClasses};
+pub use leases::line::{Line, LineCounts};
+pub use leases::ownership::{Ownership, OwnershipMap};
+pub use leases::past::{BindingKey, PastUnreadable, PastView};
+pub use leases::reuse::{authority_over, settled_by, settled_everywhere};
+pub use log::batch::{Batch, Proposal};
+pub use log::checksum::Checksum;
+pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};
+pub use log::event::{Event, EventId, EventKind, Hook, LeaseEnd};
+pub use log::merge::{
     CONFLICTS_LEN_MAX, CommittedBinding, Conflict, JournalKind, JournalRecord, Merge, Merged,
     RunningTime, merged_sequence,
 };
-pub use octets::Octets;
-pub use ownership::{Ownership, OwnershipMap};
-pub use partner_down::{
-    Assertion, LossyRecovery, PartnerDown, lease_seconds_max, waits_for_unseen,
+pub use settings::classes::{
+    Class, Condition, FAILS, Field, HOLDS, LeaseTimeOverrides, Part, Question, Step, Test,
 };
-pub use past::{BindingKey, PastUnreadable, PastView};
-pub use pools::{Allocation, PoolRules};
-pub use reference_table::{ReferencePast, ReferenceTable};
-pub use reservations::{Reservation, ReservationKey};
-pub use reserved::{Reserved, reserved_in, rival_of_hosts};
-pub use reuse::{authority_over, settled_by, settled_everywhere};
-pub use revisions::{ConfigChange, ConfigRevision};
+pub use settings::client_rules::{
+    Authoritative, Boot, BootpService, ClientRules, MessageRates, PacketRules, VendorClass,
+};
+pub use settings::dns::{DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, NameRules};
+pub use settings::leasequery::{
+    ActiveLeasequerySettings, AuthenticationProtocol, DraftNumbers, LeasequeryDialect,
+    LeasequeryKind, LeasequerySecret, LeasequerySettings, RequestorSettings,
+};
+pub use settings::pools::{Allocation, PoolRules};
+pub use settings::reservations::{Reservation, ReservationKey};
+pub use settings::revisions::{ConfigChange, ConfigRevision};
 pub use settings::{
     AddressRange, AutoPartnerDown, LeasePart, LeaseTimes, OptionValue, Prefix, Sending, Settings,
     Subnet,
 };
-pub use version::{ApplyVersion, Version};
+pub use testing::invariants;
+pub use testing::reference_table::{ReferencePast, ReferenceTable};
+pub use types::identity::{ClientKey, HardwareAddress, MemberId, Session};
+pub use types::log_time::{LogTime, Timestamp};
+pub use types::octets::Octets;
+pub use types::version::{ApplyVersion, Version};
+pub use types::vpn::{Vpn, VpnAddress, VpnNumber, VpnRange};
 pub use view::{LedgerTable, LedgerView};
-pub use vpn::{Vpn, VpnAddress, VpnNumber, VpnRange};

@@ -2,7 +2,7 @@
 //! applied.
 
 use super::configure::{ConfigEnds, Kind, parts};
-use crate::reserved::reserved_for;
+use crate::hosts::reserved::reserved_for;
 use crate::view::LedgerView;
 use crate::{Binding, Reservation, ReservationKey, Settings, VpnAddress, VpnRange};
 

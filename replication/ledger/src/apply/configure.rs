@@ -6,7 +6,7 @@
 
 use super::Applying;
 use crate::BindingState;
-use crate::reserved::reserved_for;
+use crate::hosts::reserved::reserved_for;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     EventId, Globals, HostTable, MemberId, Ownership, Prefix, Reservation, Settings, VpnAddress,

@@ -1,7 +1,7 @@
 //! Updates the DNS names of an address after promises, their ends, and results of DNS updates.
 
 use super::Applying;
-use crate::dns_names::{with_request, with_result};
+use crate::leases::dns_names::{with_request, with_result};
 use crate::view::LedgerTable;
 use crate::{ClientDnsNames, ClientKey, DnsResult, Outcome, RequestedNames, VpnAddress};
 

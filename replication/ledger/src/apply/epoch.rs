@@ -2,7 +2,9 @@
 //! recovery.
 
 use super::{Applied, Applying};
-use crate::partner_down::{lease_seconds_max, promised_in_this_epoch, renews_only_its_own};
+use crate::cluster::partner_down::{
+    lease_seconds_max, promised_in_this_epoch, renews_only_its_own,
+};
 use crate::view::LedgerTable;
 use crate::{
     ApplyVersion, Assertion, Binding, BindingState, ContactLoss, Event, Globals, MemberId, Outcome,

@@ -1,7 +1,7 @@
 //! Records when leases begin and end, and what listeners have taken.
 
 use super::Applying;
-use crate::command::Bind;
+use crate::log::command::Bind;
 use crate::view::LedgerTable;
 use crate::{BindingState, Event, EventId, Holding, LeaseEnd, Outcome, VpnAddress};
 

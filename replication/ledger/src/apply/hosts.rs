@@ -2,7 +2,7 @@
 
 use super::configure::{end_reservation, set_aside};
 use super::{Applied, Applying};
-use crate::reserved::{reserved_for, rival_of_hosts};
+use crate::hosts::reserved::{reserved_for, rival_of_hosts};
 use crate::view::LedgerTable;
 use crate::{
     BindingState, ConfigChange, Event, Host, HostChange, HostRevision, HostTable, Outcome, Refusal,

@@ -2,8 +2,8 @@
 
 use super::record::{renew, unpromised};
 use super::{Applied, Applying};
-use crate::binding::BindingEvent;
-use crate::command::ImportedLease;
+use crate::leases::binding::BindingEvent;
+use crate::log::command::ImportedLease;
 use crate::view::LedgerTable;
 use crate::{BindingState, MemberId, Outcome, Refusal, Reserved, Timestamp};
 

@@ -1,8 +1,8 @@
 //! Merges journal records by the table in section 4 of docs/develop/promises.md.
 
 use super::{Applied, Applying};
-use crate::binding::BindingEvent;
-use crate::partner_down::promised_in_this_epoch;
+use crate::cluster::partner_down::promised_in_this_epoch;
+use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Binding, BindingState, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, Event, Globals, Holding,
@@ -330,5 +330,4 @@ fn is_reserved_for(view: &impl LedgerView, record: &JournalRecord) -> bool {
 }
 
 #[cfg(test)]
-#[path = "merge_tests.rs"]
 mod tests;

@@ -1,7 +1,7 @@
 //! Changes the record of an address when the address is promised.
 
-use crate::binding::BindingEvent;
-use crate::command::Bind;
+use crate::leases::binding::BindingEvent;
+use crate::log::command::Bind;
 use crate::{Binding, BindingState, MemberId, Octets, Timestamp};
 
 /// Makes a record for the client of `bind`, still without a promise.

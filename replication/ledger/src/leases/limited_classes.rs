@@ -4,7 +4,7 @@
 //! configuration. The binding stores the classes that its client was in when the promise was made
 //! or last extended. So all members count alike.
 
-use crate::stable_hash::stable_hash;
+use crate::types::stable_hash::stable_hash;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// The number of a class.

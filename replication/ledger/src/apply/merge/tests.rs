@@ -1,9 +1,9 @@
+use crate::testing::invariants;
 use crate::{
     AddressRange, Batch, Bind, BindingState, ClientKey, Command, DnsNames, HardwareAddress,
     JournalKind, JournalRecord, LedgerView, LogTime, MemberId, Merge, Merged, Octets, Outcome,
     Prefix, Proposal, ReferenceTable, Refusal, RequestedNames, Reservation, ReservationKey, Role,
     RunningTime, Session, Settings, Subnet, Timestamp, Vpn, VpnAddress, VpnRange, apply,
-    invariants,
 };
 use std::net::Ipv4Addr;
 

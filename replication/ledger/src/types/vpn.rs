@@ -13,7 +13,7 @@
 //! - A new VPN may also have the number of an earlier one, and then gets its bindings. Their
 //!   clients keep the addresses until the promises are over, as after every removal of a pool.
 
-use crate::stable_hash::stable_hash;
+use crate::types::stable_hash::stable_hash;
 use crate::{AddressRange, Octets};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::cmp::Ordering;

@@ -16,7 +16,7 @@
 //! - A wiped member gets a new id, so its old settled index does not count for it.
 //! - Removed members count until their authority is over.
 
-use crate::partner_down::waits_for_unseen;
+use crate::cluster::partner_down::waits_for_unseen;
 use crate::{Globals, MemberId, MemberRecord};
 
 /// True if this lost member cannot make promises without a quorum any more. Since its loss, the

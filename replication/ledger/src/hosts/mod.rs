@@ -17,6 +17,9 @@
 //! - *An address of a host counts only while it is in a subnet* of the configuration, which may
 //!   change. So the owner of the address depends on both.
 
+pub(crate) mod reserved;
+pub(crate) mod revisions;
+
 use crate::{
     Boot, ClientKey, HardwareAddress, Octets, OptionValue, Prefix, ReservationKey, Subnet,
     VpnAddress, VpnNumber, VpnRange,
@@ -323,5 +326,4 @@ impl HostTable {
 }
 
 #[cfg(test)]
-#[path = "hosts_tests.rs"]
 mod tests;

@@ -5,9 +5,9 @@
 //!
 //! The survivor first applies all of its log. The first command of the new epoch is then
 //! [`PartnerDown`]. It removes all other members, which count as lost from then on, so that
-//! [`crate::reuse`] waits for them as for any lost member. Some ranges belong to the survivor only
-//! if the uncommitted end of its log counts. They are disowned until the wait is over.
-//! `plan_assertion` in `replication/member` finds them by comparing the two states.
+//! [`crate::leases::reuse`] waits for them as for any lost member. Some ranges belong to the
+//! survivor only if the uncommitted end of its log counts. They are disowned until the wait is
+//! over. `plan_assertion` in `replication/member` finds them by comparing the two states.
 //!
 //! The rules are in section 5 of docs/develop/promises.md. In a *lossy recovery* the survivor may
 //! lack committed entries, so there may be promises of full length that it never saw. They may last

@@ -1,6 +1,6 @@
 //! Addresses that are reserved for single clients.
 
-use crate::reserved::names_holder;
+use crate::hosts::reserved::names_holder;
 use crate::{Binding, Boot, ClientKey, Condition, HardwareAddress, Octets, OptionValue};
 use serde::{Deserialize, Serialize};
 use std::fmt;

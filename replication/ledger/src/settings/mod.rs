@@ -1,5 +1,13 @@
 //! The network configuration that all members share. Its file format belongs to `ops`.
 
+pub(crate) mod classes;
+pub(crate) mod client_rules;
+pub(crate) mod dns;
+pub(crate) mod leasequery;
+pub(crate) mod pools;
+pub(crate) mod reservations;
+pub(crate) mod revisions;
+
 use crate::{
     Allocation, Boot, Class, ClientRules, ConfigChange, ConfigRevision, DnsSettings, Hook,
     LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation, VendorClass, Vpn,

@@ -1,8 +1,9 @@
 use super::*;
+use crate::testing::invariants;
 use crate::{
     AddressRange, Batch, Bind, Command, HardwareAddress, LedgerTable, LedgerView, LogTime,
     MemberId, Outcome, Prefix, Proposal, ReferenceTable, Reservation, ReservationKey, Role,
-    Session, Settings, Subnet, apply, invariants,
+    Session, Settings, Subnet, apply,
 };
 use proptest::prelude::*;
 use std::net::Ipv4Addr;

@@ -1,7 +1,7 @@
 //! The identities of members and of clients.
 
 use crate::Octets;
-use crate::short_octets::ShortOctets;
+use crate::types::short_octets::ShortOctets;
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;

@@ -291,5 +291,4 @@ impl NameTable {
 }
 
 #[cfg(test)]
-#[path = "dns_names_tests.rs"]
 mod tests;

@@ -1,0 +1,5 @@
+//! The state of the cluster: members, client buckets and partner-down.
+
+pub(crate) mod buckets;
+pub(crate) mod globals;
+pub(crate) mod partner_down;

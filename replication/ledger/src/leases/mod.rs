@@ -1,0 +1,10 @@
+//! The state of addresses: bindings, ownership, reuse, lease history and DNS names.
+
+pub(crate) mod binding;
+pub(crate) mod dns_names;
+pub(crate) mod holding;
+pub(crate) mod limited_classes;
+pub(crate) mod line;
+pub(crate) mod ownership;
+pub(crate) mod past;
+pub(crate) mod reuse;

@@ -1,0 +1,7 @@
+//! The content of the replicated log: commands, batches, merge records and events.
+
+pub(crate) mod batch;
+pub(crate) mod checksum;
+pub(crate) mod command;
+pub(crate) mod event;
+pub(crate) mod merge;
