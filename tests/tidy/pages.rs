@@ -354,7 +354,7 @@ fn words(name: &str) -> String {
 
 /// Code, name, format and document of every option that the codec knows.
 fn options() -> Vec<(String, String, String, String)> {
-    let rows = tokens_of("server/wire/src/options/registry.rs");
+    let rows = tokens_of("server/wire/src/v4/options/registry.rs");
     let rows = rows.windows(5).filter_map(|row| match row {
         [
             Token::Name(code),
@@ -370,7 +370,7 @@ fn options() -> Vec<(String, String, String, String)> {
 
 /// Every format with what its documentation says.
 fn formats() -> Vec<(String, String)> {
-    let source = tokens_of("server/wire/src/options/format.rs");
+    let source = tokens_of("server/wire/src/v4/options/format.rs");
     let start = source.windows(2).position(|words| {
         words == [Token::Name("enum".to_owned()), Token::Name("Format".to_owned())]
     });

@@ -2,7 +2,7 @@
 
 use thiserror::Error;
 
-use crate::options::registry::OptionCode;
+use crate::v4::options::registry::OptionCode;
 
 /// The reason why a datagram was refused, and the position of the fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]

@@ -5,7 +5,7 @@
 //! they arrive, and returns complete frames.
 
 use crate::error::FrameError;
-use crate::message::{FIXED_LEN, MESSAGE_LEN_MAX};
+use crate::v4::message::{FIXED_LEN, MESSAGE_LEN_MAX};
 
 /// The prefix of each message on a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -22,40 +22,38 @@
 //! - Memory is allocated only to join a repeated option, or for more different options than real
 //!   messages have.
 
-pub mod authentication_code;
-pub mod codepoints;
 pub mod error;
 pub mod framing;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
-pub mod message;
-pub mod message_type;
-pub mod options;
 pub mod reader;
-pub mod relaying;
-pub mod writer;
+mod v4;
 
-pub use codepoints::CodePoints;
 pub use error::{DecodeError, DecodeReason, FrameError, NotWritten, TextError};
 pub use framing::{Framer, Framing};
-pub use message::{
+pub use v4::authentication_code;
+pub use v4::codepoints;
+pub use v4::codepoints::CodePoints;
+pub use v4::message;
+pub use v4::message::{
     BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER, FLAG_BROADCAST, Header, MESSAGE_LEN_MAX,
     MESSAGE_LEN_MIN_BOOTP, MINIMUM_DATAGRAM_LEN, Message, Op,
 };
-pub use message_type::MessageType;
-pub use options::format::Format;
-pub use options::o061_client_id::ClientIdentifier;
-pub use options::o081_client_fqdn::{ClientFqdn, FLAG_E, FLAG_N, FLAG_O, FLAG_S};
-pub use options::o082_relay_agent::{RelayAgentInformation, SubOptionCode, SubOptionWriter};
-pub use options::o090_authentication::Authentication;
-pub use options::o121_classless_routes::{ClasslessRoute, ClasslessRoutes};
-pub use options::o124_vendor_class::VendorBlocks;
-pub use options::o151_status_code::{DraftStatus, DraftStatusCode, Status, StatusCode};
-pub use options::o156_dhcp_state::DhcpState;
-pub use options::o221_vss::Vss;
-pub use options::registry::{OptionCode, OptionDefinition};
-pub use options::{OptionList, OptionSet, PART_LEN_MAX};
-pub use writer::{MessageWriter, Written};
-
-#[cfg(test)]
-mod properties_tests;
+pub use v4::message_type;
+pub use v4::message_type::MessageType;
+pub use v4::options;
+pub use v4::options::format::Format;
+pub use v4::options::o061_client_id::ClientIdentifier;
+pub use v4::options::o081_client_fqdn::{ClientFqdn, FLAG_E, FLAG_N, FLAG_O, FLAG_S};
+pub use v4::options::o082_relay_agent::{RelayAgentInformation, SubOptionCode, SubOptionWriter};
+pub use v4::options::o090_authentication::Authentication;
+pub use v4::options::o121_classless_routes::{ClasslessRoute, ClasslessRoutes};
+pub use v4::options::o124_vendor_class::VendorBlocks;
+pub use v4::options::o151_status_code::{DraftStatus, DraftStatusCode, Status, StatusCode};
+pub use v4::options::o156_dhcp_state::DhcpState;
+pub use v4::options::o221_vss::Vss;
+pub use v4::options::registry::{OptionCode, OptionDefinition};
+pub use v4::options::{OptionList, OptionSet, PART_LEN_MAX};
+pub use v4::relaying;
+pub use v4::writer;
+pub use v4::writer::{MessageWriter, Written};

@@ -2,7 +2,7 @@
 //! encoding of RFC 1035 section 3.1.
 
 use crate::error::DecodeReason;
-use crate::options::format::escape_label;
+use crate::v4::options::format::escape_label;
 
 /// The longest label in octets.
 const LABEL_LEN_MAX: usize = 63;

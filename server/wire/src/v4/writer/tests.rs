@@ -1,7 +1,7 @@
 //! Writing: placement, overload, splitting, option 82, limits.
 
 use super::*;
-use crate::message::Message;
+use crate::v4::message::Message;
 
 /// The lowest limit of a writer. It leaves 60 octets for options.
 const SMALL: usize = MESSAGE_LEN_MIN_BOOTP;

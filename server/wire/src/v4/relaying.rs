@@ -1,8 +1,8 @@
 //! The changes that a relay agent makes to a message: option 82, giaddr and hops (RFC 3046 section
 //! 2.1). All other octets stay as they are.
 
-use crate::message::{FIXED_LEN, MESSAGE_LEN_MIN_BOOTP, Message};
-use crate::options::registry::OptionCode;
+use crate::v4::message::{FIXED_LEN, MESSAGE_LEN_MIN_BOOTP, Message};
+use crate::v4::options::registry::OptionCode;
 use std::net::Ipv4Addr;
 use std::ops::Range;
 

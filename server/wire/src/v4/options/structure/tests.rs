@@ -1,8 +1,8 @@
 //! Values with a structure: text to octets and back, as in the figures of their documents.
 
 use crate::Format;
-use crate::options::format::hexadecimal;
-use crate::options::registry::{OptionCode, definitions};
+use crate::v4::options::format::hexadecimal;
+use crate::v4::options::registry::{OptionCode, definitions};
 
 fn format(code: u8) -> Format {
     OptionCode(code).definition().expect("a known option").format

@@ -40,7 +40,7 @@ pub mod registry;
 pub(crate) mod structure;
 
 use crate::error::{DecodeError, DecodeReason};
-use crate::message::{FILE_LEN, FILE_OFFSET, FIXED_LEN, SNAME_LEN, SNAME_OFFSET};
+use crate::v4::message::{FILE_LEN, FILE_OFFSET, FIXED_LEN, SNAME_LEN, SNAME_OFFSET};
 use registry::OptionCode;
 use std::ops::Range;
 
@@ -412,7 +412,7 @@ mod tests {
     #[test]
     fn memory_is_taken_only_for_parts_and_for_more_codes_than_real_messages_carry() {
         let check = |options: &[u8], joined: bool, spilled: bool| {
-            let octets = crate::message::tests::datagram(options);
+            let octets = crate::v4::message::tests::datagram(options);
             let mut list = OptionList::empty();
             list.index(&octets).expect("valid");
             assert_eq!(
@@ -430,7 +430,7 @@ mod tests {
     #[test]
     fn parts_are_found_in_the_order_in_which_they_are_joined() {
         let mut octets =
-            crate::message::tests::datagram(&[52, 1, 3, 230, 2, 7, 7, 200, 1, 9, 230, 0]);
+            crate::v4::message::tests::datagram(&[52, 1, 3, 230, 2, 7, 7, 200, 1, 9, 230, 0]);
         octets[SNAME_OFFSET..SNAME_OFFSET + 4].copy_from_slice(&[230, 1, 8, 255]);
         octets[FILE_OFFSET..FILE_OFFSET + 5].copy_from_slice(&[230, 2, 5, 6, 255]);
         let mut list = OptionList::empty();

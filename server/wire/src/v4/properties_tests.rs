@@ -1,7 +1,7 @@
 //! Properties of every message: decode ∘ encode is the identity, and no octets cause a panic.
 
-use crate::options::format::hexadecimal;
-use crate::options::registry::definitions;
+use crate::v4::options::format::hexadecimal;
+use crate::v4::options::registry::definitions;
 use crate::{Header, Message, MessageWriter, Op, OptionCode, OptionSet, fuzz};
 use proptest::collection::vec;
 use proptest::prelude::*;

@@ -2,17 +2,17 @@
 
 use std::net::Ipv4Addr;
 
-use crate::codepoints::CodePoints;
 use crate::error::{DecodeError, DecodeReason};
-use crate::message_type::MessageType;
-use crate::options::o061_client_id::ClientIdentifier;
-use crate::options::o081_client_fqdn::ClientFqdn;
-use crate::options::o082_relay_agent::RelayAgentInformation;
-use crate::options::o221_vss::Vss;
-use crate::options::registry::OptionCode;
-use crate::options::{OptionList, OptionSet};
 use crate::reader::Reader;
-use crate::writer::{FREE_AFTER_LIST_MAX, MessageWriter};
+use crate::v4::codepoints::CodePoints;
+use crate::v4::message_type::MessageType;
+use crate::v4::options::o061_client_id::ClientIdentifier;
+use crate::v4::options::o081_client_fqdn::ClientFqdn;
+use crate::v4::options::o082_relay_agent::RelayAgentInformation;
+use crate::v4::options::o221_vss::Vss;
+use crate::v4::options::registry::OptionCode;
+use crate::v4::options::{OptionList, OptionSet};
+use crate::v4::writer::{FREE_AFTER_LIST_MAX, MessageWriter};
 
 /// The UDP port of servers and relay agents, and the TCP port of bulk leasequery.
 pub const BOOTP_PORT_SERVER: u16 = 67;
@@ -408,5 +408,4 @@ fn without_nul(text: &[u8]) -> &[u8] {
 }
 
 #[cfg(test)]
-#[path = "message_tests.rs"]
 pub(crate) mod tests;

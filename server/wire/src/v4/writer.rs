@@ -16,12 +16,12 @@ use std::borrow::Cow;
 use std::net::Ipv4Addr;
 
 use crate::error::NotWritten;
-use crate::message::{
+use crate::v4::message::{
     COOKIE, FILE_LEN, FILE_OFFSET, HEADER_LEN, Header, MESSAGE_LEN_MAX, MESSAGE_LEN_MIN_BOOTP, Op,
     SNAME_LEN, SNAME_OFFSET,
 };
-use crate::options::registry::OptionCode;
-use crate::options::{OVERLOAD_FILE, OVERLOAD_SNAME, OptionSet, PART_LEN_MAX};
+use crate::v4::options::registry::OptionCode;
+use crate::v4::options::{OVERLOAD_FILE, OVERLOAD_SNAME, OptionSet, PART_LEN_MAX};
 
 /// The octets that an option needs beside its value.
 const PART_OVERHEAD: usize = 2;
@@ -498,5 +498,4 @@ fn put_in_field(
 }
 
 #[cfg(test)]
-#[path = "writer_tests.rs"]
 mod tests;

@@ -5,8 +5,8 @@
 //! 3942). If an option of a draft has the same name in an RFC, the number of the RFC is the
 //! default.
 
-use crate::message_type::MessageType;
-use crate::options::registry::OptionCode;
+use crate::v4::message_type::MessageType;
+use crate::v4::options::registry::OptionCode;
 
 /// The configurable numbers. Both sides of a connection with a draft's dialect need the same.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -95,5 +95,4 @@ pub(crate) fn number(text: &str) -> Option<u32> {
 }
 
 #[cfg(test)]
-#[path = "structure_tests.rs"]
 mod tests;

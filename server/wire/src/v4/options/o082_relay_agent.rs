@@ -15,8 +15,8 @@ use std::net::Ipv4Addr;
 use super::o124_vendor_class::VendorBlocks;
 use super::o221_vss::Vss;
 use crate::error::{DecodeError, DecodeReason};
-use crate::options::registry::OptionCode;
 use crate::reader::Reader;
+use crate::v4::options::registry::OptionCode;
 
 /// The code octet of a sub-option.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
