@@ -61,7 +61,7 @@ mod tests {
             "/home/x/registry/openraft-0.10.0-alpha.37/src/progress/entry/update.rs:104:13",
             true,
         );
-        check("server/rules/src/messages/request.rs:4:4", false);
+        check("server/rules/src/v4/messages/request.rs:4:4", false);
         check("ops/src/api/leases.rs:4:4", false);
     }
 }

@@ -7,16 +7,16 @@ use std::collections::BTreeSet;
 const ENUMS: &[(&str, &str)] = &[
     ("server/rules/src/intent.rs", "DropReason"),
     ("server/rules/src/intent.rs", "SilentReason"),
-    ("server/rules/src/leasequery/authentication.rs", "AuthenticationFault"),
+    ("server/rules/src/leasequery/udp/authentication.rs", "AuthenticationFault"),
     ("server/wire/src/error.rs", "DecodeReason"),
     ("replication/ledger/src/log/command.rs", "Refusal"),
 ];
 
 /// Files and the beginning of the names of constants that are reasons.
 const CONSTANTS: &[(&str, &str)] = &[
-    ("server/rules/src/messages/request.rs", ""),
-    ("server/rules/src/messages/discover.rs", "IPV6_ONLY"),
-    ("server/rules/src/recent/client_message.rs", "RECORDED"),
+    ("server/rules/src/v4/messages/request.rs", ""),
+    ("server/rules/src/v4/messages/discover.rs", "IPV6_ONLY"),
+    ("server/rules/src/why/recent/client_message.rs", "RECORDED"),
 ];
 
 /// Refusals of commands that no message of a client causes.
@@ -87,7 +87,7 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
     let of_constants = CONSTANTS.iter().flat_map(|(file, name)| constants_of(file, name));
     let all = of_enums.chain(of_constants);
     let reasons: BTreeSet<String> = all.filter(|label| !OF_MEMBERS.contains(&&label[..])).collect();
-    let table = tokens_of("server/rules/src/reasons.rs");
+    let table = tokens_of("server/rules/src/why/reasons.rs");
     let rows = table.windows(4).filter_map(|row| match row {
         [Token::Sign('('), Token::Text(label), Token::Sign(','), Token::Text(text)] => {
             Some((label.clone(), text.clone()))

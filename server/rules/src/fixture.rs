@@ -5,7 +5,7 @@
 //! 10.0.0.16 to .19, which member 2 (192.0.2.2) owns. Member 1 has all client buckets unless a test
 //! changes that.
 
-use crate::parsed_message::ParsedMessage;
+use crate::v4::parsed_message::ParsedMessage;
 use crate::{
     Answer, Arrival, DecisionContext, DropReason, Intent, MemberFacts, NetworkIndex, OfferLimits,
     Offers, PendingReply, Probe, answer, decide, encode_reply, leasequery, message_rates, repeat,

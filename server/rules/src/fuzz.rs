@@ -2,7 +2,7 @@
 //! octets are valid.
 
 use crate::fixture::{self, Fixture, RELAY, Seen};
-use crate::leasequery::line_tests;
+use crate::leasequery::tcp::line_tests;
 use crate::{Answer, answer};
 use replication_ledger::{AuthenticationProtocol, LeasequerySecret, Settings};
 use server_wire::authentication_code::{is_signed, sign};

@@ -1,9 +1,9 @@
 //! The decision about a message, and the reasons for which a message is dropped.
 
-use crate::answer::PendingReply;
+use crate::allocation::probe::Probe;
 use crate::leasequery::{AnswerPlan, AuthenticationFault};
-use crate::probe::Probe;
-use crate::reply::ReplyPlan;
+use crate::v4::answer::PendingReply;
+use crate::v4::reply::ReplyPlan;
 use replication_ledger::{Command, Refusal};
 use replication_member::SilentReason;
 use server_wire::{DecodeError, DecodeReason};

@@ -21,55 +21,36 @@
 //! - A restart loses all [`Offers`]. The ledger then decides as if they had never been made.
 //! - Clients may send anything. So every message leads to a decision, and every drop has a reason.
 
-mod admission;
-mod allocator;
-mod answer;
-mod classes;
-mod granted_times;
-mod identity;
+mod allocation;
 mod intent;
 pub mod leasequery;
 pub mod limits;
-mod messages;
-mod names;
 mod network_index;
-mod no_address;
-mod offers;
-mod origin;
-mod parameters;
-mod parsed_message;
-mod probe;
-mod reasons;
-mod recent;
+mod policy;
 mod records;
-mod reply;
-mod reply_fields;
-mod reply_fqdn;
-mod reply_options;
-mod request;
-mod responsibility;
-mod subnet_selection;
+mod v4;
+mod why;
 
 #[cfg(any(test, fuzzing))]
 mod fixture;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 
-pub use answer::{Answer, PendingReply, RequestState, answer};
-pub use classes::holds;
-pub use granted_times::GrantedTimes;
+pub use allocation::offers::{OfferLimits, Offers};
+pub use allocation::probe::{Probe, quarantine};
 pub use intent::{DropReason, Intent};
-pub use messages::{decide, repeat};
 pub use network_index::NetworkIndex;
-pub use offers::{OfferLimits, Offers};
-pub use origin::check_relay;
-pub use parsed_message::{ParsedMessage, hash_identifiers};
-pub use probe::{Probe, quarantine};
-pub use reasons::{advice, drop_labels};
-pub use recent::{
+pub use policy::classes::holds;
+pub use policy::granted_times::GrantedTimes;
+pub use v4::answer::{Answer, PendingReply, RequestState, answer};
+pub use v4::messages::{decide, repeat};
+pub use v4::origin::check_relay;
+pub use v4::parsed_message::{ParsedMessage, hash_identifiers};
+pub use v4::reply::{ReplyPlan, encode_reply};
+pub use v4::request::{Arrival, DecisionContext, Findings, MemberFacts};
+pub use v4::subnet_selection::{Link, address_of_link, message_rates};
+pub use why::reasons::{advice, drop_labels};
+pub use why::recent::{
     ClientFacts, ClientMessage, ClientSearch, Exchange, IdentifierKind, KeptIdentifier,
     RecentClient, RecentClients,
 };
-pub use reply::{ReplyPlan, encode_reply};
-pub use request::{Arrival, DecisionContext, Findings, MemberFacts};
-pub use subnet_selection::{Link, address_of_link, message_rates};

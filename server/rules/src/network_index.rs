@@ -4,9 +4,9 @@
 //! The index has positions in `Settings::subnets` and `Subnet::reservations`, and no references. So
 //! it can be stored beside the view. It is valid only for the revision from which it was built.
 
-use crate::identity;
-use crate::parsed_message::RelayOptions;
-use crate::request::Request;
+use crate::v4::identity;
+use crate::v4::parsed_message::RelayOptions;
+use crate::v4::request::Request;
 use replication_ledger::{
     HardwareAddress, LeasequerySecret, MessageRates, Reservation, ReservationKey, Settings, Subnet,
     VpnAddress, VpnNumber,

@@ -12,8 +12,8 @@
 //! A bulk answer writes these options a million times. So this code must allocate no memory: values
 //! are written from the binding and the configuration into the message without copies in between.
 
-use crate::granted_times::GrantedTimes;
-use crate::parameters::Parameters;
+use crate::policy::granted_times::GrantedTimes;
+use crate::policy::parameters::Parameters;
 use replication_ledger::{
     Binding, BindingState, DraftNumbers, LeasequerySettings, Settings, Timestamp,
 };

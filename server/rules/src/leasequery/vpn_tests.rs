@@ -1,7 +1,7 @@
 //! Leasequeries about an address that is leased in several VPNs.
 
-use super::line_tests::{CONNECTED, Keyed, Line, ReceivedReply, bulk, outline, query};
-use super::tests::{by_address, by_hardware};
+use super::tcp::line_tests::{CONNECTED, Keyed, Line, ReceivedReply, bulk, outline, query};
+use super::udp::tests::{by_address, by_hardware};
 use crate::DropReason;
 use crate::fixture::{Ask, BLUE, Fixture, OUR_ID, RED, client, in_vpn, ip, overlapping, vpn};
 use replication_ledger::{Command, LeasequeryDialect, Prefix, RequestorSettings, VpnAddress};

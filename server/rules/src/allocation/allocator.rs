@@ -1,0 +1,268 @@
+//! Chooses the address that a client is offered.
+
+use crate::allocation::admission;
+use crate::allocation::offers::Offers;
+use crate::records::recent;
+use crate::v4::identity;
+use crate::v4::parsed_message::RelayOptions;
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::subnet_selection::Link;
+use replication_ledger::may_bind;
+use replication_ledger::{
+    Allocation, Binding, BindingState, LedgerView, Ownership, Reserved, Subnet, VpnAddress,
+    VpnRange,
+};
+use std::net::Ipv4Addr;
+
+/// The most free addresses that are checked in one pool for one client. Addresses that are offered
+/// to other clients are skipped.
+const SEARCH_STEPS_MAX: usize = 256;
+
+/// The number of free addresses that are compared to find the one that was unused for longest. They
+/// follow the address that was given last, so they were given before all others.
+const CANDIDATES_LEN_MAX: usize = 32;
+
+/// An address that this member may offer to the client.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Choice<'a> {
+    pub(crate) address: VpnAddress,
+    pub(crate) subnet: &'a Subnet,
+    /// The reservation that gives it to the client.
+    pub(crate) reservation: Option<Reserved<'a>>,
+}
+
+/// Returns the address for this client. `None` if there is none.
+// [H-32] A reservation comes first, because the administrator made it. Then comes the order of RFC
+// 2131 section 4.3.1.
+pub(crate) fn choose<'a, V: LedgerView>(
+    request: &Request<'a>,
+    link: Link<'a>,
+    context: &DecisionContext<'a, V>,
+    offers: &mut Offers,
+) -> Option<Choice<'a>> {
+    let search = Search { request, link, relay: &request.relay, context };
+    search
+        .reserved(offers)
+        .or_else(|| search.bound(offers, |state| state == BindingState::Active))
+        .or_else(|| search.bound(offers, |state| state != BindingState::Active))
+        .or_else(|| search.offered(offers))
+        .or_else(|| search.usable(request.message.requested_ip_address()?, offers))
+        .or_else(|| search.new_address(offers))
+}
+
+/// Returns the address on this link that the client has and may keep.
+// [H-30] A client has one address on a link. Otherwise it could request all addresses of the pool,
+// one by one.
+pub(crate) fn held<'a, V: LedgerView>(
+    request: &Request<'a>,
+    link: Link<'a>,
+    context: &DecisionContext<'a, V>,
+    offers: &Offers,
+) -> Option<VpnAddress> {
+    let search = Search { request, link, relay: &request.relay, context };
+    let held = search.bound(offers, |state| state == BindingState::Active)?;
+    Some(held.address)
+}
+
+/// Returns the address that is reserved for the client, if it may have it now.
+pub(crate) fn reserved<'a, V: LedgerView>(
+    request: &Request<'a>,
+    link: Link<'a>,
+    relay: &RelayOptions<'a>,
+    context: &DecisionContext<'a, V>,
+    offers: &Offers,
+) -> Option<Choice<'a>> {
+    Search { request, link, relay, context }.reserved(offers)
+}
+
+/// Returns the reservation of this address if it is for this client.
+pub(crate) fn reservation_at<'a>(
+    request: &Request<'a>,
+    subnet: &'a Subnet,
+    address: Ipv4Addr,
+    relay: &RelayOptions<'_>,
+) -> Option<Reserved<'a>> {
+    let reservation = subnet.reservation_of(address);
+    if let Some(reservation) = reservation {
+        let is_meant = identity::is_meant(reservation, request, relay);
+        return is_meant.then_some(Reserved::Reservation(reservation));
+    }
+    let host = request.host.filter(|host| host.addresses.contains(&address))?;
+    host.counts_in(subnet).then_some(Reserved::Host(host))
+}
+
+struct Search<'s, 'a, V> {
+    request: &'s Request<'a>,
+    link: Link<'a>,
+    /// The option 82 of the message, or the stored one if the client sends without its relay agent.
+    relay: &'s RelayOptions<'a>,
+    context: &'s DecisionContext<'a, V>,
+}
+
+impl<'a, V: LedgerView> Search<'_, 'a, V> {
+    fn reserved(&self, offers: &Offers) -> Option<Choice<'a>> {
+        let (request, context) = (self.request, self.context);
+        let reservations = context.index.reservations(
+            context.settings(),
+            self.link.positions,
+            request,
+            self.relay,
+        );
+        let of_host = request.host.map_or(&[][..], |host| &host.addresses);
+        let addresses = reservations.map(|reservation| reservation.address);
+        addresses.chain(of_host.iter().copied()).find_map(|address| self.usable(address, offers))
+    }
+
+    /// Returns the address of the client's newest record in one of these states, if the client may
+    /// still have it.
+    fn bound(&self, offers: &Offers, wanted: impl Fn(BindingState) -> bool) -> Option<Choice<'a>> {
+        let records = recent(self.context.view.bindings_of_client(&self.request.client));
+        let usable = records
+            // In another VPN, another client may have the same identifier.
+            .filter(|binding: &&Binding| {
+                binding.address.vpn == self.link.vpn && wanted(binding.state)
+            })
+            .filter_map(|binding| Some((binding.cltt, self.usable(binding.address.ip, offers)?)));
+        usable.max_by_key(|(cltt, _)| *cltt).map(|(_, choice)| choice)
+    }
+
+    fn offered(&self, offers: &Offers) -> Option<Choice<'a>> {
+        let offered = offers.offered_to(self.link.vpn, &self.request.client, self.context.now)?;
+        self.usable(offered.ip, offers)
+    }
+
+    /// Returns the address if it is on the client's link, not offered to another client, and the
+    /// ledger would let this member promise it.
+    fn usable(&self, ip: Ipv4Addr, offers: &Offers) -> Option<Choice<'a>> {
+        let DecisionContext { view, me, now, .. } = *self.context;
+        let request = self.request;
+        let subnet = self.link.subnet_of(ip)?;
+        let reservation = reservation_at(request, subnet, ip, self.relay);
+        let rules = subnet.pool_rules_of(ip);
+        let address = subnet.at(ip);
+        if reservation.is_none() && !(self.serves(subnet) && request.inputs.classes.may_use(rules))
+        {
+            return None;
+        }
+        let key = reservation.and_then(|r| r.key_of(&request.client, &request.hardware));
+        may_bind(view, me.id, address, &request.client, key).ok()?;
+        if !view.may_offer(address, &request.client, now) {
+            return None;
+        }
+        let owned = view.is_free(address)
+            && view.globals().ownership.of(address) == Some(Ownership::Owned(me.id));
+        let leaves = || offers.leaving_with(address, now).is_some();
+        if owned && (view.globals().gives_away(me.id) || leaves()) {
+            // While a range moves to another member, only addresses that were offered before are
+            // still promised.
+            let offered = offers.offered_to(address.vpn, &request.client, now);
+            (offered == Some(address)).then_some(())?;
+        }
+        let held = offers.is_offered_to_another(address, &request.client, now);
+        (!held).then_some(Choice { address, subnet, reservation })
+    }
+
+    fn serves(&self, subnet: &Subnet) -> bool {
+        admission::serves(subnet, self.request)
+    }
+
+    /// Returns a free address that this member owns.
+    fn new_address(&self, offers: &mut Offers) -> Option<Choice<'a>> {
+        if self.context.globals().gives_away(self.context.me.id) {
+            return None;
+        }
+        let classes = self.request.inputs.classes;
+        for subnet in self.link.subnets().filter(|subnet| self.serves(subnet)) {
+            // Pools for the client's classes come first. The other pools are left for clients
+            // without such a pool.
+            for set_aside in [true, false] {
+                for pool in subnet.pool_ranges() {
+                    let rules = subnet.pool_rules_of(pool.first);
+                    let is_set_aside = rules.is_some_and(|rules| !rules.classes.is_empty());
+                    if is_set_aside != set_aside || !classes.may_use(rules) {
+                        continue;
+                    }
+                    let allocation = rules.map_or(subnet.allocation, |rules| rules.allocation);
+                    if let Some(address) = self.unheld(pool, allocation, offers) {
+                        return Some(Choice { address, subnet, reservation: None });
+                    }
+                }
+            }
+        }
+        None
+    }
+
+    /// Returns a free address of the pool that is not offered to any client.
+    fn unheld(
+        &self,
+        pool: VpnRange,
+        allocation: Allocation,
+        offers: &mut Offers,
+    ) -> Option<VpnAddress> {
+        let (first, addresses) = (pool.first, pool.addresses());
+        let cursor = pool.first_address();
+        let after_last = || Some(offers.cursor(cursor)).filter(|next| addresses.contains(*next));
+        let address = match allocation {
+            Allocation::Sequential => self.free_from(pool, first, offers).next(),
+            Allocation::Random => {
+                // A pool has fewer than 2^32 addresses, so the number fits.
+                let drawn = (offers.draw() % pool.size()) as u32;
+                return self.free_from(pool, (u32::from(first) + drawn).into(), offers).next();
+            }
+            Allocation::Rotating => {
+                self.free_from(pool, after_last().unwrap_or(first), offers).next()
+            }
+            Allocation::LeastRecentlyUsed => {
+                let candidates = self.free_from(pool, after_last().unwrap_or(first), offers);
+                // An address without a record was never used, so it counts as free for longest.
+                let free_since = |address: &VpnAddress| {
+                    self.context.view.binding(*address).map(|binding| binding.state_since)
+                };
+                candidates.take(CANDIDATES_LEN_MAX).min_by_key(free_since)
+            }
+        }?;
+        let next = u32::from(address.ip).wrapping_add(1).into();
+        offers.set_cursor(cursor, if addresses.contains(next) { next } else { first });
+        Some(address)
+    }
+
+    /// Returns the free addresses of a pool that this member may offer. It begins at `start` and
+    /// continues with the first address after the last.
+    fn free_from<'s>(
+        &'s self,
+        pool: VpnRange,
+        start: Ipv4Addr,
+        offers: &'s Offers,
+    ) -> impl Iterator<Item = VpnAddress> + 's {
+        let DecisionContext { view, me, now, .. } = *self.context;
+        let before = u32::from(start).checked_sub(1).map(Ipv4Addr::from);
+        let before = before.filter(|last| pool.addresses().contains(*last));
+        let parts =
+            [Some(pool.part(start, pool.last)), before.map(|last| pool.part(pool.first, last))];
+        let mut parts = parts.into_iter().flatten();
+        let mut rest = parts.next();
+        let mut steps = 0;
+        std::iter::from_fn(move || {
+            while let Some(part) = rest
+                && steps < SEARCH_STEPS_MAX
+            {
+                steps += 1;
+                let Some(address) = view.next_free(me.id, part) else {
+                    rest = parts.next();
+                    continue;
+                };
+                let leaving = offers.leaving_with(address, now);
+                let passed = leaving.map_or(address.ip, |range| range.last);
+                rest = match passed < part.last {
+                    // `passed` is not the last address, so there is a next one.
+                    true => Some(part.part((u32::from(passed) + 1).into(), part.last)),
+                    false => parts.next(),
+                };
+                if leaving.is_none() && !offers.is_offered(address, now) {
+                    return Some(address);
+                }
+            }
+            None
+        })
+    }
+}

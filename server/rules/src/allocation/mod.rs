@@ -1,0 +1,7 @@
+//! Address allocation: admission, the choice of an address, probes and offers.
+
+pub(crate) mod admission;
+pub(crate) mod allocator;
+pub(crate) mod no_address;
+pub(crate) mod offers;
+pub(crate) mod probe;

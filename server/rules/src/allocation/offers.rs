@@ -1,0 +1,532 @@
+//! Offers: the addresses that this member keeps for clients between DHCPOFFER and DHCPREQUEST, so
+//! that no other client is offered them.
+//!
+//! An offer keeps one address for one client. All offers last equally long, so they end in the
+//! order in which they were made. Only the member that owns the address knows them, in memory
+//! [AV-Q2]. This table also has the position of the allocator in each pool. Every call gets the
+//! time as an argument.
+//!
+//! Consider before a change:
+//! - A restart loses all offers. If two clients then have the same offer, the ledger refuses the
+//!   slower one.
+//! - A flood of DHCPDISCOVERs fills the table, and the oldest offer is dropped.
+//! - One device could get a whole pool with invented client identifiers. So each circuit has at
+//!   most [`OFFERS_PER_CIRCUIT_MAX`] offers, and beyond that its own oldest offer is dropped.
+
+use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
+use crate::v4::parsed_message::RelayOptions;
+use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange};
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
+use std::net::Ipv4Addr;
+
+/// The time after which a proposal to disown a range is either in the ledger or given up.
+const LEAVING_SECONDS: u32 = 3;
+
+/// The duration and the number of offers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OfferLimits {
+    /// The time for which an offered address is kept for its client, in seconds.
+    pub offer_seconds: u32,
+    /// The most offers at one time.
+    pub offers_len_max: usize,
+}
+
+impl Default for OfferLimits {
+    fn default() -> Self {
+        OfferLimits { offer_seconds: OFFER_SECONDS, offers_len_max: OFFERS_MAX }
+    }
+}
+
+/// The addresses that this member has offered and not promised yet.
+// [AV-Q2] They exist only in the memory of this member, for a short time.
+#[derive(Debug, Default)]
+pub struct Offers {
+    limits: OfferLimits,
+    by_address: BTreeMap<VpnAddress, Offer>,
+    /// A client has one offer in each VPN. Two devices in different VPNs may have the same
+    /// identifier.
+    by_client: BTreeMap<(VpnNumber, ClientKey), VpnAddress>,
+    /// Addresses in the order in which their offers end. If an offer was renewed or dropped
+    /// meanwhile, the time differs.
+    ending: VecDeque<(Timestamp, VpnAddress)>,
+    /// The circuits that have offers.
+    by_circuit: BTreeMap<CircuitKey, CircuitOffers>,
+    /// Ranges that this member will disown, and the time until which none of their addresses is
+    /// offered.
+    leaving: Vec<(VpnRange, Timestamp)>,
+    /// The position of the allocator in each pool, by the first address of the pool.
+    cursors: BTreeMap<VpnAddress, Ipv4Addr>,
+    /// The state of the random generator.
+    drawn: u64,
+}
+
+#[derive(Debug)]
+struct Offer {
+    client: ClientKey,
+    until: Timestamp,
+    circuit: CircuitKey,
+    /// The offer before this one on its circuit.
+    older: Option<VpnAddress>,
+    /// The offer after this one on its circuit.
+    newer: Option<VpnAddress>,
+    probe: ProbeState,
+}
+
+/// The offers of one circuit. They are linked to each other, so a circuit needs no allocation.
+#[derive(Debug, Default)]
+struct CircuitOffers {
+    oldest: Option<VpnAddress>,
+    newest: Option<VpnAddress>,
+    len: usize,
+}
+
+/// The state of the probe that must come before the offer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ProbeState {
+    /// The address needs no probe, or none was sent yet.
+    #[default]
+    NotMade,
+    /// The probe waits for an answer.
+    UnderWay,
+    /// No host answered, or no probe could be sent.
+    Done,
+}
+
+/// A circuit as a number, and its limit of offers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct CircuitKey {
+    /// A hash of VPN, giaddr, Agent Circuit ID and Agent Remote ID. Two circuits with the same hash
+    /// only share their limit.
+    hash: u64,
+    offers_max: usize,
+}
+
+impl CircuitKey {
+    /// The circuit of addresses that are kept from all clients.
+    pub(crate) const NONE: CircuitKey = CircuitKey { hash: 0, offers_max: usize::MAX };
+
+    /// Returns the circuit on a link with this many addresses in its pools. All clients of a relay
+    /// agent that sends no circuit-id count as one circuit.
+    pub(crate) fn from_relay_options(
+        giaddr: VpnAddress,
+        relay: &RelayOptions<'_>,
+        pool_len: u64,
+    ) -> CircuitKey {
+        let is_named = relay.circuit_id.is_some() || relay.remote_id.is_some();
+        let half = usize::try_from(pool_len / 2).unwrap_or(usize::MAX);
+        let offers_max = if is_named { 0 } else { half }.max(OFFERS_PER_CIRCUIT_MAX);
+        let circuit = relay.circuit_id.unwrap_or_default();
+        let remote = relay.remote_id.unwrap_or_default();
+        // The hash is FNV-1a. The length separates the two identifiers.
+        let len = (circuit.len() as u64).to_be_bytes();
+        let octets = giaddr.vpn.0.to_be_bytes().into_iter().chain(giaddr.ip.octets()).chain(len);
+        let octets = octets.chain(circuit.iter().copied()).chain(remote.iter().copied());
+        let hash = octets.fold(0xcbf2_9ce4_8422_2325, |hash: u64, octet| {
+            (hash ^ u64::from(octet)).wrapping_mul(0x0100_0000_01b3)
+        });
+        CircuitKey { hash, offers_max }
+    }
+}
+
+impl Offers {
+    /// Returns an empty table.
+    pub fn new(limits: OfferLimits) -> Offers {
+        Offers { limits, ..Offers::default() }
+    }
+
+    /// Sets the seed for random choices.
+    pub fn seeded(self, seed: u64) -> Offers {
+        Offers { drawn: seed, ..self }
+    }
+
+    /// Returns the next random number.
+    pub(crate) fn draw(&mut self) -> u64 {
+        // The method is SplitMix64, whose period is full for every seed.
+        self.drawn = self.drawn.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.drawn ^ self.drawn >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ mixed >> 31
+    }
+
+    /// Returns the number of offers.
+    pub fn len(&self) -> usize {
+        self.by_address.len()
+    }
+
+    /// True if there are no offers.
+    pub fn is_empty(&self) -> bool {
+        self.by_address.is_empty()
+    }
+
+    /// Returns the addresses of a range that are offered now, in ascending order. They must not be
+    /// moved to another member [AV-Q5].
+    pub fn offered_in(
+        &self,
+        range: VpnRange,
+        now: Timestamp,
+    ) -> impl Iterator<Item = VpnAddress> + '_ {
+        let held = self.by_address.range(range.first_address()..=range.last_address());
+        held.filter(move |(_, offer)| offer.until > now).map(|(address, _)| *address)
+    }
+
+    /// Returns the same as [`Offers::offered_in`], for a range that this member disowns now. No
+    /// other address of it is offered until the ledger has the change. Otherwise a client could
+    /// accept an offer that is no longer valid.
+    pub fn let_go(&mut self, range: VpnRange, now: Timestamp) -> Vec<VpnAddress> {
+        self.leaving.retain(|(_, until)| *until > now);
+        self.leaving.push((range, now.plus_seconds(LEAVING_SECONDS)));
+        self.offered_in(range, now).collect()
+    }
+
+    /// Returns the range with this address that is being disowned.
+    pub(crate) fn leaving_with(&self, address: VpnAddress, now: Timestamp) -> Option<VpnRange> {
+        let leaving = self.leaving.iter().filter(|(_, until)| *until > now);
+        leaving.map(|(range, _)| *range).find(|range| range.contains(address))
+    }
+
+    /// True if the address is offered to any client now.
+    pub fn is_offered(&self, address: VpnAddress, now: Timestamp) -> bool {
+        self.client_of(address, now).is_some()
+    }
+
+    /// Returns the client to which the address is offered now.
+    pub(crate) fn client_of(&self, address: VpnAddress, now: Timestamp) -> Option<&ClientKey> {
+        self.by_address.get(&address).filter(|offer| offer.until > now).map(|offer| &offer.client)
+    }
+
+    /// True if the address is offered to another client now.
+    pub(crate) fn is_offered_to_another(
+        &self,
+        address: VpnAddress,
+        client: &ClientKey,
+        now: Timestamp,
+    ) -> bool {
+        self.client_of(address, now).is_some_and(|other| other != client)
+    }
+
+    /// Returns the offers on this circuit with their clients. An accepted offer is among them until
+    /// its promise is committed.
+    pub(crate) fn on_circuit(
+        &self,
+        circuit: CircuitKey,
+    ) -> impl Iterator<Item = (VpnAddress, &ClientKey)> {
+        let mut next = self.by_circuit.get(&circuit).and_then(|offers| offers.oldest);
+        std::iter::from_fn(move || {
+            let (address, offer) = self.by_address.get_key_value(&next?)?;
+            next = offer.newer;
+            Some((*address, &offer.client))
+        })
+    }
+
+    /// Returns the address of this VPN that is offered to this client now.
+    pub(crate) fn offered_to(
+        &self,
+        vpn: VpnNumber,
+        client: &ClientKey,
+        now: Timestamp,
+    ) -> Option<VpnAddress> {
+        self.address_of(vpn, client).filter(|address| self.is_offered(*address, now))
+    }
+
+    /// Returns the same as [`Offers::offered_to`], but the offer may have ended.
+    fn address_of(&self, vpn: VpnNumber, client: &ClientKey) -> Option<VpnAddress> {
+        self.by_client.get(&(vpn, client.clone())).copied()
+    }
+
+    /// Keeps an address for a client on this circuit. It replaces the client's earlier offer in
+    /// this VPN.
+    // [H-35] Until this client had time to answer, no other client is offered the address.
+    pub(crate) fn insert(
+        &mut self,
+        address: VpnAddress,
+        client: &ClientKey,
+        circuit: CircuitKey,
+        now: Timestamp,
+    ) {
+        self.expire(now);
+        if let Some(held) = self.address_of(address.vpn, client)
+            && held != address
+        {
+            self.settle(held);
+        }
+        while self.by_address.len() >= self.limits.offers_len_max.max(1)
+            && !self.by_address.contains_key(&address)
+        {
+            // Every offer has an entry in this queue, so there is one.
+            let Some((until, oldest)) = self.ending.pop_front() else { break };
+            self.drop_if(oldest, until);
+        }
+        let until = now.plus_seconds(self.limits.offer_seconds);
+        match self.by_address.get_mut(&address) {
+            // A client that repeats its DHCPDISCOVER must not fill the queue: at most one entry is
+            // added per second.
+            Some(offer) if offer.client == *client && until < offer.until.plus_seconds(1) => return,
+            Some(offer) if offer.client == *client => offer.until = until,
+            _ => {
+                self.settle(address);
+                self.add(address, client, circuit, until);
+            }
+        }
+        self.ending.push_back((until, address));
+    }
+
+    /// Records that no host has answered the probe, or that it could not be sent. The client may
+    /// get its DHCPOFFER.
+    pub fn probed(&mut self, address: VpnAddress) {
+        self.set_probe(address, ProbeState::Done);
+    }
+
+    /// Returns the state of the probe for an offered address.
+    pub(crate) fn probe_of(&self, address: VpnAddress) -> ProbeState {
+        self.by_address.get(&address).map_or(ProbeState::NotMade, |offer| offer.probe)
+    }
+
+    pub(crate) fn set_probe(&mut self, address: VpnAddress, state: ProbeState) {
+        if let Some(offer) = self.by_address.get_mut(&address) {
+            offer.probe = state;
+        }
+    }
+
+    /// Drops the client's offer, because it accepted another server's offer, or its lease is
+    /// committed.
+    pub fn release(&mut self, vpn: VpnNumber, client: &ClientKey) {
+        if let Some(address) = self.address_of(vpn, client) {
+            self.settle(address);
+        }
+    }
+
+    /// Does the same as [`Offers::release`] by address, because only that is known after a commit.
+    pub fn settle(&mut self, address: VpnAddress) {
+        let Some(offer) = self.by_address.remove(&address) else { return };
+        self.by_client.remove(&(address.vpn, offer.client));
+        let Entry::Occupied(mut entry) = self.by_circuit.entry(offer.circuit) else { return };
+        let offers = entry.get_mut();
+        match offer.older.and_then(|older| self.by_address.get_mut(&older)) {
+            Some(older) => older.newer = offer.newer,
+            None => offers.oldest = offer.newer,
+        }
+        match offer.newer.and_then(|newer| self.by_address.get_mut(&newer)) {
+            Some(newer) => newer.older = offer.older,
+            None => offers.newest = offer.older,
+        }
+        offers.len -= 1;
+        if offers.len == 0 {
+            entry.remove();
+        }
+    }
+
+    /// Adds an offer. Neither its address nor its client may have one. If the circuit has too many
+    /// now, its oldest offer is dropped.
+    fn add(
+        &mut self,
+        address: VpnAddress,
+        client: &ClientKey,
+        circuit: CircuitKey,
+        until: Timestamp,
+    ) {
+        let offers = self.by_circuit.entry(circuit).or_default();
+        let older = offers.newest.replace(address);
+        match older.and_then(|older| self.by_address.get_mut(&older)) {
+            Some(older) => older.newer = Some(address),
+            None => offers.oldest = Some(address),
+        }
+        offers.len += 1;
+        let probe = ProbeState::NotMade;
+        let offer = Offer { client: client.clone(), until, circuit, older, newer: None, probe };
+        self.by_address.insert(address, offer);
+        self.by_client.insert((address.vpn, client.clone()), address);
+        if offers.len > circuit.offers_max
+            && let Some(oldest) = offers.oldest
+        {
+            self.settle(oldest);
+        }
+    }
+
+    /// Drops the offers that have ended. Most end early, with their lease, and leave the queue
+    /// here.
+    pub fn expire(&mut self, now: Timestamp) {
+        while let Some((until, address)) = self.ending.front().copied()
+            && (until <= now || !self.by_address.contains_key(&address))
+        {
+            self.ending.pop_front();
+            self.drop_if(address, until);
+        }
+    }
+
+    /// Returns the position of the allocator in the pool that starts at `first`.
+    pub(crate) fn cursor(&self, first: VpnAddress) -> Ipv4Addr {
+        self.cursors.get(&first).copied().unwrap_or(first.ip)
+    }
+
+    pub(crate) fn set_cursor(&mut self, first: VpnAddress, next: Ipv4Addr) {
+        self.cursors.insert(first, next);
+    }
+
+    fn drop_if(&mut self, address: VpnAddress, until: Timestamp) {
+        if self.by_address.get(&address).is_some_and(|offer| offer.until == until) {
+            self.settle(address);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn client(number: u8) -> ClientKey {
+        ClientKey::from_identifier(&[number])
+    }
+
+    const GLOBAL: VpnNumber = VpnNumber::GLOBAL;
+
+    fn address(number: u8) -> VpnAddress {
+        VpnAddress::global(Ipv4Addr::new(10, 0, 0, number))
+    }
+
+    fn at(seconds: u64) -> Timestamp {
+        Timestamp::from_seconds(seconds)
+    }
+
+    // proves [AV-Q2] [H-35]
+    #[test]
+    fn an_offer_lasts_its_time_and_is_for_one_client() {
+        let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 100 });
+        offers.insert(address(1), &client(1), CircuitKey::NONE, at(0));
+        assert!(offers.is_offered(address(1), at(9)));
+        assert!(offers.is_offered_to_another(address(1), &client(2), at(9)));
+        assert!(!offers.is_offered_to_another(address(1), &client(1), at(9)));
+        assert_eq!(offers.offered_to(GLOBAL, &client(1), at(9)), Some(address(1)));
+        let all = VpnRange::one(address(0)).part(address(0).ip, address(9).ip);
+        assert!(offers.offered_in(all, at(9)).eq([address(1)]));
+        assert_eq!(offers.offered_in(all, at(10)).count(), 0);
+        assert_eq!(offers.let_go(all, at(9)), [address(1)]);
+        assert_eq!(offers.leaving_with(address(2), at(11)), Some(all));
+        assert_eq!(offers.leaving_with(address(2), at(12)), None);
+        assert!(!offers.is_offered(address(1), at(10)));
+        assert_eq!(offers.offered_to(GLOBAL, &client(1), at(10)), None);
+    }
+
+    #[test]
+    fn a_client_has_one_offer_in_each_vpn() {
+        let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 100 });
+        let red = VpnNumber(7);
+        let there = VpnAddress { vpn: red, ip: address(1).ip };
+        offers.insert(address(1), &client(1), CircuitKey::NONE, at(0));
+        offers.insert(there, &client(1), CircuitKey::NONE, at(0));
+        assert_eq!(offers.offered_to(GLOBAL, &client(1), at(1)), Some(address(1)));
+        assert_eq!(offers.offered_to(red, &client(1), at(1)), Some(there));
+        assert!(offers.offered_in(VpnRange::one(there), at(1)).eq([there]));
+        offers.release(red, &client(1));
+        assert!(offers.is_offered(address(1), at(1)) && !offers.is_offered(there, at(1)));
+        let words = RelayOptions { circuit_id: Some(b"port"), ..RelayOptions::default() };
+        assert_ne!(
+            CircuitKey::from_relay_options(address(1), &words, 0),
+            CircuitKey::from_relay_options(there, &words, 0)
+        );
+    }
+
+    #[test]
+    fn a_second_offer_to_a_client_replaces_the_first() {
+        let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 100 });
+        offers.insert(address(1), &client(1), CircuitKey::NONE, at(0));
+        offers.insert(address(2), &client(1), CircuitKey::NONE, at(5));
+        assert!(!offers.is_offered(address(1), at(5)));
+        assert_eq!(offers.offered_to(GLOBAL, &client(1), at(5)), Some(address(2)));
+        offers.insert(address(2), &client(1), CircuitKey::NONE, at(8));
+        offers.expire(at(16));
+        assert_eq!(offers.len(), 1, "renewed at 8");
+        offers.expire(at(18));
+        assert!(offers.is_empty());
+    }
+
+    #[test]
+    fn a_client_that_repeats_itself_takes_no_more_room() {
+        let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 100 });
+        for repeat in 0..10_000 {
+            offers.insert(address(1), &client(1), CircuitKey::NONE, Timestamp(repeat));
+        }
+        assert_eq!((offers.len(), offers.ending.len()), (1, 10));
+        assert!(offers.is_offered(address(1), Timestamp(18_999)));
+        assert!(!offers.is_offered(address(1), Timestamp(19_000)));
+    }
+
+    #[test]
+    fn a_circuit_with_many_invented_clients_has_few_offers() {
+        let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 1000 });
+        let circuit = |octets: &[u8]| {
+            CircuitKey::from_relay_options(
+                address(1),
+                &RelayOptions { circuit_id: Some(octets), ..RelayOptions::default() },
+                200,
+            )
+        };
+        let held = |offers: &Offers, numbers: std::ops::Range<u8>| {
+            numbers.filter(|number| offers.is_offered(address(*number), at(0))).count()
+        };
+        offers.insert(address(250), &client(250), circuit(b"other"), at(0));
+        offers.insert(address(251), &client(251), CircuitKey::NONE, at(0));
+        for number in 0..200 {
+            offers.insert(address(number), &client(number), circuit(b"port"), at(0));
+            assert!(offers.is_offered(address(number), at(0)), "the newest");
+        }
+        assert_eq!(held(&offers, 0..200), OFFERS_PER_CIRCUIT_MAX);
+        assert_eq!(held(&offers, 250..252), 2, "of others");
+        assert_eq!(offers.offered_to(GLOBAL, &client(0), at(0)), None);
+        // An offer that is accepted or ends makes room. A circuit without offers has no entry.
+        offers.release(GLOBAL, &client(199));
+        offers.insert(address(200), &client(200), circuit(b"port"), at(0));
+        assert_eq!(held(&offers, 0..201), OFFERS_PER_CIRCUIT_MAX);
+        offers.expire(at(10));
+        assert!(offers.is_empty() && offers.by_circuit.is_empty());
+        assert_eq!(circuit(b"port"), circuit(b"port"));
+        assert_ne!(circuit(b"port"), circuit(b"other"));
+        let remote = RelayOptions { remote_id: Some(b"port"), ..RelayOptions::default() };
+        assert_ne!(circuit(b"port"), CircuitKey::from_relay_options(address(1), &remote, 0));
+        // Clients without option 82 may have half of the pool on offer.
+        let unnamed = CircuitKey::from_relay_options(address(1), &RelayOptions::default(), 200);
+        for number in 0..200 {
+            offers.insert(address(number), &client(number), unnamed, at(100));
+        }
+        assert_eq!(offers.len(), 100);
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn a_circuit_lists_its_offers_by_age_whichever_are_dropped(
+            steps in proptest::collection::vec((0..8u8, proptest::bool::ANY), 0..100),
+        ) {
+            let circuit = CircuitKey { hash: 1, offers_max: 4 };
+            let (mut offers, mut expected) = (Offers::default(), Vec::new());
+            for (number, is_offered) in steps {
+                offers.settle(address(number));
+                expected.retain(|other| *other != address(number));
+                if is_offered {
+                    offers.insert(address(number), &client(number), circuit, at(0));
+                    expected.push(address(number));
+                    expected.drain(..expected.len().saturating_sub(circuit.offers_max));
+                }
+                let listed: Vec<_> = offers.on_circuit(circuit).map(|(found, _)| found).collect();
+                assert_eq!(listed, expected);
+                assert_eq!(offers.by_circuit.is_empty(), expected.is_empty());
+            }
+        }
+    }
+
+    #[test]
+    fn a_full_table_drops_its_oldest_offer() {
+        let mut offers = Offers::new(OfferLimits { offer_seconds: 10, offers_len_max: 3 });
+        for number in 1..=5 {
+            offers.insert(
+                address(number),
+                &client(number),
+                CircuitKey::NONE,
+                at(u64::from(number)),
+            );
+        }
+        assert_eq!(offers.len(), 3);
+        assert_eq!(offers.by_client.len(), 3);
+        assert!(!offers.is_offered(address(2), at(5)));
+        assert!(offers.is_offered(address(3), at(5)));
+    }
+}

@@ -1,0 +1,126 @@
+//! Probes: check whether a host uses an address before the address is offered.
+//!
+//! A host may use an address without DHCP (RFC 2131 section 2.2). A client that is offered this
+//! address has to notice that and decline. A probe before the offer avoids it. But a probe takes
+//! time, and other clients must not wait for it.
+//!
+//! If the subnet has `ping_check`, a new address is kept for the client as for an offer, and the
+//! decision is [`Intent::Probe`] instead of the offer. `server-net` sends the probe, writes the
+//! result into [`Offers`], and decides about the same message again. Now the address is offered. If
+//! a host answered, [`quarantine`] returns the commands that put the address into quarantine, and
+//! the client is offered another one.
+//!
+//! The ledger has no special command for the unknown host. The host becomes a client, whose address
+//! is bound and declined in one proposal. So all rules about promises apply to it, with and without
+//! a quorum.
+//!
+//! Consider before a change:
+//! - [H-34] applies to an address that the client did not have before. An address that the client
+//!   claims to have is not probed, because the client itself would answer [H-48]. An address that
+//!   was offered is not probed again [H-42]. So only a DHCPDISCOVER and a BOOTREQUEST can cause a
+//!   probe.
+//! - A client may repeat its message during the probe. That must start no second one.
+//! - Any host on the link can answer for every address. That is no new risk, because it could also
+//!   decline them one by one.
+//!
+//! [`Intent::Probe`]: crate::Intent::Probe
+
+use crate::allocation::allocator::Choice;
+use crate::allocation::offers::{CircuitKey, Offers, ProbeState};
+use crate::intent::DropReason;
+use crate::v4::messages::quarantine_seconds;
+use crate::v4::request::{DecisionContext, Request};
+use replication_ledger::{
+    Bind, BindingState, ClientKey, Command, HardwareAddress, LedgerView, Octets, RequestedNames,
+    Reserved, VpnAddress, VpnNumber,
+};
+use std::net::Ipv4Addr;
+
+/// A probe that must be sent before an offer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Probe {
+    /// The address to probe.
+    pub address: VpnAddress,
+    /// The address is free if no host answers within this time, in milliseconds.
+    pub wait_millis: u16,
+}
+
+/// Returns the probe that must be sent before this address is offered. `None` if it may be offered
+/// now.
+///
+/// # Errors
+/// The probe has not ended.
+// [H-34] Only new or reused addresses are probed, and only where the administrator has enabled it.
+pub(crate) fn needed<V: LedgerView>(
+    choice: &Choice<'_>,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+    offers: &mut Offers,
+) -> Result<Option<Probe>, DropReason> {
+    let (address, wait_millis) = (choice.address, choice.subnet.clients.ping_check_millis);
+    // Probes are sent in the global VPN, where another host may have the address.
+    if wait_millis == 0 || address.vpn != VpnNumber::GLOBAL {
+        return Ok(None);
+    }
+    // [H-48] The client that had the address may be the host that answers.
+    let binding = context.view.binding(address);
+    if binding.is_some_and(|binding| binding.client == request.client) {
+        return Ok(None);
+    }
+    match offers.probe_of(address) {
+        ProbeState::Done => Ok(None),
+        ProbeState::UnderWay => Err(DropReason::BeingProbed),
+        ProbeState::NotMade => {
+            offers.set_probe(address, ProbeState::UnderWay);
+            Ok(Some(Probe { address, wait_millis }))
+        }
+    }
+}
+
+/// Records that a host answered at the address. From now on, the address is offered to nobody. The
+/// returned commands put it into quarantine, and belong into one proposal.
+///
+/// If a client has a lease of the address, that client answered and keeps it. Its host may have
+/// several network cards, and another one sent the request.
+pub fn quarantine<V: LedgerView>(
+    address: VpnAddress,
+    context: &DecisionContext<'_, V>,
+    offers: &mut Offers,
+) -> Vec<Command> {
+    let stranger = stranger_at(address);
+    // The address is kept until the ledger has the commands.
+    offers.insert(address, &stranger, CircuitKey::NONE, context.now);
+    if context.view.binding(address).is_some_and(|b| b.state == BindingState::Active) {
+        return Vec::new();
+    }
+    let quarantine_seconds = quarantine_seconds(address, context);
+    let reservation = Reserved::of(context.view, address);
+    let bind = Bind {
+        address,
+        client: stranger.clone(),
+        hardware: HardwareAddress::default(),
+        lease_seconds: quarantine_seconds,
+        reservation: reservation.and_then(|reservation| reservation.key().cloned()),
+        giaddr: Ipv4Addr::UNSPECIFIED,
+        relay_agent_information: Octets::default(),
+        host_name: Octets::default(),
+        vendor_class_identifier: Octets::default(),
+        classes: Default::default(),
+        names: RequestedNames::Nothing,
+    };
+    let decline = Command::Decline {
+        address,
+        client: stranger,
+        // The promise comes directly before this command, whatever its index is.
+        base_index: u64::MAX,
+        quarantine_seconds,
+    };
+    vec![Command::Bind(Box::new(bind)), decline]
+}
+
+/// Returns the client key of an unknown host at this address. It is different for each address.
+/// Otherwise the unknown host would seem to have had other addresses before.
+fn stranger_at(address: VpnAddress) -> ClientKey {
+    // Type 0: no hardware address (RFC 2132 section 9.14).
+    ClientKey::from_identifier(&[&b"\0answers at "[..], &address.ip.octets()].concat())
+}

@@ -1,0 +1,124 @@
+//! Types for the caller of a [`LeasequeryConnection`](crate::leasequery::LeasequeryConnection): the
+//! start of a connection, what it waits for, and why it ends.
+
+use replication_ledger::Timestamp;
+use server_wire::FrameError;
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+/// The properties of a new connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Connected {
+    /// Its source address.
+    pub requestor: Ipv4Addr,
+    /// True if it uses TLS from the start.
+    pub secured: bool,
+    /// True if the requestor has shown a valid certificate, with the configured name if there is
+    /// one.
+    pub certificate_checked: bool,
+    /// Whether the server supports TLS, also after DHCPTLS (RFC 7724 section 8.1).
+    pub tls: TlsOffer,
+}
+
+/// The TLS support of a server for requestors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TlsOffer {
+    /// The server has no certificate.
+    Absent,
+    /// Requestors may use TLS.
+    Optional,
+    /// Queries without TLS are refused.
+    Required,
+}
+
+/// The time of a call, by two clocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CallTime {
+    /// The time of day, for the times in messages.
+    pub now: Timestamp,
+    /// The time since a fixed moment, for timeouts. It is never set back.
+    pub uptime: Duration,
+}
+
+/// The next step of the caller, after it has sent everything in `out`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Next {
+    /// Call again when `out` is sent.
+    More,
+    /// Wait for octets, if [`wants_octets`](crate::leasequery::LeasequeryConnection::wants_octets)
+    /// returns true, and for these events.
+    Wait {
+        /// Call again at this uptime at the latest.
+        until: Option<Duration>,
+        /// Call again when the ledger has changed.
+        for_changes: bool,
+    },
+    /// Wait for the TLS handshake, which the requestor starts. Then call
+    /// [`secured`](crate::leasequery::LeasequeryConnection::secured), or close the connection if
+    /// the handshake fails.
+    StartTls,
+    /// Close the connection.
+    Close(CloseReason),
+}
+
+/// The reason why a connection ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CloseReason {
+    /// The requestor has no permission.
+    NotPermitted,
+    /// The first octets belong to no dialect, or there were octets between DHCPTLS and the
+    /// handshake.
+    Junk,
+    /// The dialect is switched off.
+    DialectOff,
+    /// A frame has an invalid size.
+    Frame(FrameError),
+    /// The type of a message is not permitted on such a connection (RFC 7724 section 8.1.1), or the
+    /// octets are no message.
+    MessageType,
+    /// The xid of a query is that of another one that is still being answered.
+    DuplicateXid,
+    /// No query arrived in time.
+    FirstQueryTimeout,
+    /// Nothing arrived for too long, or a message stayed incomplete.
+    DataTimeout,
+    /// An active leasequery was refused or failed.
+    ActiveRefused,
+    /// An answer could not be completed.
+    Failed,
+    /// The requestor has closed its side.
+    EndOfStream,
+    /// The server stops.
+    ShutDown,
+}
+
+impl CloseReason {
+    /// Returns the metric label.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            CloseReason::NotPermitted => "not_permitted",
+            CloseReason::Junk => "junk",
+            CloseReason::DialectOff => "dialect_off",
+            CloseReason::Frame(_) => "frame",
+            CloseReason::MessageType => "message_type",
+            CloseReason::DuplicateXid => "duplicate_xid",
+            CloseReason::FirstQueryTimeout => "first_query_timeout",
+            CloseReason::DataTimeout => "data_timeout",
+            CloseReason::ActiveRefused => "active_refused",
+            CloseReason::Failed => "failed",
+            CloseReason::EndOfStream => "end_of_stream",
+            CloseReason::ShutDown => "shut_down",
+        }
+    }
+
+    /// Returns the text of the status for unfinished queries.
+    pub(crate) const fn explanation(self) -> &'static str {
+        match self {
+            CloseReason::ShutDown => "the server is shutting down",
+            CloseReason::DuplicateXid => "two queries with one xid",
+            CloseReason::Failed => "another answer on this connection failed",
+            CloseReason::NotPermitted => "not permitted any more",
+            _ => "the connection cannot be read any more",
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! The state of an address as RFC 6926 section 6.2.7 defines it.
+
+use crate::leasequery::binding_options::is_leased;
+use replication_ledger::{Binding, BindingState, MemberId, Ownership, Timestamp};
+use server_wire::DhcpState;
+
+/// The state of one address at one time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct AddressState {
+    /// The value of option 156.
+    pub(crate) dhcp_state: DhcpState,
+    /// The time at which that state began. `None` for an address that was never leased.
+    pub(crate) since: Option<Timestamp>,
+    /// True if another member made the newest change.
+    pub(crate) is_remote: bool,
+}
+
+impl AddressState {
+    /// Returns the state of the address with this binding. `free` is its state while no client has
+    /// it, see [`state_while_free`].
+    pub(crate) fn from_binding(
+        binding: Option<&Binding>,
+        free: DhcpState,
+        me: MemberId,
+        now: Timestamp,
+    ) -> AddressState {
+        let Some(binding) = binding else {
+            return AddressState { dhcp_state: free, since: None, is_remote: false };
+        };
+        // [B-40] This is the closest of the eight states. The quarantine after a decline is
+        // ABANDONED.
+        let dhcp_state = match binding.state {
+            BindingState::Active if is_leased(binding, now) => DhcpState::Active,
+            BindingState::Active | BindingState::Expired => DhcpState::Expired,
+            BindingState::Released => DhcpState::Released,
+            BindingState::Declined => DhcpState::Abandoned,
+            BindingState::Reset => DhcpState::Reset,
+            BindingState::Free => free,
+        };
+        let has_run_out = binding.state == BindingState::Active && dhcp_state == DhcpState::Expired;
+        // The lease has ended, and its end is not committed yet. So the state began at that end.
+        let since = if has_run_out { binding.until } else { binding.state_since };
+        // [B-37] Another member made the promise.
+        AddressState { dhcp_state, since: Some(since), is_remote: binding.promised_by != me }
+    }
+}
+
+/// Returns the state of an address that no client has.
+// [B-41] It depends on the member that answers: AVAILABLE at the owner, REMOTE at all others.
+pub(crate) fn state_while_free(ownership: Option<Ownership>, me: MemberId) -> DhcpState {
+    match ownership {
+        Some(Ownership::Owned(owner)) if owner == me => DhcpState::Available,
+        Some(Ownership::Owned(_)) => DhcpState::Remote,
+        // Any member may give it to its client. Before that, no leasequery answer reports it
+        // as leased.
+        Some(Ownership::Reserved) => DhcpState::Available,
+        // It moves from one owner to another, or never had one.
+        Some(Ownership::Disowned { .. }) | None => DhcpState::Transitioning,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use replication_ledger::view::contract;
+
+    // proves [B-37] [B-40]
+    #[test]
+    fn every_state_of_a_binding_has_its_dhcp_state() {
+        let now = Timestamp::from_seconds(1000);
+        let check = |state, until: u64, expected: (DhcpState, u64)| {
+            let binding = Binding {
+                state,
+                state_since: Timestamp::from_seconds(100),
+                held_since: Timestamp::from_seconds(100),
+                until: Timestamp::from_seconds(until),
+                promised_by: MemberId(1),
+                ..contract::sample()
+            };
+            let found =
+                AddressState::from_binding(Some(&binding), DhcpState::Remote, MemberId(1), now);
+            let since = found.since.expect("it has a record").seconds();
+            assert_eq!((found.dhcp_state, since), expected, "{state}");
+            assert!(!found.is_remote);
+            assert!(
+                AddressState::from_binding(Some(&binding), found.dhcp_state, MemberId(2), now)
+                    .is_remote
+            );
+        };
+        check(BindingState::Active, 1001, (DhcpState::Active, 100));
+        check(BindingState::Active, 900, (DhcpState::Expired, 900));
+        check(BindingState::Expired, 900, (DhcpState::Expired, 100));
+        check(BindingState::Released, 1001, (DhcpState::Released, 100));
+        check(BindingState::Declined, 1001, (DhcpState::Abandoned, 100));
+        check(BindingState::Reset, 900, (DhcpState::Reset, 100));
+        check(BindingState::Free, 900, (DhcpState::Remote, 100));
+        let never = AddressState::from_binding(None, DhcpState::Available, MemberId(1), now);
+        assert_eq!((never.dhcp_state, never.since), (DhcpState::Available, None));
+    }
+
+    // proves [B-41]
+    #[test]
+    fn free_is_relative_to_who_answers() {
+        let check = |ownership, me, expected| {
+            assert_eq!(state_while_free(ownership, MemberId(me)), expected)
+        };
+        check(Some(Ownership::Owned(MemberId(1))), 1, DhcpState::Available);
+        check(Some(Ownership::Owned(MemberId(1))), 2, DhcpState::Remote);
+        check(Some(Ownership::Reserved), 2, DhcpState::Available);
+        let disowned = Ownership::Disowned { last: Some(MemberId(1)), index: 7 };
+        check(Some(disowned), 1, DhcpState::Transitioning);
+        check(None, 1, DhcpState::Transitioning);
+    }
+}

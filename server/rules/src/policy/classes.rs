@@ -1,0 +1,215 @@
+//! Evaluates expressions for a client and finds its classes (docs/reference/classes.md).
+//!
+//! Values are read directly from the datagram or the configuration. Nothing is allocated.
+
+use crate::v4::parsed_message::RelayOptions;
+use crate::v4::request::DecisionContext;
+use replication_ledger::{
+    Class, Condition, Field, Host, LedgerView, PoolRules, Question, Settings, Subnet,
+};
+use server_wire::{Message, OptionCode, RelayAgentInformation, SubOptionCode, VendorBlocks};
+use std::net::Ipv4Addr;
+
+/// The most classes in a set. The configuration cannot have more.
+const SET_LEN: usize = 256;
+
+/// Some of the classes in the settings, by their positions there.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ClassSet([u64; SET_LEN / 64]);
+
+impl ClassSet {
+    fn insert(&mut self, place: usize) {
+        if let Some(word) = self.0.get_mut(place / 64) {
+            *word |= 1 << (place % 64);
+        }
+    }
+
+    pub(crate) fn contains(&self, place: usize) -> bool {
+        self.0.get(place / 64).is_some_and(|word| word >> (place % 64) & 1 == 1)
+    }
+
+    /// Returns the classes in the order of the file.
+    pub(crate) fn of(mut self, settings: &Settings) -> impl Iterator<Item = &Class> {
+        std::iter::from_fn(move || settings.classes.get(self.pop_first()?))
+    }
+
+    fn pop_first(&mut self) -> Option<usize> {
+        let (at, word) = self.0.iter_mut().enumerate().find(|(_, word)| **word != 0)?;
+        let bit = word.trailing_zeros() as usize;
+        *word &= *word - 1;
+        Some(at * 64 + bit)
+    }
+
+    /// True if the rules of a pool let these clients use it.
+    pub(crate) fn may_use(&self, rules: Option<&PoolRules>) -> bool {
+        rules.is_none_or(|rules| {
+            let of = |place: &u16| self.contains(usize::from(*place));
+            rules.classes.is_empty() || rules.classes.iter().any(of)
+        })
+    }
+}
+
+/// The values that expressions can use.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ExpressionInputs<'m> {
+    message: &'m Message<'m>,
+    /// The option 82 of the message, or the stored one if the client sends without its relay agent.
+    relay: RelayOptions<'m>,
+    /// giaddr of the message, or the stored one.
+    giaddr: Ipv4Addr,
+    /// The lowest subnet of the client's link, so that all messages of a client have the same one.
+    subnet: Option<&'m Subnet>,
+    /// True if the client is a host, or has a reservation on its link.
+    pub(crate) is_known: bool,
+    /// The classes that the client is in.
+    pub(crate) classes: ClassSet,
+}
+
+impl<'m> ExpressionInputs<'m> {
+    /// Returns the inputs for a message whose link is not known yet. Its client is in no class.
+    pub(crate) fn new(message: &'m Message<'m>, relay: RelayOptions<'m>) -> ExpressionInputs<'m> {
+        let giaddr = message.header.giaddr;
+        let (is_known, classes) = (false, ClassSet::default());
+        ExpressionInputs { message, relay, giaddr, subnet: None, is_known, classes }
+    }
+
+    /// Finds the classes of a client on the link of this subnet. It is also in those of its host.
+    pub(crate) fn locate<V: LedgerView>(
+        &mut self,
+        context: &DecisionContext<'m, V>,
+        subnet: Option<&Subnet>,
+        host: Option<&Host>,
+    ) {
+        let settings = context.settings();
+        context.found(subnet, ClassSet::default());
+        if settings.classes.is_empty() && !context.index.has_expressions() {
+            return;
+        }
+        self.subnet = subnet.and_then(|subnet| lowest_of_link(context, subnet));
+        self.classes = ClassSet::default();
+        let of_host = host.map_or(&[][..], |host| &host.classes);
+        for (place, class) in settings.classes.iter().enumerate() {
+            // A condition can use only earlier classes, which are known already.
+            if of_host.iter().any(|name| **name == *class.name) || self.satisfies(&class.condition)
+            {
+                self.classes.insert(place);
+            }
+        }
+        context.found(subnet, self.classes);
+    }
+
+    /// Sets the option 82 and the giaddr for a client that sends without its relay agent.
+    pub(crate) fn stand_behind(&mut self, relay: RelayOptions<'m>, giaddr: Ipv4Addr) {
+        (self.relay, self.giaddr) = (relay, giaddr);
+    }
+
+    /// True if the expression is true for this message.
+    pub(crate) fn satisfies(&self, condition: &Condition) -> bool {
+        condition.holds(|question| match question {
+            Question::Member(place) => self.classes.contains(usize::from(*place)),
+            Question::Known => self.is_known,
+            Question::Value(part, test) => {
+                let mut number = [0; 4];
+                let value = self.value(part.field, &mut number);
+                value.is_some_and(|value| test.holds(part.of(value)))
+            }
+        })
+    }
+
+    /// Returns the value of a field as octets. `number` is the buffer for values that have no
+    /// octets in the message.
+    fn value<'v>(&'v self, field: Field, number: &'v mut [u8; 4]) -> Option<&'v [u8]> {
+        let header = &self.message.header;
+        match field {
+            Field::HardwareAddress => Some(header.chaddr()),
+            Field::HardwareType => Some(octet(number, header.htype)),
+            Field::HardwareLength => Some(octet(number, header.hlen)),
+            Field::Hops => Some(octet(number, header.hops)),
+            Field::Seconds => Some(pair(number, header.secs)),
+            Field::Flags => Some(pair(number, header.flags)),
+            Field::TransactionId => Some(word(number, header.xid.to_be_bytes())),
+            Field::ClientAddress => Some(word(number, header.ciaddr.octets())),
+            Field::RelayAddress => Some(word(number, self.giaddr.octets())),
+            Field::ServerName => Some(self.message.sname()),
+            Field::File => Some(self.message.file()),
+            Field::MessageType => self.message.option(OptionCode::DHCP_MESSAGE_TYPE),
+            Field::Option(OPTION_82) => Some(self.relay.raw).filter(|raw| !raw.is_empty()),
+            Field::Option(code) => self.message.option(OptionCode(code)),
+            Field::SubOption(code, sub) => sub_option(self.message.option(OptionCode(code))?, sub),
+            Field::Enterprise(code, number) => self.block(code, number),
+            Field::EnterpriseSubOption(code, number, sub) => {
+                sub_option(self.block(code, number)?, sub)
+            }
+            Field::RelaySubOption(code) => self.relay_sub_option(SubOptionCode(code)),
+            Field::Subnet => {
+                let address = self.subnet?.prefix.address;
+                Some(word(number, address.octets()))
+            }
+            Field::Network => Some(self.subnet?.network.as_deref()?.as_bytes()),
+        }
+    }
+
+    fn relay_sub_option(&self, code: SubOptionCode) -> Option<&[u8]> {
+        match code {
+            SubOptionCode::CIRCUIT_ID => self.relay.circuit_id,
+            SubOptionCode::REMOTE_ID => self.relay.remote_id,
+            SubOptionCode::SUBSCRIBER_ID => self.relay.subscriber_id,
+            SubOptionCode::RELAY_ID => self.relay.relay_id,
+            _ => RelayAgentInformation::decode(self.relay.raw).ok()?.get(code),
+        }
+    }
+
+    /// Returns the first block for an enterprise number.
+    fn block(&self, code: u8, number: u32) -> Option<&[u8]> {
+        let value = self.message.option(OptionCode(code))?;
+        let mut blocks = VendorBlocks::decode(value).ok()?;
+        blocks.find(|(found, _)| *found == number).map(|(_, data)| data)
+    }
+}
+
+const OPTION_82: u8 = OptionCode::RELAY_AGENT_INFORMATION.0;
+
+/// Returns the lowest subnet on the link of this one.
+fn lowest_of_link<'m, V: LedgerView>(
+    context: &DecisionContext<'m, V>,
+    subnet: &Subnet,
+) -> Option<&'m Subnet> {
+    let settings = context.settings();
+    let position = settings.subnet_position(subnet.at(subnet.prefix.address))?;
+    settings.subnets.get(*context.index.link(position).iter().min()?)
+}
+
+/// Returns the value of a sub-option. `None` if it is missing, or if the option ends within it.
+fn sub_option(mut value: &[u8], code: u8) -> Option<&[u8]> {
+    while let [this, len, rest @ ..] = value {
+        let (found, after) = rest.split_at_checked(usize::from(*len))?;
+        if *this == code {
+            return Some(found);
+        }
+        value = after;
+    }
+    None
+}
+
+fn octet(number: &mut [u8; 4], value: u8) -> &[u8] {
+    number[0] = value;
+    &number[..1]
+}
+
+fn pair(number: &mut [u8; 4], value: u16) -> &[u8] {
+    number[..2].copy_from_slice(&value.to_be_bytes());
+    &number[..2]
+}
+
+fn word(number: &mut [u8; 4], value: [u8; 4]) -> &[u8] {
+    *number = value;
+    number
+}
+
+/// True if the expression is true for a message without its link and classes. This is for tools.
+/// Members also know the link.
+pub fn holds(condition: &Condition, message: &Message<'_>) -> bool {
+    let relay =
+        message.relay_agent_information().map(RelayOptions::from_information).unwrap_or_default();
+    ExpressionInputs::new(message, relay).satisfies(condition)
+}

@@ -1,0 +1,6 @@
+//! The operator's settings for one client: classes, options, lease times and DNS names.
+
+pub(crate) mod classes;
+pub(crate) mod granted_times;
+pub(crate) mod names;
+pub(crate) mod parameters;

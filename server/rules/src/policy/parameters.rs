@@ -1,0 +1,179 @@
+//! Finds the value of an option, a boot field or a lease time for one client. The nearest level
+//! that has a value counts.
+
+use crate::policy::classes::ClassSet;
+use crate::v4::reply::options::is_servers_own;
+use crate::v4::request::Request;
+use replication_ledger::{
+    Boot, Class, Host, LeaseTimeOverrides, LeaseTimes, OptionValue, PoolRules, Reservation,
+    Reserved, Sending, Settings, Subnet, VendorClass,
+};
+use server_wire::{Message, MessageWriter, OptionCode};
+use std::net::Ipv4Addr;
+
+/// The levels of the configuration for one client, nearest first: its reservation, its host, its
+/// classes, its vendor class, the pool of its address, its subnet with its network, the whole
+/// cluster.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Parameters<'a> {
+    pub(crate) settings: &'a Settings,
+    pub(crate) subnet: &'a Subnet,
+    pub(crate) reservation: Option<&'a Reservation>,
+    host: Option<&'a Host>,
+    classes: ClassSet,
+    pub(crate) vendor_class: Option<&'a VendorClass>,
+    pool: Option<&'a PoolRules>,
+}
+
+impl<'a> Parameters<'a> {
+    /// Returns the levels for a client with this vendor class identifier and this address. The
+    /// address is 0.0.0.0 if it has none.
+    // [H-38] The vendor class counts only if it is identical to a configured one.
+    pub(crate) fn new(
+        vendor_class: Option<&[u8]>,
+        settings: &'a Settings,
+        subnet: &'a Subnet,
+        reservation: Option<&'a Reservation>,
+        address: Ipv4Addr,
+    ) -> Parameters<'a> {
+        let vendor_class = vendor_class.and_then(|identifier| settings.vendor_class(identifier));
+        let pool = subnet.pool_rules_of(address);
+        let classes = ClassSet::default();
+        Parameters { settings, subnet, reservation, host: None, classes, vendor_class, pool }
+    }
+
+    /// Returns the levels for the client that sent this message, with its classes.
+    pub(crate) fn for_request(
+        request: &Request<'a>,
+        settings: &'a Settings,
+        subnet: &'a Subnet,
+        reservation: Option<Reserved<'a>>,
+        address: Ipv4Addr,
+    ) -> Parameters<'a> {
+        let vendor_class = request.message.vendor_class_identifier();
+        let reservation = reservation.and_then(|reserved| match reserved {
+            Reserved::Reservation(reservation) => Some(reservation),
+            Reserved::Host(_) => None,
+        });
+        let parameters = Parameters::new(vendor_class, settings, subnet, reservation, address);
+        Parameters { host: request.host, classes: request.inputs.classes, ..parameters }
+    }
+
+    /// Returns the configured value of an option. `None` if the client must not get the option.
+    pub(crate) fn configured(&self, code: OptionCode) -> Option<&'a [u8]> {
+        match self.nearest(code)? {
+            (_, Sending::Never) => None,
+            (value, _) => Some(value),
+        }
+    }
+
+    /// Returns the value at the nearest level that has the option.
+    // [H-37] The order is: this client, its classes, its pool, its subnet, the whole cluster.
+    fn nearest(&self, code: OptionCode) -> Option<(&'a [u8], Sending)> {
+        let host_name = || {
+            let name = self.host_name().filter(|_| code == OptionCode::HOST_NAME)?;
+            Some((name.as_bytes(), Sending::Usual))
+        };
+        found_in(self.own_options(), code)
+            .or_else(|| found_in(&self.host?.options, code))
+            .or_else(host_name)
+            .or_else(|| self.classes().find_map(|class| found_in(&class.options, code)))
+            .or_else(|| found_in(&self.vendor_class?.options, code))
+            .or_else(|| found_in(&self.pool?.options, code))
+            .or_else(|| found_in(&self.subnet.options, code))
+            .or_else(|| found_in(&self.settings.options, code))
+    }
+
+    /// Returns the name that the operator gave to the client.
+    pub(crate) fn host_name(&self) -> Option<&'a str> {
+        let reserved = self.reservation.and_then(|reservation| reservation.host_name.as_deref());
+        let of_host = || self.host.and_then(|host| host.host_name.as_deref());
+        reserved.or_else(of_host).filter(|name| !name.is_empty())
+    }
+
+    fn own_options(&self) -> &'a [OptionValue] {
+        self.reservation.map_or(&[], |reservation| &reservation.options)
+    }
+
+    /// Writes the configured value, or the netmask of the subnet for option 1.
+    pub(crate) fn write(&self, writer: &mut MessageWriter<'_>, code: OptionCode) {
+        if is_servers_own(code) {
+            return;
+        }
+        match self.nearest(code) {
+            Some((_, Sending::Never)) => {}
+            Some((value, _)) => _ = writer.option(code, value),
+            None if code == OptionCode::SUBNET_MASK => {
+                let _ = writer.option_address(code, self.subnet.prefix.mask());
+            }
+            None => {}
+        }
+    }
+
+    /// Returns the options of all levels except that of the whole cluster, nearest first. A code
+    /// may be repeated.
+    pub(crate) fn nearer_options(&self) -> impl Iterator<Item = &'a OptionValue> + use<'a> {
+        let of_host = self.host.map_or(&[][..], |host| &host.options);
+        let for_vendor_class = self.vendor_class.map_or(&[][..], |class| &class.options);
+        let of_pool = self.pool.map_or(&[][..], |rules| &rules.options);
+        let for_classes = self.classes().flat_map(|class| &class.options);
+        let further = for_vendor_class.iter().chain(of_pool).chain(&self.subnet.options);
+        self.own_options().iter().chain(of_host).chain(for_classes).chain(further)
+    }
+
+    /// Returns the lease times. T1 and T2 are shares of the granted time, and always those of the
+    /// subnet.
+    pub(crate) fn lease_times(&self) -> LeaseTimes {
+        let of_pool = self.pool.map_or(LeaseTimeOverrides::default(), |rules| rules.lease);
+        let said = self
+            .classes()
+            .map(|class| class.lease)
+            .fold(LeaseTimeOverrides::default(), LeaseTimeOverrides::or);
+        said.or(of_pool).within(self.subnet.lease)
+    }
+
+    /// Returns siaddr. 0.0.0.0 if there is none.
+    pub(crate) fn next_server(&self) -> Ipv4Addr {
+        let mut servers = self.boots().map(|boot| boot.next_server);
+        servers.find(|server| !server.is_unspecified()).unwrap_or(Ipv4Addr::UNSPECIFIED)
+    }
+
+    /// Returns sname. Empty if there is none.
+    pub(crate) fn server_name(&self) -> &'a str {
+        self.boot_text(|boot| &boot.server_name)
+    }
+
+    /// Returns file. Empty if there is none.
+    pub(crate) fn file(&self) -> &'a str {
+        self.boot_text(|boot| &boot.file)
+    }
+
+    fn boot_text(&self, text: impl Fn(&'a Boot) -> &'a str) -> &'a str {
+        self.boots().map(text).find(|text| !text.is_empty()).unwrap_or_default()
+    }
+
+    /// Returns the boot settings of each level, nearest first.
+    fn boots(&self) -> impl Iterator<Item = &'a Boot> + use<'a> {
+        let for_client = self.reservation.map(|reservation| &reservation.boot);
+        let for_classes = self.classes().map(|class| &class.boot);
+        let of_host = self.host.map(|host| &host.boot);
+        for_client.into_iter().chain(of_host).chain(for_classes).chain([&self.subnet.boot])
+    }
+
+    fn classes(&self) -> impl Iterator<Item = &'a Class> + use<'a> {
+        self.classes.of(self.settings)
+    }
+
+    /// True if the reply must have option 108 (RFC 8925 section 3.3): the client requests it, and
+    /// it is configured for this client or its subnet.
+    pub(crate) fn prefers_ipv6(&self, message: &Message<'_>) -> bool {
+        let code = OptionCode::IPV6_ONLY_PREFERRED;
+        message.parameter_request_list().any(|asked| asked == code)
+            && self.configured(code).is_some()
+    }
+}
+
+fn found_in(options: &[OptionValue], code: OptionCode) -> Option<(&[u8], Sending)> {
+    let option = options.iter().find(|option| option.code == code.0)?;
+    Some((&option.data[..], option.sending))
+}

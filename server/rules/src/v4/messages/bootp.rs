@@ -1,0 +1,130 @@
+//! BOOTREQUEST without option 53 (RFC 951, RFC 1534 section 2).
+//!
+//! A BOOTP client accepts one reply, and keeps the address for ever. There is no lease time, no
+//! second message and no refusal. So the promise is infinite and must be committed before the reply
+//! is sent. A member without a quorum does not make it.
+
+use super::{Decided, Grant, promise, server_identifier};
+use crate::allocation::allocator::{self, Choice};
+use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::{admission, no_address, probe};
+use crate::intent::{DropReason, Intent};
+use crate::policy::granted_times::INFINITE_SECONDS;
+use crate::policy::parameters::Parameters;
+use crate::v4::answer::RequestState;
+use crate::v4::reply::ReplyPlan;
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::subnet_selection::Link;
+use crate::v4::{responsibility, subnet_selection};
+use replication_ledger::{Binding, BindingState, BootpService, LedgerView, Timestamp};
+use std::net::Ipv4Addr;
+
+/// Gives the client an infinite lease. A client that has an address gets only the other data.
+pub(super) fn bootp<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
+    // [H-56] If BOOTP is not configured, the message is silently discarded.
+    if link.subnets().all(|subnet| subnet.clients.bootp == BootpService::Refused) {
+        return Err(DropReason::Bootp);
+    }
+    if !responsibility::answers(request.message, context) {
+        return Err(DropReason::NotMyBucket);
+    }
+    let relay = request.relay;
+    request.locate(context, link.subnets().next(), &relay)?;
+    if request.is_blocked() {
+        return Err(DropReason::Blocked);
+    }
+    if !request.message.header.ciaddr.is_unspecified() {
+        return configure(request, link, context);
+    }
+    let choice = allocator::choose(request, link, context, offers)
+        .ok_or_else(|| no_address::reason(request, link, context))?;
+    let Choice { address, subnet, reservation } = choice;
+    let settings = context.settings();
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
+    is_wanted(request, &parameters)?;
+    admission::within_limit(&choice, request, &request.relay, context, offers)?;
+    if context.view.lease_limit_seconds().is_some() {
+        // [AV-I4] Promises without a quorum are short, and this one cannot be. An existing one is
+        // repeated.
+        let stands = |b: &&Binding| b.client == request.client && is_for_ever(b);
+        context.view.binding(address).filter(stands).ok_or(DropReason::NoPermanentPromise)?;
+        return Ok(reply(request, address.ip, parameters, context));
+    }
+    let pool_len = context.index.pool_len(settings, subnet);
+    let giaddr = subnet.at(request.message.header.giaddr);
+    let circuit = CircuitKey::from_relay_options(giaddr, &request.relay, pool_len);
+    offers.insert(address, &request.client, circuit, context.now);
+    if let Some(probe) = probe::needed(&choice, request, context, offers)? {
+        return Ok(Intent::Probe(probe));
+    }
+    let relay = request.relay;
+    // [H-57] The promise never expires. Only an operator can end it.
+    let grant = Grant {
+        state: RequestState::Bootp,
+        address,
+        lease_seconds: INFINITE_SECONDS,
+        subnet,
+        reservation,
+        relay,
+        shared_identifier: false,
+    };
+    Ok(promise(request, grant, context))
+}
+
+fn is_for_ever(binding: &Binding) -> bool {
+    binding.state == BindingState::Active && binding.until == Timestamp::NEVER
+}
+
+/// Answers a client that has an address, and needs the server from which it loads its system.
+fn configure<'m, V: LedgerView>(
+    request: &Request<'m>,
+    link: Link<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Decided<'m> {
+    let own = link.subnet_of(request.message.header.ciaddr);
+    let subnet = own.or_else(|| link.subnets().next()).ok_or(DropReason::NoSubnet)?;
+    if !admission::serves(subnet, request) {
+        return Err(DropReason::Bootp);
+    }
+    let address = request.message.header.ciaddr;
+    let reservation = allocator::reservation_at(request, subnet, address, &request.relay);
+    let settings = context.settings();
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address);
+    is_wanted(request, &parameters)?;
+    Ok(reply(request, Ipv4Addr::UNSPECIFIED, parameters, context))
+}
+
+// [H-58] A BOOTREPLY has no message type and no lease times.
+fn reply<'m, V: LedgerView>(
+    request: &Request<'m>,
+    yiaddr: Ipv4Addr,
+    parameters: Parameters<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Intent<'m> {
+    Intent::Reply(ReplyPlan {
+        message: request.message,
+        message_type: None,
+        yiaddr,
+        server_identifier: server_identifier(&request.relay, context),
+        granted_times: None,
+        parameters: Some(parameters),
+        explanation: "",
+        rapid_commit: false,
+        settings: context.settings(),
+    })
+}
+
+/// RFC 951 section 7.3: a client may request one server by its name.
+fn is_wanted(request: &Request<'_>, from: &Parameters<'_>) -> Result<(), DropReason> {
+    let ours = from.server_name();
+    let wanted = request.message.sname();
+    match wanted.is_empty() || ours.is_empty() || wanted.eq_ignore_ascii_case(ours.as_bytes()) {
+        true => Ok(()),
+        false => Err(DropReason::OtherServer),
+    }
+}

@@ -1,0 +1,183 @@
+//! DHCPDISCOVER (RFC 2131 section 4.3.1).
+
+use super::{Decided, Grant, limited, promise, server_identifier};
+use crate::allocation::allocator::{self, Choice};
+use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::{admission, no_address, probe};
+use crate::intent::{DropReason, Intent};
+use crate::policy::granted_times::{GrantedTimes, granted, granted_again};
+use crate::policy::parameters::Parameters;
+use crate::v4::answer::RequestState;
+use crate::v4::reply::ReplyPlan;
+use crate::v4::reply::options::prevents_auto_configuration;
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::subnet_selection::Link;
+use crate::v4::{responsibility, subnet_selection};
+use replication_ledger::{BindingState, LedgerView, Reserved, VpnAddress};
+use server_wire::{Message, MessageType, OptionCode};
+use std::net::Ipv4Addr;
+
+/// The reason for no address if the client prefers IPv6 (RFC 8925).
+const IPV6_ONLY: &str = "ipv6_only";
+
+/// Offers an address and keeps it for the client, or promises it immediately.
+pub(super) fn discover<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let message = request.message;
+    if !responsibility::answers(message, context) {
+        return Err(DropReason::NotMyBucket);
+    }
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
+    let relay = request.relay;
+    request.locate(context, link.subnets().next(), &relay)?;
+    if request.is_blocked() {
+        return Err(DropReason::Blocked);
+    }
+    if let Some(parameters) = ipv6_mostly(request, link, context) {
+        return Ok(offer_nothing(request, parameters, IPV6_ONLY, context));
+    }
+    let Some(choice) = allocator::choose(request, link, context, offers) else {
+        return without_address(request, link, context);
+    };
+    let Choice { address, subnet, reservation } = choice;
+    admission::within_limit(&choice, request, &request.relay, context, offers)?;
+    let settings = context.settings();
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
+    let pool_len = context.index.pool_len(settings, subnet);
+    let giaddr = subnet.at(message.header.giaddr);
+    let circuit = CircuitKey::from_relay_options(giaddr, &request.relay, pool_len);
+    offers.insert(address, &request.client, circuit, context.now);
+    if let Some(probe) = probe::needed(&choice, request, context, offers)? {
+        return Ok(Intent::Probe(probe));
+    }
+    let lease_seconds = offered_seconds(request, &parameters, address, context);
+    if commits_at_once(message, &parameters, context) {
+        let relay = request.relay;
+        let grant = Grant {
+            state: RequestState::Init,
+            address,
+            lease_seconds,
+            subnet,
+            reservation,
+            relay,
+            shared_identifier: false,
+        };
+        return Ok(promise(request, grant, context));
+    }
+    let lease_seconds = limited(lease_seconds, context);
+    Ok(Intent::Reply(ReplyPlan {
+        message,
+        message_type: Some(MessageType::Offer),
+        yiaddr: address.ip,
+        server_identifier: server_identifier(&request.relay, context),
+        granted_times: Some(GrantedTimes::new(&subnet.lease, lease_seconds, &request.client)),
+        parameters: Some(parameters),
+        explanation: "",
+        rapid_commit: false,
+        settings: context.settings(),
+    }))
+}
+
+/// Returns the configuration of a client that requests option 108, on a link where it gets that
+/// option.
+// [O-59] Such a client is offered no address. If it requests one, it gets it.
+fn ipv6_mostly<'m, V: LedgerView>(
+    request: &Request<'m>,
+    link: Link<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Option<Parameters<'m>> {
+    let wanted = OptionCode::IPV6_ONLY_PREFERRED;
+    request.message.parameter_request_list().find(|code| *code == wanted)?;
+    let parameters = place_of(request, link, context)?;
+    parameters.prefers_ipv6(request.message).then_some(parameters)
+}
+
+/// Decides about a client for which there is no address. Only a client that must not choose a
+/// link-local address gets a reply.
+fn without_address<'m, V: LedgerView>(
+    request: &Request<'m>,
+    link: Link<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Decided<'m> {
+    let parameters = place_of(request, link, context).ok_or(DropReason::NoAddress)?;
+    let reason = no_address::reason(request, link, context);
+    match prevents_auto_configuration(request.message, parameters.subnet) {
+        true => Ok(offer_nothing(request, parameters, reason.as_str(), context)),
+        false => Err(reason),
+    }
+}
+
+/// Returns the client's reservation with its subnet, or else the first subnet of the link that has
+/// pools.
+fn place_of<'m, V: LedgerView>(
+    request: &Request<'m>,
+    link: Link<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Option<Parameters<'m>> {
+    let settings = context.settings();
+    let relay = &request.relay;
+    let reservation = context.index.reservations(settings, link.positions, request, relay).next();
+    let reserved = reservation.and_then(|reservation| link.subnet_of(reservation.address));
+    let with_pools = || link.subnets().find(|subnet| !subnet.pools.is_empty());
+    let subnet = reserved.or_else(with_pools).or_else(|| link.subnets().next())?;
+    let nowhere = Ipv4Addr::UNSPECIFIED;
+    let reservation = reservation.map(Reserved::Reservation);
+    Some(Parameters::for_request(request, settings, subnet, reservation, nowhere))
+}
+
+/// Returns a DHCPOFFER of 0.0.0.0, for this reason.
+fn offer_nothing<'m, V: LedgerView>(
+    request: &Request<'m>,
+    parameters: Parameters<'m>,
+    reason: &'static str,
+    context: &DecisionContext<'m, V>,
+) -> Intent<'m> {
+    let times = &parameters.lease_times();
+    Intent::Reply(ReplyPlan {
+        message: request.message,
+        message_type: Some(MessageType::Offer),
+        yiaddr: Ipv4Addr::UNSPECIFIED,
+        server_identifier: server_identifier(&request.relay, context),
+        granted_times: Some(GrantedTimes::new(times, times.default_seconds, &request.client)),
+        parameters: Some(parameters),
+        explanation: reason,
+        rapid_commit: false,
+        settings: context.settings(),
+    })
+}
+
+/// True if this DHCPDISCOVER is answered with a DHCPACK.
+// [O-27] Both the client and the subnet must have enabled this. The promise is committed first,
+// like any other. [O-30] Only the member with the client's bucket does it. Another member, which
+// answers because nobody else did, would give the client a second address. [O-31] A client that
+// prefers IPv6 will not use the address.
+fn commits_at_once<V: LedgerView>(
+    message: &Message<'_>,
+    parameters: &Parameters<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    message.rapid_commit()
+        && parameters.subnet.clients.rapid_commit
+        && responsibility::owns(message, context)
+        && !parameters.prefers_ipv6(message)
+}
+
+fn offered_seconds<V: LedgerView>(
+    request: &Request<'_>,
+    parameters: &Parameters<'_>,
+    address: VpnAddress,
+    context: &DecisionContext<'_, V>,
+) -> u32 {
+    let (times, asked) = (&parameters.lease_times(), request.message.lease_time_seconds());
+    match context.view.binding(address) {
+        Some(binding)
+            if binding.state == BindingState::Active && binding.client == request.client =>
+        {
+            granted_again(times, asked, binding.until, context.now)
+        }
+        _ => granted(times, asked),
+    }
+}

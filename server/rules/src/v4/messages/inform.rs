@@ -1,0 +1,47 @@
+//! DHCPINFORM (RFC 2131 sections 3.4 and 4.3.5).
+
+use super::{Decided, server_identifier};
+use crate::allocation::offers::Offers;
+use crate::intent::{DropReason, Intent};
+use crate::policy::parameters::Parameters;
+use crate::v4::reply::ReplyPlan;
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::{responsibility, subnet_selection};
+use replication_ledger::{LedgerView, Reserved};
+use server_wire::MessageType;
+use std::net::Ipv4Addr;
+
+/// Sends the parameters to a client that has an address from elsewhere.
+// [H-55] The message makes, checks and extends no lease. The reply has no lease times and no
+// yiaddr.
+pub(super) fn inform<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    context: &DecisionContext<'m, V>,
+    _offers: &mut Offers,
+) -> Decided<'m> {
+    let message = request.message;
+    if request.came_to_several() && !responsibility::answers(message, context) {
+        return Err(DropReason::NotMyBucket);
+    }
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
+    let settings = context.settings();
+    let relay = request.relay;
+    request.locate(context, link.subnets().next(), &relay)?;
+    let own = link.subnet_of(message.header.ciaddr);
+    let subnet = own.or_else(|| link.subnets().next()).ok_or(DropReason::NoSubnet)?;
+    let reservation =
+        context.index.reservations(settings, link.positions, request, &request.relay).next();
+    let reservation = reservation.map(Reserved::Reservation);
+    let address = message.header.ciaddr;
+    Ok(Intent::Reply(ReplyPlan {
+        message,
+        message_type: Some(MessageType::Ack),
+        yiaddr: Ipv4Addr::UNSPECIFIED,
+        server_identifier: server_identifier(&request.relay, context),
+        granted_times: None,
+        parameters: Some(Parameters::for_request(request, settings, subnet, reservation, address)),
+        explanation: "",
+        rapid_commit: false,
+        settings,
+    }))
+}

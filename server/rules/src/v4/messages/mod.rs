@@ -1,0 +1,187 @@
+//! Decides about the messages of clients: RFC 2131 sections 4.3.1 to 4.3.5 and RFC 1534, one file
+//! each.
+
+mod bootp;
+mod decline;
+mod discover;
+mod inform;
+mod release;
+mod repeat;
+mod request;
+
+pub(crate) use decline::quarantine_seconds;
+pub use repeat::repeat;
+
+use crate::allocation::offers::Offers;
+use crate::intent::{DropReason, Intent};
+use crate::leasequery;
+use crate::policy::granted_times::GrantedTimes;
+use crate::policy::names;
+use crate::policy::parameters::Parameters;
+use crate::v4::answer::{PendingReply, RequestState};
+use crate::v4::identity;
+use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
+use crate::v4::reply::ReplyPlan;
+use crate::v4::request::{Arrival, DecisionContext, Request, type_of};
+use replication_ledger::{Bind, Class, Command, LedgerView, Octets, Reserved, Subnet, VpnAddress};
+use replication_member::Mode;
+use server_wire::{MESSAGE_LEN_MIN_BOOTP, Message, MessageType};
+use std::net::Ipv4Addr;
+
+/// Decides what this member does about a message. It is a pure function, except that it changes
+/// `offers`.
+pub fn decide<'m, V: LedgerView>(
+    parsed: &ParsedMessage<'m>,
+    arrival: Arrival,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Intent<'m> {
+    let message = parsed.message;
+    let numbers = &context.settings().leasequery.numbers;
+    let intent = type_of(message, numbers).and_then(|message_type| match message_type {
+        // Every member answers leasequeries in every mode [AV-Q7].
+        Some(asks @ (MessageType::LeaseQuery | MessageType::DraftLeaseQuery)) => {
+            leasequery::decide(message, asks, arrival, context).map(Intent::Leasequery)
+        }
+        _ => decide_for_client(parsed, message_type, arrival, context, offers),
+    });
+    intent.unwrap_or_else(Intent::Drop)
+}
+
+type Decided<'m> = Result<Intent<'m>, DropReason>;
+
+fn decide_for_client<'m, V: LedgerView>(
+    parsed: &ParsedMessage<'m>,
+    message_type: Option<MessageType>,
+    arrival: Arrival,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let handle = match message_type {
+        None => bootp::bootp,
+        Some(MessageType::Discover) => discover::discover,
+        Some(MessageType::Request) => request::request,
+        Some(MessageType::Decline) => decline::decline,
+        Some(MessageType::Release) => release::release,
+        Some(MessageType::Inform) => inform::inform,
+        Some(_) => return Err(DropReason::UnexpectedType),
+    };
+    // [H-10] RFC 1542 requires that these are discarded, but many present clients send them.
+    let is_short = parsed.message.len() < MESSAGE_LEN_MIN_BOOTP;
+    if is_short && !context.settings().packet_rules.short_messages {
+        return Err(DropReason::TooShort);
+    }
+    if let Mode::Silent(reason) = context.mode {
+        return Err(DropReason::Silent(reason));
+    }
+    let mut request = Request::new(parsed, arrival, context.settings())?;
+    if let Some(client) = identity::client_by_hardware(&request, context) {
+        request.client = client;
+    }
+    handle(&mut request, context, offers)
+}
+
+/// Returns option 54 of a reply: the address that the relay agent sets, or else our own.
+// [O-14] Sub-option 11 becomes option 54. [O-15] If the client sends without its relay agent,
+// `relay` has the stored option 82, so the client gets the same identifier.
+fn server_identifier<V>(relay: &RelayOptions<'_>, context: &DecisionContext<'_, V>) -> Ipv4Addr {
+    relay.server_identifier_override.unwrap_or(context.me.server_identifier)
+}
+
+/// An address that a client is to get.
+struct Grant<'m> {
+    state: RequestState,
+    address: VpnAddress,
+    lease_seconds: u32,
+    subnet: &'m Subnet,
+    reservation: Option<Reserved<'m>>,
+    relay: RelayOptions<'m>,
+    shared_identifier: bool,
+}
+
+/// Limits a lease time to what this member may promise now.
+// [AV-I4] Promises without a quorum are short. The reply has the promised time.
+fn limited<V: LedgerView>(lease_seconds: u32, context: &DecisionContext<'_, V>) -> u32 {
+    context.view.lease_limit_seconds().map_or(lease_seconds, |limit| lease_seconds.min(limit))
+}
+
+/// Returns the command that promises an address, and the DHCPACK or BOOTREPLY for it.
+fn promise<'m, V: LedgerView>(
+    request: &Request<'m>,
+    grant: Grant<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Intent<'m> {
+    let Grant { address, subnet, reservation, .. } = grant;
+    let lease_seconds = limited(grant.lease_seconds, context);
+    let (message, settings) = (request.message, context.settings());
+    let pending = PendingReply {
+        state: grant.state,
+        address,
+        shared_identifier: grant.shared_identifier,
+        isolated: context.mode == Mode::Isolated,
+    };
+    let granted_times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
+    let ack = ReplyPlan {
+        message,
+        message_type: pending.reply_type(),
+        yiaddr: address.ip,
+        server_identifier: server_identifier(&grant.relay, context),
+        granted_times: (grant.state != RequestState::Bootp).then_some(granted_times),
+        parameters: Some(parameters),
+        explanation: "",
+        rapid_commit: grant.state == RequestState::Init,
+        settings,
+    };
+    // [Q-40] [L-45] Options 82 and 60 are stored with the binding. [Q-41] [L-46] Every member
+    // stores them, because they are in the command. [O-07] [O-19] If a renewal arrives without its
+    // relay agent, the stored option 82 stays.
+    let key = reservation.and_then(|r| r.key_of(&request.client, &request.hardware)).cloned();
+    let bind = Bind {
+        address,
+        client: request.client.clone(),
+        hardware: request.hardware,
+        lease_seconds,
+        reservation: key,
+        giaddr: message.header.giaddr,
+        relay_agent_information: request.relay.raw.into(),
+        host_name: requested_host_name(message),
+        vendor_class_identifier: message.vendor_class_identifier().unwrap_or_default().into(),
+        classes: request.inputs.classes.of(settings).filter_map(Class::limited).collect(),
+        names: names::requested_names(message, &parameters, address.ip, lease_seconds),
+    };
+    Intent::Promise { command: Command::Bind(Box::new(bind)), ack, pending }
+}
+
+/// Returns the name that the client requests: that of option 81 as text, or else option 12. Empty
+/// if there is none.
+// draft-ietf-dhc-leasequery-01 section 6.8.3 includes both. [O-57] If option 81 has a name, option
+// 12 is ignored.
+fn requested_host_name(message: &Message<'_>) -> Octets {
+    let labels = message.client_fqdn().and_then(|fqdn| fqdn.labels());
+    let name = labels.map(|labels| labels.join(&b"."[..])).filter(|name| !name.is_empty());
+    name.map(Octets::from).or_else(|| message.host_name().map(Octets::from)).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod bootp_tests;
+#[cfg(test)]
+mod classes_tests;
+#[cfg(test)]
+mod direct_tests;
+#[cfg(test)]
+mod hosts_tests;
+#[cfg(test)]
+mod neighbours_tests;
+#[cfg(test)]
+mod policy_tests;
+#[cfg(test)]
+mod probe_tests;
+#[cfg(test)]
+mod rapid_commit_tests;
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod vss_tests;
+#[cfg(test)]
+mod without_ipv4_tests;

@@ -1,0 +1,48 @@
+//! DHCPRELEASE (RFC 2131 section 4.3.4).
+
+use super::Decided;
+use crate::allocation::offers::Offers;
+use crate::intent::{DropReason, Intent};
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::responsibility::{self, Addressee};
+use crate::v4::{origin, subnet_selection};
+use replication_ledger::{BindingState, Command, LedgerView, VpnAddress};
+
+/// Ends the lease without a reply. The record keeps the client, which can get the same address
+/// again.
+// [H-54] The address is in ciaddr. The identifier must be that of the lease.
+pub(super) fn release<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let message = request.message;
+    let address = message.header.ciaddr;
+    if address.is_unspecified() {
+        return Err(DropReason::NoRequestedAddress);
+    }
+    // Table 5 requires option 54. A unicast without it was sent to this server, so it counts for
+    // this server.
+    let named = message.server_identifier().unwrap_or(request.arrival.local);
+    match responsibility::addressee(named, request, context) {
+        Addressee::Other => return Err(DropReason::OtherServer),
+        // A relay agent may forward the message to all members. One of them records it.
+        Addressee::Several
+            if request.came_to_several() && !responsibility::answers(message, context) =>
+        {
+            return Err(DropReason::NotMyBucket);
+        }
+        Addressee::Several | Addressee::Me => {}
+    }
+    // The message is a unicast, usually without a relay agent that would name the VPN.
+    let vpn = subnet_selection::vpn_of_holder(request, address, context);
+    let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
+    let binding = context.view.binding(address).filter(|binding| {
+        binding.client == request.client && binding.state == BindingState::Active
+    });
+    let binding = binding.ok_or(DropReason::UnknownClient)?;
+    origin::check_place(binding, request, context)?;
+    let base_index = binding.changed_index;
+    offers.release(address.vpn, &request.client);
+    Ok(Intent::Record(Command::Release { address, client: request.client.clone(), base_index }))
+}

@@ -1,0 +1,373 @@
+//! DHCPREQUEST (RFC 2131 section 4.3.2): a client accepts an offer, or requests to keep or extend
+//! its lease.
+//!
+//! This message has four meanings. Some are for one member, others for any member. So these steps
+//! follow each other: find the state of the client, check whether this member must answer, check
+//! whether the address belongs on the client's link, check whether the client is known. Then a
+//! promise is proposed. The ledger decides when the command is applied, and [`crate::answer`] turns
+//! a refusal into a DHCPNAK or no reply.
+//!
+//! A wrong DHCPNAK takes a working address from a client. So consider before a change:
+//! - A restart loses the offers. A client in SELECTING state gets its promise proposed all the
+//!   same, because the ledger knows whether this member still owns the address.
+//! - The view may be old, so a client that has just got its lease at another member may look
+//!   unknown. It gets no reply, instead of a DHCPNAK.
+
+use super::{Decided, Grant, promise, server_identifier};
+use crate::allocation::admission;
+use crate::allocation::allocator::{self, Choice};
+use crate::allocation::offers::{CircuitKey, Offers};
+use crate::intent::{DropReason, Intent};
+use crate::policy::granted_times::{granted, granted_again};
+use crate::policy::parameters::Parameters;
+use crate::records::recent;
+use crate::v4::answer::RequestState;
+use crate::v4::parsed_message::RelayOptions;
+use crate::v4::reply::ReplyPlan;
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::responsibility::{self, Addressee};
+use crate::v4::subnet_selection;
+use replication_ledger::{
+    Authoritative, Binding, BindingState, LedgerView, Ownership, Refusal, Subnet, VpnAddress,
+};
+use replication_member::Mode;
+use std::net::Ipv4Addr;
+
+const WRONG_NETWORK: &str = "the address is not on this network";
+const WRONG_ADDRESS: &str = "the client has another address";
+const UNKNOWN_CLIENT: &str = "the client has no address here";
+const NOT_FOR_CLASS: &str = "the address is not for clients of this class";
+const OWN_ADDRESS: &str = "an address of its own waits for the client";
+const BLOCKED: &str = "the client is blocked";
+const OFFER_OVER: &str = "the offer has run out";
+
+/// A bit of sub-option 10: the relay agent received the message as unicast (RFC 5010 section 3).
+const FLAG_UNICAST: u8 = 0x80;
+
+pub(super) fn request<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let (state, address) = state_of(request)?;
+    if state == RequestState::Selecting {
+        return select(request, address, context, offers);
+    }
+    // [H-49] A renewal is sent to one member, which answers, whatever the client's bucket is. If
+    // several members receive the message, one of them answers.
+    if request.came_to_several() && !responsibility::answers(request.message, context) {
+        return Err(DropReason::NotMyBucket);
+    }
+    verify(request, state, address, context, offers)
+}
+
+/// Returns the state of the client by table 4, and the address of the request.
+fn state_of(request: &Request<'_>) -> Result<(RequestState, Ipv4Addr), DropReason> {
+    let message = request.message;
+    let ciaddr = message.header.ciaddr;
+    if !ciaddr.is_unspecified() {
+        let flags = message.relay_agent_information().and_then(|information| information.flags());
+        // [O-17] Behind a relay agent the flag distinguishes RENEWING from REBINDING. If it is
+        // missing, the state is unknown. On our own link, the message was a broadcast.
+        let unicast =
+            !request.came_to_several() || flags.is_some_and(|flags| flags & FLAG_UNICAST != 0);
+        let state = if unicast { RequestState::Renewing } else { RequestState::Rebinding };
+        return Ok((state, ciaddr));
+    }
+    let address = message.requested_ip_address().ok_or(DropReason::NoRequestedAddress)?;
+    match message.server_identifier() {
+        Some(_) => Ok((RequestState::Selecting, address)),
+        None => Ok((RequestState::InitReboot, address)),
+    }
+}
+
+/// SELECTING: the client has accepted an offer, from this server or another one.
+fn select<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    address: Ipv4Addr,
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let message = request.message;
+    // `state_of` has found option 54.
+    let named = message.server_identifier().ok_or(DropReason::OtherServer)?;
+    let addressee = responsibility::addressee(named, request, context);
+    let vpn = request.vpn.ok_or(DropReason::NoSubnet)?;
+    let address = VpnAddress { vpn, ip: address };
+    let ours = offers.client_of(address, context.now) == Some(&request.client);
+    match addressee {
+        Addressee::Other => {
+            // [H-41] The client has accepted another server's offer, so ours is dropped.
+            offers.release(vpn, &request.client);
+            return Err(DropReason::OtherServer);
+        }
+        // Several members share the identifier. The one that made the offer answers, or else the
+        // one with the client's bucket [AV-Q7].
+        Addressee::Several if !ours && !responsibility::answers(message, context) => {
+            return Err(DropReason::NotMyBucket);
+        }
+        Addressee::Several | Addressee::Me => {}
+    }
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
+    let settings = context.settings();
+    let relay = request.relay;
+    request.locate(context, link.subnets().next(), &relay)?;
+    let identifier = server_identifier(&request.relay, context);
+    let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));
+    if request.is_blocked() {
+        return blocked(context, nak);
+    }
+    let Some(subnet) = link.subnet_of(address.ip) else { return nak(WRONG_NETWORK) };
+    let binding = binding_of(request, address, context);
+    if binding.is_none() && offers.is_offered_to_another(address, &request.client, context.now) {
+        return if context.mode == Mode::Isolated {
+            Err(DropReason::Refused(Refusal::NotWhileIsolated))
+        } else {
+            nak(OFFER_OVER)
+        };
+    }
+    let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
+    if reservation.is_none() && !admission::serves(subnet, request) {
+        return Err(DropReason::NotKnown);
+    }
+    if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
+        return not_for_class(context, nak);
+    }
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
+    let (times, asked) = (&parameters.lease_times(), message.lease_time_seconds());
+    let lease_seconds = match binding {
+        // The time is that of the offer, so that the two do not differ.
+        Some(binding) if binding.state == BindingState::Active => {
+            granted_again(times, asked, binding.until, context.now)
+        }
+        _ => granted(times, asked),
+    };
+    if reservation.is_none()
+        && allocator::held(request, link, context, offers).is_some_and(|held| held != address)
+    {
+        return match context.mode {
+            Mode::Isolated => Err(DropReason::Refused(Refusal::NotWhileIsolated)),
+            _ => nak(WRONG_ADDRESS),
+        };
+    }
+    let choice = Choice { address, subnet, reservation };
+    admission::within_limit(&choice, request, &relay, context, offers)?;
+    if !ours && offers.offered_to(vpn, &request.client, context.now).is_none() {
+        // The address counts for its circuit until the promise is committed.
+        let pool_len = context.index.pool_len(settings, subnet);
+        let giaddr = subnet.at(message.header.giaddr);
+        let circuit = CircuitKey::from_relay_options(giaddr, &relay, pool_len);
+        offers.insert(address, &request.client, circuit, context.now);
+    }
+    let grant = Grant {
+        state: RequestState::Selecting,
+        address,
+        lease_seconds,
+        subnet,
+        reservation,
+        relay,
+        shared_identifier: addressee == Addressee::Several,
+    };
+    Ok(promise(request, grant, context))
+}
+
+/// INIT-REBOOT, RENEWING, REBINDING: the client requests the address that it already has.
+fn verify<'m, V: LedgerView>(
+    request: &mut Request<'m>,
+    state: RequestState,
+    address: Ipv4Addr,
+    context: &DecisionContext<'m, V>,
+    offers: &Offers,
+) -> Decided<'m> {
+    let message = request.message;
+    // A client that renews by unicast does not name its VPN. Its relay agent would do that, but has
+    // not seen the message.
+    let vpn = match state {
+        RequestState::Renewing => subnet_selection::vpn_of_holder(request, address, context),
+        _ => request.vpn,
+    };
+    let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
+    let binding = binding_of(request, address, context);
+    let relay = effective_relay(request, binding);
+    let identifier = server_identifier(&relay, context);
+    let settings = context.settings();
+    let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));
+    let subnet = match subnet_for(request, state, address, context)? {
+        Some(subnet) => subnet,
+        // [H-45] This needs no record of the client, because the configuration has the addresses of
+        // the link. [H-50] In the other states, too, the client must give up an address that cannot
+        // work.
+        None => return nak(WRONG_NETWORK),
+    };
+    let giaddr = match binding {
+        Some(binding) if !request.is_relayed() => binding.giaddr,
+        _ => message.header.giaddr,
+    };
+    request.inputs.stand_behind(relay, giaddr);
+    request.locate(context, Some(subnet), &relay)?;
+    if request.is_blocked() {
+        return blocked(context, nak);
+    }
+    let reservation = allocator::reservation_at(request, subnet, address.ip, &relay);
+    if reservation.is_none()
+        && context.mode != Mode::Isolated
+        && may_have_own_address(request, subnet, &relay, context, offers)
+    {
+        return nak(OWN_ADDRESS);
+    }
+    if reservation.is_none() && !admission::serves(subnet, request) {
+        return Err(DropReason::NotKnown);
+    }
+    // This follows from the configuration, which a member with a quorum knows.
+    if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
+        return not_for_class(context, nak);
+    }
+    if binding.is_none() && reservation.is_none() {
+        let knows = knows_all_about(address, context);
+        if knows && has_other_address(request, address, context) {
+            // [H-46] The client is known, and has another address.
+            return nak(WRONG_ADDRESS);
+        }
+        if knows && subnet.clients.authoritative == Authoritative::Clients {
+            // The operator has configured that there is no other server.
+            return nak(UNKNOWN_CLIENT);
+        }
+        // [H-44] There is no record of the client, but another server may have one.
+        return Err(DropReason::UnknownClient);
+    }
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
+    let grant = Grant {
+        state,
+        address,
+        lease_seconds: granted(&parameters.lease_times(), message.lease_time_seconds()),
+        subnet,
+        reservation,
+        relay,
+        shared_identifier: false,
+    };
+    Ok(promise(request, grant, context))
+}
+
+/// True if another address on this link is reserved for the client, and its next DHCPDISCOVER would
+/// get that one. A client that is refused too early would get its old address again, or none.
+fn may_have_own_address<'m, V: LedgerView>(
+    request: &Request<'m>,
+    subnet: &Subnet,
+    relay: &RelayOptions<'m>,
+    context: &DecisionContext<'m, V>,
+    offers: &Offers,
+) -> bool {
+    let link = subnet_selection::link_of(subnet, context);
+    let choice = link.and_then(|link| allocator::reserved(request, link, relay, context, offers));
+    choice.is_some_and(|choice| {
+        let binding = context.view.binding(choice.address);
+        // Another card of the same machine may be in use.
+        let is_used =
+            binding.is_some_and(|b| b.state == BindingState::Active && b.client != request.client);
+        !is_used && admission::within_limit(&choice, request, relay, context, offers).is_ok()
+    })
+}
+
+/// Returns the subnet of the address on the client's link. The inner value is `None` if the address
+/// is not on the link.
+fn subnet_for<'m, V: LedgerView>(
+    request: &Request<'m>,
+    state: RequestState,
+    address: VpnAddress,
+    context: &DecisionContext<'m, V>,
+) -> Result<Option<&'m Subnet>, DropReason> {
+    if state == RequestState::Renewing {
+        // ciaddr is trusted, because the client can be reached at it.
+        let subnet = context.settings().subnet_of(address);
+        return subnet.map(Some).ok_or(DropReason::NoSubnet);
+    }
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
+    let says_nothing = |s: &Subnet| s.clients.authoritative == Authoritative::Nothing;
+    match link.subnet_of(address.ip) {
+        // [H-47] Another server may have addresses on this link that are not configured here.
+        None if link.subnets().any(says_nothing) => Err(DropReason::NotAuthoritative),
+        found => Ok(found),
+    }
+}
+
+/// Returns the record of this address if it belongs to this client.
+// [H-30] A lease belongs to an identifier and an address. On another link the same client has
+// another lease.
+fn binding_of<'m, V: LedgerView>(
+    request: &Request<'m>,
+    address: VpnAddress,
+    context: &DecisionContext<'m, V>,
+) -> Option<&'m Binding> {
+    context.view.binding(address).filter(|binding| binding.client == request.client)
+}
+
+/// True if no other member can have promised the address without the knowledge of this one.
+// [AV-I3] Without a quorum, a member does not know the promises of others. Then only a wrong link
+// is certain. With a quorum, one thing is still unknown: what another member promised while it was
+// isolated, if its journal is not merged yet.
+fn knows_all_about<V: LedgerView>(address: VpnAddress, context: &DecisionContext<'_, V>) -> bool {
+    let others = match context.globals().ownership.of(address) {
+        Some(Ownership::Owned(owner)) => owner != context.me.id,
+        Some(Ownership::Disowned { .. }) => true,
+        Some(Ownership::Reserved) | None => false,
+    };
+    context.mode != Mode::Isolated && !(others && context.view.is_free(address))
+}
+
+/// Decides about a blocked client. It must give up its address, and then gets no more replies.
+fn blocked<'m, V: LedgerView>(
+    context: &DecisionContext<'_, V>,
+    nak: impl FnOnce(&'static str) -> Decided<'m>,
+) -> Decided<'m> {
+    // An isolated member may not know that the client is no longer blocked.
+    match context.mode {
+        Mode::Isolated => Err(DropReason::Blocked),
+        _ => nak(BLOCKED),
+    }
+}
+
+/// Decides about a client whose classes do not permit its address.
+fn not_for_class<'m, V: LedgerView>(
+    context: &DecisionContext<'_, V>,
+    nak: impl FnOnce(&'static str) -> Decided<'m>,
+) -> Decided<'m> {
+    match knows_classes(context) {
+        true => nak(NOT_FOR_CLASS),
+        false => Err(DropReason::NotForClass),
+    }
+}
+
+/// True if this member knows the newest classes. An isolated member may lack a configuration that
+/// permits the address.
+fn knows_classes<V: LedgerView>(context: &DecisionContext<'_, V>) -> bool {
+    context.mode != Mode::Isolated
+}
+
+/// True if the client has another address on the same link, or was the last to have it.
+fn has_other_address<V: LedgerView>(
+    request: &Request<'_>,
+    address: VpnAddress,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let settings = context.settings();
+    let network_of = |address| settings.subnet_of(address).map(|subnet| (subnet.range(), subnet));
+    let Some((range, subnet)) = network_of(address) else { return false };
+    recent(context.view.bindings_of_client(&request.client)).any(|binding| {
+        let same_link = network_of(binding.address).is_some_and(|(other_range, other)| {
+            other_range == range || (other.network.is_some() && other.network == subnet.network)
+        });
+        // The record of a free address is old. It proves nothing.
+        binding.state != BindingState::Free && binding.address != address && same_link
+    })
+}
+
+/// Returns option 82 of the message. If the client sends without its relay agent, returns the
+/// option 82 in its binding.
+fn effective_relay<'m>(request: &Request<'m>, binding: Option<&'m Binding>) -> RelayOptions<'m> {
+    match binding {
+        Some(binding) if !request.is_relayed() && request.relay.raw.is_empty() => {
+            RelayOptions::stored(&binding.relay_agent_information)
+        }
+        _ => request.relay,
+    }
+}

@@ -1,0 +1,11 @@
+//! DHCPv4: from the request of a client to its reply.
+
+pub(crate) mod answer;
+pub(crate) mod identity;
+pub(crate) mod messages;
+pub(crate) mod origin;
+pub(crate) mod parsed_message;
+pub(crate) mod reply;
+pub(crate) mod request;
+mod responsibility;
+pub(crate) mod subnet_selection;

@@ -1,0 +1,120 @@
+//! Checks the origin of a message: whether its sender may act as a relay agent, and whether it may
+//! give up an address.
+//!
+//! giaddr and option 82 decide on which link and line a client is. A host that can forge them gets
+//! the reservation of another line, or an address of another VPN. So [`check_relay`] comes first.
+//! It drops messages of hosts that are no relay agents, and removes an option 82 that no relay
+//! agent wrote. All other code can trust both fields.
+//!
+//! A DHCPRELEASE needs only the identifier and the address of its victim. So an address can be
+//! given up only from the line, the link or the address of its client.
+//!
+//! These checks have limits: source addresses can be forged where routers do not check them, and a
+//! neighbour on the same link can forge everything that a client sends.
+
+use crate::intent::DropReason;
+use crate::v4::request::{DecisionContext, Request};
+use crate::v4::subnet_selection;
+use replication_ledger::{Binding, LedgerView, Line, Settings, VpnAddress};
+use server_wire::{Message, OptionCode};
+use std::net::Ipv4Addr;
+
+/// Checks that a relay agent wrote giaddr and option 82. Option 82 without a giaddr is removed
+/// unless the message came by a link whose switches add it.
+///
+/// # Errors
+/// The message has a giaddr, but its source is no permitted relay agent.
+// RFC 3046 section 2.1 discards a message with option 82 and without a giaddr. Here it is answered
+// as if it had no option 82. Many switches add the option, and their clients need an address all
+// the same.
+pub fn check_relay(
+    message: &mut Message<'_>,
+    source: Ipv4Addr,
+    trusts_option_82: bool,
+    settings: &Settings,
+) -> Result<(), DropReason> {
+    if message.header.giaddr.is_unspecified() {
+        if !trusts_option_82 {
+            message.remove(OptionCode::RELAY_AGENT_INFORMATION);
+        }
+        return Ok(());
+    }
+    let permitted = &settings.packet_rules.permitted_relays;
+    let is_permitted = match permitted.is_empty() {
+        // Addresses in pools belong to clients, and not to relay agents.
+        true => !source.is_unspecified() && !settings.in_pool(VpnAddress::global(source)),
+        false => permitted.iter().any(|prefix| prefix.contains(source)),
+    };
+    if is_permitted { Ok(()) } else { Err(DropReason::RelayNotPermitted) }
+}
+
+/// Checks that a message which gives up this address comes from the place of its client.
+///
+/// # Errors
+/// It comes from another place.
+pub(crate) fn check_place<V: LedgerView>(
+    binding: &Binding,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Result<(), DropReason> {
+    let (relay, address) = (&request.relay, binding.address);
+    let is_there = if request.is_relayed() {
+        let giaddr = request.message.header.giaddr;
+        Line::new(giaddr, relay.remote_id, relay.circuit_id) == binding.line()
+    } else if request.arrival.link.is_some() {
+        let link = subnet_selection::select(request, context);
+        link.is_some_and(|link| link.subnet_of(address.ip).is_some())
+    } else {
+        // The message is a unicast of the client, or of its relay agent.
+        request.arrival.source == address.ip || request.arrival.source == binding.giaddr
+    };
+    if is_there { Ok(()) } else { Err(DropReason::NotFromClient) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::{Ask, RELAY, ip, settings};
+    use replication_ledger::Prefix;
+
+    #[test]
+    fn only_relay_agents_write_option_82() {
+        let check = |ask: Ask, trusted, expected: Option<&[u8]>| {
+            let octets = ask.relay(b"\x02\x07modem-7").encode();
+            let mut message = Message::decode(&octets).expect("a message");
+            let source = message.header.giaddr;
+            assert_eq!(check_relay(&mut message, source, trusted, &settings()), Ok(()));
+            assert_eq!(message.option(OptionCode::RELAY_AGENT_INFORMATION), expected);
+            let codes: Vec<_> = message.options().iter().map(|(code, _)| code).collect();
+            let is_listed = codes.contains(&OptionCode::RELAY_AGENT_INFORMATION);
+            assert_eq!((is_listed, codes.is_empty()), (expected.is_some(), false));
+        };
+        let by_relay = Some(&b"\x02\x07modem-7"[..]);
+        check(Ask::discover(1), false, by_relay);
+        check(Ask::discover(1).giaddr(Ipv4Addr::UNSPECIFIED), false, None);
+        check(Ask::discover(1).giaddr(Ipv4Addr::UNSPECIFIED), true, by_relay);
+    }
+
+    #[test]
+    fn only_permitted_hosts_are_relay_agents() {
+        let check = |permitted: &[Prefix], source: &str, expected| {
+            let mut settings = settings();
+            settings.packet_rules.permitted_relays = permitted.to_vec();
+            let octets = Ask::discover(1).encode();
+            let mut message = Message::decode(&octets).expect("a message");
+            assert_eq!(message.header.giaddr, RELAY);
+            let checked = check_relay(&mut message, ip(source), false, &settings);
+            assert_eq!(checked, expected, "{source}");
+        };
+        let refused = Err(DropReason::RelayNotPermitted);
+        check(&[], "10.0.0.1", Ok(()));
+        check(&[], "192.0.2.77", Ok(()));
+        // The first source is the address of a client, the second is unspecified.
+        check(&[], "10.0.0.10", refused);
+        check(&[], "0.0.0.0", refused);
+        let listed = [Prefix { address: ip("10.0.0.0"), len: 28 }];
+        check(&listed, "10.0.0.1", Ok(()));
+        check(&listed, "10.0.0.10", Ok(()));
+        check(&listed, "192.0.2.77", refused);
+    }
+}

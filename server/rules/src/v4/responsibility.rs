@@ -1,0 +1,69 @@
+//! Decides which member answers: by client bucket, by `secs`, and by option 54 [AV-Q7].
+
+use crate::v4::identity;
+use crate::v4::request::{DecisionContext, Request};
+use replication_ledger::{LedgerView, MemberId};
+use server_wire::Message;
+use std::net::Ipv4Addr;
+
+/// True if this member answers a message that a client sent to all servers.
+// [AV-Q7] [O-39] The owner of the client's bucket answers. [O-40] Others answer if `secs` shows
+// that the client has waited too long. If the owner is not reachable, others answer immediately.
+// Two answers do no harm.
+pub(crate) fn answers<V: LedgerView>(
+    message: &Message<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let serves_instead = |owner| owner != context.me.id && context.serving.contains(&owner);
+    message.header.secs >= context.settings().takeover_secs
+        || !owner(message, context).is_some_and(serves_instead)
+}
+
+/// True if this member has the client's bucket.
+pub(crate) fn owns<V: LedgerView>(message: &Message<'_>, context: &DecisionContext<'_, V>) -> bool {
+    owner(message, context) == Some(context.me.id)
+}
+
+/// Returns the member that has the client's bucket.
+fn owner<V: LedgerView>(
+    message: &Message<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Option<MemberId> {
+    context.globals().buckets.owner(identity::bucket(message))
+}
+
+/// The servers that option 54 names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Addressee {
+    /// Only this member.
+    Me,
+    /// This member, and others with the same identifier (anycast, VRRP, or an identifier from the
+    /// relay agent).
+    Several,
+    /// Another server.
+    Other,
+}
+
+/// Returns the servers that the client names with this option 54.
+pub(crate) fn addressee<V: LedgerView>(
+    server_identifier: Ipv4Addr,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Addressee {
+    let me = context.me;
+    // [O-16] If the relay agent has replaced the identifier, all members behind this relay agent
+    // have the same.
+    let overridden = request.relay.server_identifier_override == Some(server_identifier);
+    // [H-20] Each of our own addresses is valid.
+    let mine = server_identifier == me.server_identifier
+        || server_identifier == request.arrival.local
+        || me.addresses.contains(&server_identifier);
+    if !overridden && !mine {
+        return Addressee::Other;
+    }
+    let shared = context.globals().members.iter().any(|(id, member)| {
+        let same = overridden || member.server_identifier == Some(server_identifier);
+        *id != me.id && member.serves() && same
+    });
+    if shared { Addressee::Several } else { Addressee::Me }
+}

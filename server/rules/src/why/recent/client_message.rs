@@ -1,0 +1,121 @@
+//! A message of a client, and what this member did about it.
+
+use super::client_facts::ClientFacts;
+use crate::intent::DropReason;
+use crate::v4::parsed_message::{ParsedMessage, hash_identifiers};
+use crate::v4::request::Findings;
+use server_wire::{MessageType, Op};
+use std::hash::{BuildHasher, RandomState};
+use std::net::Ipv4Addr;
+
+/// A message of a client for [`RecentClients`](super::RecentClients).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClientMessage {
+    /// The keyed hash of the hardware address and the client identifier.
+    pub(super) client: u64,
+    pub(super) facts: ClientFacts,
+    pub(super) at_millis: u64,
+    /// giaddr, or the source of a message that could not be decoded.
+    pub(super) relay: Ipv4Addr,
+    /// The address that the client got, or else the one in its message.
+    pub(super) address: Ipv4Addr,
+    pub(super) message: &'static str,
+    /// The type of the reply. Empty if none was sent.
+    pub(super) reply: &'static str,
+    /// The reason for no reply or a DHCPNAK. Empty if there is none.
+    pub(super) reason: &'static str,
+    pub(super) has_lease: bool,
+}
+
+impl ClientMessage {
+    /// The label of a message that could not be decoded.
+    pub const UNREADABLE: &str = "unreadable";
+    /// The label of a BOOTREQUEST or BOOTREPLY without a message type.
+    pub const BOOTP: &str = "bootp";
+    /// The reason why a DHCPRELEASE or DHCPDECLINE has no reply.
+    pub const RECORDED: &str = "recorded";
+
+    /// Returns a message that has no reply yet. `None` if it is no message of a client, or has no
+    /// identity of one. `at_millis` counts from any fixed moment.
+    #[inline]
+    pub fn new(
+        parsed: &ParsedMessage<'_>,
+        findings: Findings,
+        revision: u64,
+        at_millis: u64,
+        keys: &RandomState,
+    ) -> Option<ClientMessage> {
+        use MessageType::{Decline, Discover, Inform, Release, Request};
+        let ParsedMessage { message, client_id, .. } = *parsed;
+        let label = match message.message_type() {
+            Some(known @ (Discover | Request | Decline | Release | Inform)) => known.as_str(),
+            None if message.is_bootp() => ClientMessage::BOOTP,
+            _ => return None,
+        };
+        let header = &message.header;
+        if header.op != Op::BootRequest || (header.chaddr().is_empty() && client_id.is_none()) {
+            return None;
+        }
+        let named = Some(header.ciaddr).filter(|ciaddr| !ciaddr.is_unspecified());
+        let named = named.or_else(|| message.requested_ip_address());
+        Some(ClientMessage {
+            client: hash_identifiers(keys, [Some(header.chaddr()), client_id]),
+            facts: ClientFacts::new(parsed, findings, revision),
+            at_millis,
+            relay: header.giaddr,
+            address: named.unwrap_or(Ipv4Addr::UNSPECIFIED),
+            message: label,
+            reply: "",
+            reason: "",
+            has_lease: false,
+        })
+    }
+
+    /// Returns a datagram that could not be decoded, so its client is unknown.
+    pub fn unreadable(
+        source: Ipv4Addr,
+        reason: DropReason,
+        at_millis: u64,
+        keys: &RandomState,
+    ) -> ClientMessage {
+        ClientMessage {
+            client: keys.hash_one(source),
+            facts: ClientFacts::default(),
+            at_millis,
+            relay: source,
+            address: Ipv4Addr::UNSPECIFIED,
+            message: ClientMessage::UNREADABLE,
+            reply: "",
+            reason: reason.as_str(),
+            has_lease: false,
+        }
+    }
+
+    /// Records that there is no reply, and the reason.
+    #[inline]
+    pub fn set_silence(&mut self, reason: &'static str) {
+        self.reason = reason;
+    }
+
+    /// Records the reply. Without a type it is a BOOTREPLY. `yiaddr` is the address that the client
+    /// gets, if it gets one. The reason explains a DHCPNAK.
+    #[inline]
+    pub fn set_reply(
+        &mut self,
+        message_type: Option<MessageType>,
+        yiaddr: Ipv4Addr,
+        reason: &'static str,
+    ) {
+        if !yiaddr.is_unspecified() {
+            self.address = yiaddr;
+        }
+        self.reply = message_type.map_or(ClientMessage::BOOTP, MessageType::as_str);
+        self.reason = reason;
+    }
+
+    /// Records that the client has a lease of the address.
+    #[inline]
+    pub fn set_lease(&mut self) {
+        self.has_lease = true;
+    }
+}
