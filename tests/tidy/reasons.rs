@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 /// Files and the enums whose labels are reasons.
 const ENUMS: &[(&str, &str)] = &[
-    ("server/rules/src/intent.rs", "DropReason"),
-    ("server/rules/src/intent.rs", "SilentReason"),
+    ("server/rules/src/why/drop_reason.rs", "DropReason"),
+    ("server/rules/src/why/drop_reason.rs", "SilentReason"),
     ("server/rules/src/leasequery/udp/authentication.rs", "AuthenticationFault"),
     ("server/wire/src/error.rs", "DecodeReason"),
     ("replication/ledger/src/log/command.rs", "Refusal"),

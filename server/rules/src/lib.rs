@@ -22,6 +22,7 @@
 //! - Clients may send anything. So every message leads to a decision, and every drop has a reason.
 
 mod allocation;
+mod context;
 mod intent;
 pub mod leasequery;
 pub mod limits;
@@ -38,7 +39,8 @@ pub mod fuzz;
 
 pub use allocation::offers::{OfferLimits, Offers};
 pub use allocation::probe::{Probe, quarantine};
-pub use intent::{DropReason, Intent};
+pub use context::{Arrival, DecisionContext, Findings, MemberFacts};
+pub use intent::Intent;
 pub use network_index::NetworkIndex;
 pub use policy::classes::holds;
 pub use policy::granted_times::GrantedTimes;
@@ -47,8 +49,8 @@ pub use v4::messages::{decide, repeat};
 pub use v4::origin::check_relay;
 pub use v4::parsed_message::{ParsedMessage, hash_identifiers};
 pub use v4::reply::{ReplyPlan, encode_reply};
-pub use v4::request::{Arrival, DecisionContext, Findings, MemberFacts};
 pub use v4::subnet_selection::{Link, address_of_link, message_rates};
+pub use why::drop_reason::DropReason;
 pub use why::reasons::{advice, drop_labels};
 pub use why::recent::{
     ClientFacts, ClientMessage, ClientSearch, Exchange, IdentifierKind, KeptIdentifier,

@@ -2,13 +2,14 @@
 
 use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::intent::DropReason;
+use crate::context::DecisionContext;
 use crate::limits::{
     ADDRESSES_PER_LINE_MAX, ADDRESSES_PER_LINE_MIN, OFFERS_PER_CIRCUIT_MAX, SAME_HARDWARE_MAX,
 };
 use crate::records::recent;
 use crate::v4::parsed_message::RelayOptions;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Binding, BindingState, BootpService, Class, ClientKey, LedgerView, Line, Subnet, VpnAddress,
 };

@@ -2,10 +2,11 @@
 
 use crate::allocation::admission;
 use crate::allocation::offers::Offers;
+use crate::context::DecisionContext;
 use crate::records::recent;
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
 use replication_ledger::may_bind;
 use replication_ledger::{

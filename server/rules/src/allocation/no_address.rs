@@ -4,10 +4,11 @@
 //! wait.
 
 use crate::allocation::{admission, allocator};
-use crate::intent::DropReason;
+use crate::context::DecisionContext;
 use crate::limits::{POOLS_EXPLAINED_MAX, RANGES_EXPLAINED_MAX};
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     LedgerView, MemberRecord, Ownership, Refusal, VpnRange, authority_over, may_bind,
     waits_for_unseen,

@@ -27,9 +27,10 @@
 
 use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers, ProbeState};
-use crate::intent::DropReason;
+use crate::context::DecisionContext;
 use crate::v4::messages::quarantine_seconds;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Bind, BindingState, ClientKey, Command, HardwareAddress, LedgerView, Octets, RequestedNames,
     Reserved, VpnAddress, VpnNumber,

@@ -2,8 +2,8 @@
 //!
 //! Values are read directly from the datagram or the configuration. Nothing is allocated.
 
+use crate::context::DecisionContext;
 use crate::v4::parsed_message::RelayOptions;
-use crate::v4::request::DecisionContext;
 use replication_ledger::{
     Class, Condition, Field, Host, LedgerView, PoolRules, Question, Settings, Subnet,
 };

@@ -1,7 +1,7 @@
 //! Decides whether a DHCPACK is sent, after the outcome of its promise is known.
 
-use crate::intent::DropReason;
 use crate::v4::reply;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{Outcome, Refusal, VpnAddress};
 use server_wire::MessageType;
 

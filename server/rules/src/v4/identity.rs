@@ -1,8 +1,9 @@
 //! Identifies the client, and checks whether a reservation is for this client.
 
+use crate::context::DecisionContext;
 use crate::records::recent;
 use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use replication_ledger::{
     BindingState, ClientKey, LedgerView, Reservation, ReservationKey, bucket_of,

@@ -7,5 +7,6 @@ pub(crate) mod origin;
 pub(crate) mod parsed_message;
 pub(crate) mod reply;
 pub(crate) mod request;
+mod resolve;
 mod responsibility;
 pub(crate) mod subnet_selection;

@@ -12,9 +12,10 @@
 //! These checks have limits: source addresses can be forged where routers do not check them, and a
 //! neighbour on the same link can forge everything that a client sends.
 
-use crate::intent::DropReason;
-use crate::v4::request::{DecisionContext, Request};
+use crate::context::DecisionContext;
+use crate::v4::request::Request;
 use crate::v4::subnet_selection;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{Binding, LedgerView, Line, Settings, VpnAddress};
 use server_wire::{Message, OptionCode};
 use std::net::Ipv4Addr;

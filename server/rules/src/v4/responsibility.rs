@@ -1,7 +1,8 @@
 //! Decides which member answers: by client bucket, by `secs`, and by option 54 [AV-Q7].
 
+use crate::context::DecisionContext;
 use crate::v4::identity;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use replication_ledger::{LedgerView, MemberId};
 use server_wire::Message;
 use std::net::Ipv4Addr;

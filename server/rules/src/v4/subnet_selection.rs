@@ -1,10 +1,11 @@
 //! Finds the link of a client by RFC 3527, RFC 3011 and giaddr, in this order.
 
+use crate::context::{Arrival, DecisionContext};
 use crate::network_index::SubnetPosition;
 use crate::policy::classes::ClassSet;
 use crate::records::recent;
 use crate::v4::parsed_message::ParsedMessage;
-use crate::v4::request::{Arrival, DecisionContext, Request};
+use crate::v4::request::Request;
 use replication_ledger::{
     BindingState, LedgerView, MessageRates, Settings, Subnet, Vpn, VpnAddress, VpnNumber,
 };

@@ -34,8 +34,8 @@
 //! are about. TCP connections never have option 90 (O-47), because they have TLS.
 
 use super::AnswerPlan;
-use crate::intent::DropReason;
 use crate::limits::REPLAY_PAIRS_MAX;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{AuthenticationProtocol, LeasequerySecret, Timestamp};
 use server_wire::authentication_code::{is_code_right, sign};
 use server_wire::options::o090_authentication::{

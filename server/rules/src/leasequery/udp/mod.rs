@@ -9,8 +9,8 @@ use super::binding_options::code_points;
 use super::query::{Finding, UdpQuery};
 use super::scope::Scope;
 use super::select::{select, select_last};
-use crate::intent::DropReason;
-use crate::v4::request::{Arrival, DecisionContext};
+use crate::context::{Arrival, DecisionContext};
+use crate::why::drop_reason::DropReason;
 use access::Requestor;
 use authentication::Seal;
 use replication_ledger::{

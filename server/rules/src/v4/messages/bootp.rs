@@ -8,14 +8,16 @@ use super::{Decided, Grant, promise, server_identifier};
 use crate::allocation::allocator::{self, Choice};
 use crate::allocation::offers::{CircuitKey, Offers};
 use crate::allocation::{admission, no_address, probe};
-use crate::intent::{DropReason, Intent};
+use crate::context::DecisionContext;
+use crate::intent::Intent;
 use crate::policy::granted_times::INFINITE_SECONDS;
 use crate::policy::parameters::Parameters;
 use crate::v4::answer::RequestState;
 use crate::v4::reply::ReplyPlan;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
 use crate::v4::{responsibility, subnet_selection};
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{Binding, BindingState, BootpService, LedgerView, Timestamp};
 use std::net::Ipv4Addr;
 

@@ -2,12 +2,14 @@
 
 use super::Decided;
 use crate::allocation::offers::Offers;
-use crate::intent::{DropReason, Intent};
+use crate::context::DecisionContext;
+use crate::intent::Intent;
 use crate::limits::{DECLINED_BY_CLIENT_MAX, DECLINED_PER_LINE_MAX};
 use crate::records::recent;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
 use crate::v4::{origin, subnet_selection};
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Binding, BindingState, ClientRules, Command, LedgerView, Line, VpnAddress,
 };

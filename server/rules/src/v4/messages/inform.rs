@@ -2,11 +2,13 @@
 
 use super::{Decided, server_identifier};
 use crate::allocation::offers::Offers;
-use crate::intent::{DropReason, Intent};
+use crate::context::DecisionContext;
+use crate::intent::Intent;
 use crate::policy::parameters::Parameters;
 use crate::v4::reply::ReplyPlan;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::{responsibility, subnet_selection};
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{LedgerView, Reserved};
 use server_wire::MessageType;
 use std::net::Ipv4Addr;

@@ -2,10 +2,12 @@
 
 use super::Decided;
 use crate::allocation::offers::Offers;
-use crate::intent::{DropReason, Intent};
-use crate::v4::request::{DecisionContext, Request};
+use crate::context::DecisionContext;
+use crate::intent::Intent;
+use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
 use crate::v4::{origin, subnet_selection};
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{BindingState, Command, LedgerView, VpnAddress};
 
 /// Ends the lease without a reply. The record keeps the client, which can get the same address

@@ -2,11 +2,11 @@
 
 use super::decide;
 use crate::allocation::offers::Offers;
+use crate::context::{Arrival, DecisionContext};
 use crate::intent::Intent;
 use crate::policy::granted_times::GrantedTimes;
 use crate::v4::parsed_message::ParsedMessage;
 use crate::v4::reply::ReplyPlan;
-use crate::v4::request::{Arrival, DecisionContext};
 use replication_ledger::{BindingState, Command, LedgerView};
 
 /// Returns the DHCPACK for a DHCPREQUEST about an address that the client already has, with the

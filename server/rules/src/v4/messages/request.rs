@@ -17,16 +17,18 @@ use super::{Decided, Grant, promise, server_identifier};
 use crate::allocation::admission;
 use crate::allocation::allocator::{self, Choice};
 use crate::allocation::offers::{CircuitKey, Offers};
-use crate::intent::{DropReason, Intent};
+use crate::context::DecisionContext;
+use crate::intent::Intent;
 use crate::policy::granted_times::{granted, granted_again};
 use crate::policy::parameters::Parameters;
 use crate::records::recent;
 use crate::v4::answer::RequestState;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::reply::ReplyPlan;
-use crate::v4::request::{DecisionContext, Request};
+use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
 use crate::v4::subnet_selection;
+use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Authoritative, Binding, BindingState, LedgerView, Ownership, Refusal, Subnet, VpnAddress,
 };

@@ -1,7 +1,7 @@
 //! The identity of a client, its subnet and its classes, in a fixed number of bytes.
 
+use crate::context::Findings;
 use crate::v4::parsed_message::ParsedMessage;
-use crate::v4::request::Findings;
 use replication_ledger::{Class, HardwareAddress, Prefix, Settings, VpnNumber};
 use std::hash::{DefaultHasher, Hasher};
 

@@ -1,9 +1,9 @@
 //! A message of a client, and what this member did about it.
 
 use super::client_facts::ClientFacts;
-use crate::intent::DropReason;
+use crate::context::Findings;
 use crate::v4::parsed_message::{ParsedMessage, hash_identifiers};
-use crate::v4::request::Findings;
+use crate::why::drop_reason::DropReason;
 use server_wire::{MessageType, Op};
 use std::hash::{BuildHasher, RandomState};
 use std::net::Ipv4Addr;

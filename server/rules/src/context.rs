@@ -1,0 +1,77 @@
+//! Everything beside the message that a decision depends on.
+
+use crate::network_index::NetworkIndex;
+use crate::policy::classes::ClassSet;
+use replication_ledger::{
+    Globals, LedgerView, MemberId, Prefix, Settings, Subnet, Timestamp, VpnNumber,
+};
+use replication_member::Mode;
+use std::cell::Cell;
+use std::net::Ipv4Addr;
+
+/// The addresses of a received datagram.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Arrival {
+    /// Its IP source address.
+    pub source: Ipv4Addr,
+    /// Its UDP source port.
+    pub source_port: u16,
+    /// The local address to which it was sent.
+    pub local: Ipv4Addr,
+    /// For a broadcast of a direct client: the address of the interface on which it arrived. `None`
+    /// for unicast.
+    pub link: Option<Ipv4Addr>,
+}
+
+/// The identity and addresses of this member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemberFacts {
+    /// Its id.
+    pub id: MemberId,
+    /// Option 54 of its replies. Other members may use the same.
+    pub server_identifier: Ipv4Addr,
+    /// Its other addresses. Each is valid as option 54 of a request.
+    pub addresses: Vec<Ipv4Addr>,
+}
+
+/// The inputs of a decision beside the message.
+#[derive(Debug)]
+pub struct DecisionContext<'a, V> {
+    /// The ledger as this member has applied it.
+    pub view: &'a V,
+    /// The index of the settings in this view.
+    pub index: &'a NetworkIndex,
+    /// This member.
+    pub me: &'a MemberFacts,
+    /// The mode of this member.
+    pub mode: Mode,
+    /// Its clock.
+    pub now: Timestamp,
+    /// The other members that are reachable and serve clients.
+    pub serving: &'a [MemberId],
+    /// The results for `leasehold why`. The caller takes them after each message.
+    pub findings: Cell<Findings>,
+}
+
+/// The subnet and the classes that a decision found for its client, for `leasehold why`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Findings {
+    pub(crate) subnet: Option<(VpnNumber, Prefix)>,
+    pub(crate) classes: ClassSet,
+}
+
+impl<'a, V: LedgerView> DecisionContext<'a, V> {
+    pub(crate) fn globals(&self) -> &'a Globals {
+        self.view.globals()
+    }
+
+    pub(crate) fn settings(&self) -> &'a Settings {
+        &self.view.globals().settings
+    }
+
+    /// Stores the subnet and the classes of the client.
+    pub(crate) fn found(&self, subnet: Option<&Subnet>, classes: ClassSet) {
+        let subnet = subnet.map(|subnet| (subnet.vpn.number(), subnet.prefix));
+        self.findings.set(Findings { subnet, classes });
+    }
+}
