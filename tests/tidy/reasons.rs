@@ -3,10 +3,12 @@
 use crate::pages::{Token, current, tokens_of};
 use std::collections::BTreeSet;
 
-/// Files and the enums whose labels are reasons.
+/// The table of reasons. Its rows define the variants and labels of `DropReason`.
+const TABLE: &str = "server/rules/src/why/drop_reason.rs";
+
+/// Files and the other enums whose labels are reasons.
 const ENUMS: &[(&str, &str)] = &[
-    ("server/rules/src/why/drop_reason.rs", "DropReason"),
-    ("server/rules/src/why/drop_reason.rs", "SilentReason"),
+    (TABLE, "SilentReason"),
     ("server/rules/src/leasequery/udp/authentication.rs", "AuthenticationFault"),
     ("server/wire/src/error.rs", "DecodeReason"),
     ("replication/ledger/src/log/command.rs", "Refusal"),
@@ -86,20 +88,26 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
     let of_enums = ENUMS.iter().flat_map(|(file, name)| labels_of(file, name));
     let of_constants = CONSTANTS.iter().flat_map(|(file, name)| constants_of(file, name));
     let all = of_enums.chain(of_constants);
-    let reasons: BTreeSet<String> = all.filter(|label| !OF_MEMBERS.contains(&&label[..])).collect();
-    let table = tokens_of("server/rules/src/why/reasons.rs");
-    let rows = table.windows(4).filter_map(|row| match row {
-        [Token::Sign('('), Token::Text(label), Token::Sign(','), Token::Text(text)] => {
-            Some((label.clone(), text.clone()))
+    let mut reasons: BTreeSet<String> =
+        all.filter(|label| !OF_MEMBERS.contains(&&label[..])).collect();
+    let mut rows = Vec::new();
+    for row in tokens_of(TABLE).windows(5) {
+        let [before, Token::Text(label), Token::Sign(','), Token::Text(text), Token::Sign(';')] =
+            row
+        else {
+            continue;
+        };
+        let has_variant = *before == Token::Sign('>');
+        if has_variant {
+            assert!(reasons.insert(label.clone()), "two reasons have the label {label}");
         }
-        _ => None,
-    });
-    let rows: Vec<(String, String)> = rows.collect();
+        rows.push((label.clone(), text.clone()));
+    }
     let explained: BTreeSet<String> = rows.iter().map(|(label, _)| label.clone()).collect();
     let silent: Vec<&String> = reasons.difference(&explained).collect();
-    assert!(silent.is_empty(), "reasons.rs has no text for {silent:?}");
+    assert!(silent.is_empty(), "{TABLE} has no text for {silent:?}");
     let gone: Vec<&String> = explained.difference(&reasons).collect();
-    assert!(gone.is_empty(), "there is no reason {gone:?}, which reasons.rs explains");
+    assert!(gone.is_empty(), "there is no reason {gone:?}, which {TABLE} explains");
     assert_eq!(rows.len(), explained.len(), "each reason stands in one row");
     let mut page = String::from(
         "Why a client got no answer, or was refused. [`leasehold why`](../operate/why.md) shows these \

@@ -1,167 +1,22 @@
-//! The reasons for which a message is dropped.
+//! Every reason for no reply or a DHCPNAK, with its metric label and its advice for operators.
+//! `leasehold why` prints the advice, and `docs/reference/reasons.md` is generated from the table.
 
 use crate::leasequery::AuthenticationFault;
 use replication_ledger::Refusal;
 use replication_member::SilentReason;
 use server_wire::{DecodeError, DecodeReason};
 
-/// The reasons for which a message is not answered. Each is a metric label, so the list is closed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DropReason {
-    /// The datagram is no valid DHCP message.
-    Undecodable(DecodeReason),
-    /// The frame of a direct client has wrong lengths or checksums.
-    DamagedFrame,
-    /// It is a reply, not a request.
-    NotRequest,
-    /// The message is from a BOOTP client, without option 53, and the subnet does not serve these.
-    Bootp,
-    /// A BOOTP client needs an infinite lease, and this member has no quorum for it.
-    NoPermanentPromise,
-    /// The message is shorter than a BOOTP message.
-    TooShort,
-    /// A message type that no server answers, or an unknown one.
-    UnexpectedType,
-    /// The message has neither a client identifier nor a hardware address.
-    NoClientIdentity,
-    /// This member serves no clients now.
-    Silent(SilentReason),
-    /// Another server answers this client.
-    NotMyBucket,
-    /// The client has chosen another server.
-    OtherServer,
-    /// No subnet is configured for the link of the client.
-    NoSubnet,
-    /// All addresses of the client's pools are taken.
-    NoAddress,
-    /// The free addresses of the client's pools belong to another server.
-    AddressesElsewhere,
-    /// The free addresses of the client's pools wait until a lost server can no longer promise
-    /// them.
-    AddressesWait,
-    /// This member is being drained, so it offers no addresses to new clients.
-    Draining,
-    /// The address for this client is being probed. An offer follows.
-    BeingProbed,
-    /// A host answered at every address that was probed for this client.
-    AddressesInUse,
-    /// The subnet serves only clients with a reservation, and this one has none.
-    NotKnown,
-    /// The operator has blocked the client.
-    Blocked,
-    /// The client is in a class whose messages are ignored.
-    IgnoredClass,
-    /// The addresses are for clients of other classes. Another member may have newer data.
-    NotForClass,
-    /// The clients with this remote-id have all addresses that they may have.
-    RemoteIdLimit,
-    /// The clients of this circuit have all addresses that they may have.
-    CircuitIdLimit,
-    /// The hardware address has all addresses that it may have with different client identifiers.
-    HardwareLimit,
-    /// The message has a giaddr, but its sender is no permitted relay agent.
-    RelayNotPermitted,
-    /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
-    /// its place.
-    NotFromClient,
-    /// The clients of this class have all addresses that they may have.
-    ClassLimit,
-    /// The address does not belong on the link, and another server may know more.
-    NotAuthoritative,
-    /// The message lacks the address that its type needs.
-    NoRequestedAddress,
-    /// The client has no lease, or not of this address.
-    UnknownClient,
-    /// The ledger refused the promise, and a DHCPNAK would not help the client.
-    Refused(Refusal),
-    /// The command could not be proposed, or its outcome is unknown.
-    NotProposed,
-    /// The requestor has no permission for this leasequery.
-    QueryNotPermitted,
-    /// A leasequery has no giaddr to which the answer could go.
-    QueryWithoutGiaddr,
-    /// A leasequery has no key, or several.
-    QueryKeys,
-    /// A leasequery over UDP is about all VPNs at once, or has an unassigned type of VPN.
-    QueryVpn,
-    /// A leasequery has a dialect that is switched off.
-    QueryDialect,
-    /// One requestor sent too many leasequeries, and others wait.
-    QueryFlood,
-    /// The authentication of a leasequery is missing or wrong.
-    QueryAuthentication(AuthenticationFault),
-    /// One client sent too many messages.
-    ClientRate,
-    /// One circuit of a relay agent sent too many messages.
-    CircuitRate,
-    /// One relay agent sent too many messages.
-    RelayRate,
-    /// One circuit of a relay agent sent too many DHCPDECLINEs.
-    DeclineRate,
-    /// The client or its circuit has declined the permitted number of addresses.
-    DeclineLimit,
-    /// Too many promises wait for their commit.
-    Overloaded,
-    /// This member has no interface on the link to which the reply must go.
-    NoPath,
-    /// The system refused to send the reply.
-    SendFailed,
+/// Returns the text for a reason: the label of a [`DropReason`], or the text of
+/// a DHCPNAK. Empty if there is nothing to explain.
+pub fn advice(reason: &str) -> &'static str {
+    REASONS.iter().find(|(label, _)| *label == reason).map_or("", |(_, text)| text)
 }
 
-impl DropReason {
-    /// Returns the metric label, in lower case.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            DropReason::Undecodable(reason) => reason.as_str(),
-            DropReason::DamagedFrame => "damaged_frame",
-            DropReason::NotRequest => "not_request",
-            DropReason::Bootp => "bootp",
-            DropReason::NoPermanentPromise => "no_permanent_promise",
-            DropReason::TooShort => "too_short",
-            DropReason::UnexpectedType => "unexpected_type",
-            DropReason::NoClientIdentity => "no_client_identity",
-            DropReason::Silent(reason) => silent(reason),
-            DropReason::NotMyBucket => "not_my_bucket",
-            DropReason::OtherServer => "other_server",
-            DropReason::NoSubnet => "no_subnet",
-            DropReason::NoAddress => "no_address",
-            DropReason::AddressesElsewhere => "addresses_elsewhere",
-            DropReason::AddressesWait => "addresses_wait",
-            DropReason::Draining => "draining",
-            DropReason::BeingProbed => "being_probed",
-            DropReason::AddressesInUse => "addresses_in_use",
-            DropReason::NotKnown => "not_known",
-            DropReason::Blocked => "blocked",
-            DropReason::IgnoredClass => "ignored_class",
-            DropReason::NotForClass => "not_for_class",
-            DropReason::RemoteIdLimit => "remote_id_limit",
-            DropReason::CircuitIdLimit => "circuit_id_limit",
-            DropReason::HardwareLimit => "hardware_limit",
-            DropReason::RelayNotPermitted => "relay_not_permitted",
-            DropReason::NotFromClient => "not_from_client",
-            DropReason::ClassLimit => "class_limit",
-            DropReason::NotAuthoritative => "not_authoritative",
-            DropReason::NoRequestedAddress => "no_requested_address",
-            DropReason::UnknownClient => "unknown_client",
-            DropReason::Refused(refusal) => refusal.as_str(),
-            DropReason::NotProposed => "not_proposed",
-            DropReason::QueryNotPermitted => "query_not_permitted",
-            DropReason::QueryWithoutGiaddr => "query_without_giaddr",
-            DropReason::QueryKeys => "query_keys",
-            DropReason::QueryVpn => "query_vpn",
-            DropReason::QueryDialect => "query_dialect",
-            DropReason::QueryFlood => "query_flood",
-            DropReason::QueryAuthentication(fault) => fault.as_str(),
-            DropReason::ClientRate => "client_rate",
-            DropReason::CircuitRate => "circuit_rate",
-            DropReason::RelayRate => "relay_rate",
-            DropReason::DeclineRate => "decline_rate",
-            DropReason::DeclineLimit => "decline_limit",
-            DropReason::Overloaded => "overloaded",
-            DropReason::NoPath => "no_path",
-            DropReason::SendFailed => "send_failed",
-        }
-    }
+/// Returns the label of every [`DropReason`]. Metrics show each from the start.
+pub fn drop_labels() -> impl Iterator<Item = &'static str> {
+    // The texts of DHCPNAKs have spaces. These two labels are for messages that are not dropped.
+    let is_drop = |label: &&str| !label.contains(' ') && !["ipv6_only", "recorded"].contains(label);
+    REASONS.iter().map(|(label, _)| *label).filter(is_drop)
 }
 
 impl From<DecodeError> for DropReason {
@@ -183,6 +38,396 @@ fn silent(reason: SilentReason) -> &'static str {
     }
 }
 
+/// Defines [`DropReason`] and [`REASONS`] from rows of the form `Variant => "label", "advice";`.
+///
+/// A row without a variant has the advice for a label that is defined elsewhere: by one of the four
+/// enums that [`DropReason`] wraps, or as a constant such as the text of a DHCPNAK. `tests/tidy`
+/// checks that each of these labels has a row, unless no client can cause it.
+macro_rules! table {
+    ($($($(#[$doc:meta])+ $variant:ident =>)? $label:literal, $advice:literal;)*) => {
+        /// The reasons for which a message is not answered. Each is a metric label, so the list is
+        /// closed.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum DropReason {
+            /// The datagram is no valid DHCP message.
+            Undecodable(DecodeReason),
+            /// This member serves no clients now.
+            Silent(SilentReason),
+            /// The ledger refused the promise, and a DHCPNAK would not help the client.
+            Refused(Refusal),
+            /// The authentication of a leasequery is missing or wrong.
+            QueryAuthentication(AuthenticationFault),
+            $($($(#[$doc])+ $variant,)?)*
+        }
+
+        impl DropReason {
+            /// Returns the metric label, in lower case.
+            pub fn as_str(self) -> &'static str {
+                match self {
+                    DropReason::Undecodable(reason) => reason.as_str(),
+                    DropReason::Silent(reason) => silent(reason),
+                    DropReason::Refused(refusal) => refusal.as_str(),
+                    DropReason::QueryAuthentication(fault) => fault.as_str(),
+                    $($(DropReason::$variant => $label,)?)*
+                }
+            }
+        }
+
+        /// Each label with its advice.
+        const REASONS: &[(&str, &str)] = &[$(($label, $advice)),*];
+    };
+}
+
+table! {
+    // No server must answer, or another one answers.
+    /// Another server answers this client.
+    NotMyBucket => "not_my_bucket",
+        "Another member answers this client. Look at the line of that member. If it does not \
+         answer, this member takes over when the client's field `secs` reaches \
+         `cluster.takeover`.";
+    /// The client has chosen another server.
+    OtherServer => "other_server",
+        "The client has chosen another DHCP server, or renews with one. If that is not one of \
+         yours, find the host with that address: it gives out addresses on this link.";
+    "recorded",
+        "The member has recorded that the client gave up its address. There is no reply to this \
+         message.";
+    /// The address for this client is being probed. An offer follows.
+    BeingProbed => "being_probed",
+        "The address for this client is being checked by ICMP echo (`clients.ping_check`). The \
+         offer follows if no host answers. Nothing to do.";
+
+    // No address for this client.
+    "ipv6_only",
+        "The client does not need IPv4, and the option `ipv6-only-preferred` is set for it. If it \
+         needs an IPv4 address, remove the option from its subnet, class or reservation.";
+    /// No subnet is configured for the link of the client.
+    NoSubnet => "no_subnet",
+        "No subnet is configured for the link of this client. Compare the relay agent with \
+         `prefix` and `relays` of the subnets in network.toml, and its VPN with `vpn`.";
+    /// All addresses of the client's pools are taken.
+    NoAddress => "no_address",
+        "All addresses of the client's pools are taken. Add a pool, shorten the leases, or end \
+         leases that nobody needs: `leasehold lease list --subnet PREFIX`.";
+    /// The free addresses of the client's pools belong to another server.
+    AddressesElsewhere => "addresses_elsewhere",
+        "The free addresses of the pools belong to another server. With a quorum, this one gets \
+         some within seconds, and the client gets one at its next attempt. If this lasts, look at \
+         `leasehold cluster status`.";
+    /// The free addresses of the client's pools wait until a lost server can no longer promise
+    /// them.
+    AddressesWait => "addresses_wait",
+        "The pools have free addresses, but a server that is lost or was removed may still have \
+         promised them. New clients get them when its authority has ended, at the latest \
+         `cluster.mclt` and `cluster.margin` after its loss. Bring the server back, or add a \
+         pool.";
+    "unseen_promises",
+        "After a partner-down, the address waits: a lost server may have promised it without the \
+         knowledge of this one. New clients get it when the longest lease has ended. For a client \
+         that cannot wait, add a pool.";
+    /// This member is being drained, so it offers no addresses to new clients.
+    Draining => "draining",
+        "This member is being drained and offers addresses to no new clients. Another server \
+         answers the client at its next attempt. If there is none, end the drain: `leasehold \
+         cluster undrain`.";
+    /// The subnet serves only clients with a reservation, and this one has none.
+    NotKnown => "not_known",
+        "Only clients with a reservation are served here (`clients.known_only`, or `bootp = \
+         \"reserved\"`), and this one has none. Reserve an address for it, and compare the \
+         identifiers letter by letter with those shown here.";
+    /// The operator has blocked the client.
+    Blocked => "blocked",
+        "An operator has blocked this client. `leasehold host show NAME` shows the note with the \
+         reason, if there is one, and `leasehold host set NAME --blocked false` unblocks it.";
+    /// The client is in a class whose messages are ignored.
+    IgnoredClass => "ignored_class",
+        "The client is in a class with `ignore = true`. Correct the `match` of that class in \
+         network.toml if the client does not belong there.";
+    /// The addresses are for clients of other classes. Another member may have newer data.
+    NotForClass => "not_for_class",
+        "The pools are for clients of other classes. Compare `classes` of the pools with the \
+         classes of the client shown here, and `match` of the missing class with what the client \
+         sends.";
+    "no_pool",
+        "The address is in no pool and not reserved for this client, or its subnet has no pool. \
+         Add a pool or a reservation.";
+    /// A host answered at every address that was probed for this client.
+    AddressesInUse => "addresses_in_use",
+        "A host without a lease answered at every address that was tried for this client. Look \
+         for the event `address_in_use`, and find out which host uses these addresses.";
+    /// The message is from a BOOTP client, without option 53, and the subnet does not serve these.
+    Bootp => "bootp",
+        "The client uses BOOTP, and its subnet does not serve BOOTP clients. Set `clients.bootp` \
+         there.";
+    /// A BOOTP client needs an infinite lease, and this member has no quorum for it.
+    NoPermanentPromise => "no_permanent_promise",
+        "A BOOTP client keeps its address for ever, and a member without a quorum can only make \
+         short promises. Bring another member back.";
+
+    // Limits.
+    /// The clients with this remote-id have all addresses that they may have.
+    RemoteIdLimit => "remote_id_limit",
+        "The clients behind this remote-id have as many addresses as \
+         `clients.addresses_per_remote_id` allows. End one of their leases, or raise the limit.";
+    /// The clients of this circuit have all addresses that they may have.
+    CircuitIdLimit => "circuit_id_limit",
+        "The clients of this line have as many addresses as `clients.addresses_per_circuit_id` \
+         allows; without that limit, half of the pools, and from 16 to 128. End one of their \
+         leases, or raise the limit.";
+    /// The hardware address has all addresses that it may have with different client identifiers.
+    HardwareLimit => "hardware_limit",
+        "This hardware address has as many addresses under other client identifiers as \
+         `clients.addresses_per_mac` allows. If it is one machine, set \
+         `clients.ignore_client_id`.";
+    /// The clients of this class have all addresses that they may have.
+    ClassLimit => "class_limit",
+        "The clients of its class have as many addresses as `addresses` of the class allows. End \
+         one of their leases, or raise the limit.";
+    /// The client or its circuit has declined the permitted number of addresses.
+    DeclineLimit => "decline_limit",
+        "The client, or its line, has declined as many addresses as it may: it found other hosts \
+         at them. Find out which hosts use addresses without a lease, or whether the client is \
+         faulty.";
+    /// One client sent too many messages.
+    ClientRate => "client_rate",
+        "The client sends more messages than `rates.client` of its subnet or its server allows. \
+         It is faulty, or another host sends in its name. It is answered again when it sends \
+         less.";
+    /// One circuit of a relay agent sent too many messages.
+    CircuitRate => "circuit_rate",
+        "The clients of this line send more messages than `rates.circuit` of their subnet or \
+         server allows. Find the faulty one, or raise the limit if many clients share the line.";
+    /// One relay agent sent too many messages.
+    RelayRate => "relay_rate",
+        "This relay agent sends more messages than `rates.relay` of the subnet or the server \
+         allows. Look for a loop in the network behind it, or raise the limit.";
+    /// One circuit of a relay agent sent too many DHCPDECLINEs.
+    DeclineRate => "decline_rate",
+        "The clients of this line decline addresses too fast. Find out which hosts use addresses \
+         without a lease, or which client is faulty.";
+    /// Too many promises wait for their commit.
+    Overloaded => "overloaded",
+        "Too many leases wait until they are committed. Clients repeat their messages, and are \
+         answered when the load is lower. If this lasts, look at `leasehold_commit_seconds` and at \
+         the disks.";
+
+    // Addresses that a client requests to keep, or gives up.
+    /// The client has no lease, or not of this address.
+    UnknownClient => "unknown_client",
+        "The client requests to keep, or gives up, an address for which it has no lease in this \
+         cluster. Other servers may answer it. If there is no other server, set \
+         `clients.authoritative = \"clients\"`: the client then requests a new address \
+         immediately.";
+    /// The address does not belong on the link, and another server may know more.
+    NotAuthoritative => "not_authoritative",
+        "The client requests to keep an address of another network, and `clients.authoritative = \
+         \"no\"` forbids a DHCPNAK. Set `\"link\"` if no other server serves this link.";
+    /// The message lacks the address that its type needs.
+    NoRequestedAddress => "no_requested_address",
+        "The message names no address, although its type needs one. The client is faulty. It \
+         should start again with a DHCPDISCOVER.";
+    /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
+    /// its place.
+    NotFromClient => "not_from_client",
+        "A message from another line or another address gives up the address of this client. The \
+         lease stays. If the client has moved, it gets a new address at its next request.";
+    "held_by_another",
+        "Another client has this address. `leasehold lease show ADDRESS` shows which. If the \
+         client got a DHCPNAK, it now requests a new address; if the address is reserved for it, \
+         end the other lease.";
+    "not_yet_free",
+        "The address belonged to another client, and not every server knows yet that its lease \
+         has ended. It is free within seconds, or when the authority of a lost server has ended.";
+    "reserved_for_another",
+        "The address is reserved for another client. If it should be for this client, correct the \
+         key of the reservation.";
+    "declined",
+        "The address is in quarantine, because a client found another host there. Find out which \
+         host uses it. The quarantine ends after `lease.quarantine`.";
+    "not_owner",
+        "The address belongs to another server now. The client gets another one at its next \
+         attempt. Nothing to do.";
+    "disowned",
+        "The address is moving from one server to another. The client gets another one at its \
+         next attempt. Nothing to do.";
+    "no_such_binding",
+        "The client gave up an address that it no longer has. Nothing to do.";
+    "promised_since",
+        "The client got the address again after it gave it up. It keeps the address. Nothing to \
+         do.";
+
+    // DHCPNAK.
+    "the client is blocked",
+        "An operator has blocked this client, so its lease is not renewed. `leasehold host show \
+         NAME` shows the note with the reason, if there is one.";
+    "an address of its own waits for the client",
+        "Another address is reserved for this client than the one that it has. It got a DHCPNAK \
+         and now requests that one. Nothing to do.";
+    "the address is not on this network",
+        "The client requested an address of another network, most likely because it has moved. It \
+         got a DHCPNAK and now requests a new address. Nothing to do.";
+    "the client has another address",
+        "The client requested an address that is not its own. It got a DHCPNAK and now starts \
+         again. Nothing to do.";
+    "the client has no address here",
+        "The client requests to keep an address without a lease, and `clients.authoritative = \
+         \"clients\"` means that no other server can have its lease. It got a DHCPNAK and now \
+         requests a new address. Nothing to do.";
+    "the address is not for clients of this class",
+        "The address is in a pool for other classes. The client got a DHCPNAK and now requests a \
+         new address. If it should keep this one, compare `classes` of the pool with the classes \
+         shown here.";
+    "the offer has run out",
+        "The client took so long that its address was offered to another one. It got a DHCPNAK \
+         and now starts again. If this happens often, look for delays between client and server.";
+
+    // The state of the member.
+    "silent_starting",
+        "The member has just started and has no contact with the others yet. Other members \
+         answer. If this lasts, look at `leasehold cluster status`.";
+    "silent_no_quorum",
+        "The member has had no contact with the others for so long that it may make no more \
+         promises. Bring another member back. If they are down for good: `leasehold cluster \
+         partner-down`.";
+    "silent_returning",
+        "The member has contact again and sends its promises to the others. It serves clients \
+         again within seconds.";
+    "silent_not_voter",
+        "The member does not vote yet, because it is new and still copies the ledger. Other \
+         members answer.";
+    "silent_disk_slow",
+        "The disk of the member does not finish its writes. Other members answer. Check the \
+         disk.";
+    "silent_disk_failed",
+        "The disk of the member refuses writes. Other members answer. Check the disk and its free \
+         space, then restart the member.";
+    "silent_replaced",
+        "The cluster continues without this member: it was removed, or there was a partner-down \
+         or a restore. Hand over its leases with `leasehold cluster join`. Then let it join with \
+         an empty data directory and a new id.";
+    "silent_state_differs",
+        "The state of this member differs from that of all others. Let it join again with an \
+         empty data directory.";
+    "not_while_isolated",
+        "The member has no quorum, so it does not know whether another client got the address \
+         meanwhile. The client gets another address, or this one when there is a quorum again.";
+    "no_authority",
+        "The member has no quorum, and may make no more promises. Bring another member back.";
+    /// The command could not be proposed, or its outcome is unknown.
+    NotProposed => "not_proposed",
+        "The lease could not be committed in time, or its outcome is not known. The client \
+         repeats its message. If this lasts, look at `leasehold cluster status`.";
+    "stale_session",
+        "The member lost the quorum or restarted while it answered. The client repeats its \
+         message. Nothing to do.";
+    "not_server",
+        "This member was removed from the cluster: stop it, or let it join again.";
+
+    // The network between server and client.
+    /// The message has a giaddr, but its sender is no permitted relay agent.
+    RelayNotPermitted => "relay_not_permitted",
+        "The message names a relay agent, but came from an address that may be none: it is not in \
+         `clients.permitted_relays`, or is an address of a pool. Add the relay agent there, or \
+         find out who forges messages.";
+    /// This member has no interface on the link to which the reply must go.
+    NoPath => "no_path",
+        "The reply needs a link on which this member has no interface. Add the interface to \
+         `dhcp.interfaces`, or use a relay agent.";
+    /// The system refused to send the reply.
+    SendFailed => "send_failed",
+        "The system did not send the reply. Check the routes and the firewall of the member.";
+
+    // Messages that cannot be answered.
+    /// The message has neither a client identifier nor a hardware address.
+    NoClientIdentity => "no_client_identity",
+        "The message has neither a client identifier nor a hardware address. The client is \
+         faulty.";
+    /// A message type that no server answers, or an unknown one.
+    UnexpectedType => "unexpected_type",
+        "The message has a type that no DHCP server answers. The sender is faulty or no DHCP \
+         client.";
+    /// It is a reply, not a request.
+    NotRequest => "not_request",
+        "The message is a reply of a server. A relay agent or a server is set up to send replies \
+         here: correct it.";
+    /// The message is shorter than a BOOTP message.
+    TooShort => "too_short",
+        "The message has fewer than 300 octets, and `clients.short_messages = false` means that \
+         it is not answered. Remove this line: many clients send such messages.";
+    /// The frame of a direct client has wrong lengths or checksums.
+    DamagedFrame => "damaged_frame",
+        "A frame on the link of a client had wrong lengths or checksums. If this happens often, \
+         check cables, switch and network card.";
+    "truncated",
+        "The message ends within its header. A device on its way cuts it, or it is no DHCP.";
+    "too_long",
+        "The message is longer than any DHCP message. The sender is no DHCP client.";
+    "invalid_op",
+        "The message is neither a request nor a reply. The sender is no DHCP client.";
+    "hardware_length",
+        "The hardware address is longer than its field. The client is faulty.";
+    "unknown_cookie",
+        "The message has no DHCP options. The sender is no DHCP client.";
+    "option_truncated",
+        "An option reaches past the end of the message. The client is faulty, or a device on the \
+         way cuts its messages.";
+    "option_length",
+        "An option without which the message cannot be understood has a wrong length. The client \
+         or its relay agent is faulty: look at the message with tcpdump.";
+    "option_value",
+        "An option without which the message cannot be understood has a wrong value. The client \
+         or its relay agent is faulty: look at the message with tcpdump.";
+    "option_overload",
+        "Option 52 of the message is invalid. The client is faulty.";
+    "sub_option_truncated",
+        "A sub-option of option 82 reaches past its end. The relay agent is faulty: correct or \
+         update it.";
+    "sub_option_length",
+        "A sub-option of option 82 has a wrong length. The relay agent is faulty: correct or \
+         update it.";
+    "sub_option_value",
+        "A sub-option of option 82 has a wrong value. The relay agent is faulty: correct or \
+         update it.";
+
+    // Leasequeries.
+    /// The requestor has no permission for this leasequery.
+    QueryNotPermitted => "query_not_permitted",
+        "The requestor may not send leasequeries. Add it to `leasequery.permitted`.";
+    /// A leasequery has no giaddr to which the answer could go.
+    QueryWithoutGiaddr => "query_without_giaddr",
+        "The leasequery has no giaddr to answer to. Correct the requestor, or set \
+         `leasequery.answer_without_giaddr`.";
+    /// A leasequery has no key, or several.
+    QueryKeys => "query_keys",
+        "The leasequery has no key, or several. The requestor is faulty.";
+    /// A leasequery over UDP is about all VPNs at once, or has an unassigned type of VPN.
+    QueryVpn => "query_vpn",
+        "The leasequery is about all VPNs at once, or has an unknown type of VPN.";
+    /// A leasequery has a dialect that is switched off.
+    QueryDialect => "query_dialect",
+        "The dialect of the leasequery is switched off. Add it to `leasequery.dialects`.";
+    /// One requestor sent too many leasequeries, and others wait.
+    QueryFlood => "query_flood",
+        "The requestor sends so many leasequeries that others would have to wait. It gets a part \
+         of its answers.";
+    "query_authentication_missing",
+        "The leasequery has no authentication, and `leasequery.authentication_required` is set.";
+    "query_authentication_method",
+        "The leasequery is authenticated by a method that is not supported. Use `delayed` or \
+         `token`.";
+    "query_authentication_secret",
+        "The leasequery names a secret that does not exist or is not this requestor's. Compare \
+         `[[leasequery.secret]]` and `secret_ids`.";
+    "query_authentication_mismatch",
+        "The secret of the requestor is not the one of `[[leasequery.secret]]`, or somebody \
+         changed the leasequery.";
+    "query_replayed",
+        "The leasequery was sent before. Somebody repeats it, or the requestor lost its counter.";
+    "query_replay_guard_full",
+        "Too many requestors have sent authenticated leasequeries. Restart the member if they \
+         were not yours.";
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -190,50 +435,13 @@ mod tests {
 
     #[test]
     fn every_reason_has_a_label_of_its_own() {
+        let labels: BTreeSet<_> = drop_labels().collect();
+        assert_eq!(labels.len(), drop_labels().count());
+        let plain = |c: char| c.is_ascii_lowercase() || c == '_';
+        assert!(labels.iter().all(|label| label.chars().all(plain)));
+
         let mut reasons = vec![
-            DropReason::DamagedFrame,
-            DropReason::NotRequest,
-            DropReason::Bootp,
-            DropReason::NoPermanentPromise,
-            DropReason::TooShort,
-            DropReason::BeingProbed,
-            DropReason::AddressesInUse,
-            DropReason::NotKnown,
-            DropReason::Blocked,
-            DropReason::IgnoredClass,
-            DropReason::NotForClass,
-            DropReason::RemoteIdLimit,
-            DropReason::CircuitIdLimit,
-            DropReason::HardwareLimit,
-            DropReason::RelayNotPermitted,
-            DropReason::NotFromClient,
-            DropReason::ClassLimit,
-            DropReason::NotAuthoritative,
-            DropReason::UnexpectedType,
-            DropReason::NoClientIdentity,
-            DropReason::NotMyBucket,
-            DropReason::OtherServer,
-            DropReason::NoSubnet,
             DropReason::NoAddress,
-            DropReason::AddressesElsewhere,
-            DropReason::AddressesWait,
-            DropReason::Draining,
-            DropReason::NoRequestedAddress,
-            DropReason::UnknownClient,
-            DropReason::NotProposed,
-            DropReason::QueryNotPermitted,
-            DropReason::QueryWithoutGiaddr,
-            DropReason::QueryKeys,
-            DropReason::QueryDialect,
-            DropReason::QueryFlood,
-            DropReason::ClientRate,
-            DropReason::CircuitRate,
-            DropReason::RelayRate,
-            DropReason::DeclineRate,
-            DropReason::DeclineLimit,
-            DropReason::Overloaded,
-            DropReason::NoPath,
-            DropReason::SendFailed,
             DropReason::Silent(SilentReason::Starting),
             DropReason::Silent(SilentReason::DiskFailed),
             DropReason::Refused(Refusal::HeldByAnother),
@@ -241,12 +449,9 @@ mod tests {
         ];
         reasons.extend(AuthenticationFault::ALL.map(DropReason::QueryAuthentication));
         reasons.extend(DecodeReason::ALL.map(DropReason::Undecodable));
-        let labels: BTreeSet<_> = reasons.iter().map(|reason| reason.as_str()).collect();
-        assert_eq!(labels.len(), reasons.len());
-        let plain = |c: char| c.is_ascii_lowercase() || c == '_';
-        assert!(labels.iter().all(|label| label.chars().all(plain)));
-        let listed: BTreeSet<_> = crate::drop_labels().collect();
-        let missing: Vec<_> = labels.difference(&listed).collect();
+        let used: BTreeSet<_> = reasons.iter().map(|reason| reason.as_str()).collect();
+        assert_eq!(used.len(), reasons.len());
+        let missing: Vec<_> = used.difference(&labels).collect();
         assert!(missing.is_empty(), "`drop_labels` lacks {missing:?}");
     }
 }

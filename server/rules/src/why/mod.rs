@@ -1,5 +1,4 @@
 //! The data of `leasehold why`: drop reasons, their advice, and recent clients.
 
 pub(crate) mod drop_reason;
-pub(crate) mod reasons;
 pub(crate) mod recent;
