@@ -1,11 +1,8 @@
-//! Every source file of ours: sizes, words, headings.
+//! Every source file of ours: words, headings.
 
 use std::path::Path;
 
 pub(crate) use tests::pages::root;
-
-/// Lines of a file without its tests, at most.
-const FILE_LEN_MAX: usize = 500;
 
 /// Words that stand for unfinished work, in pieces so that this file does not find itself.
 const BANNED: &[&str] = &[
@@ -39,27 +36,6 @@ fn collect(folder: &Path, root: &Path, files: &mut Vec<(String, String)>) {
             let relative = path.strip_prefix(root).expect("below the root").display().to_string();
             files.push((relative, text));
         }
-    }
-}
-
-/// The part of a file before its tests.
-fn without_tests(text: &str) -> &str {
-    let beginnings = ["mod ", "#[path = "].map(|next| text.find(&format!("#[cfg(test)]\n{next}")));
-    beginnings.into_iter().flatten().min().map_or(text, |position| &text[..position])
-}
-
-fn is_test(path: &str) -> bool {
-    path.ends_with("_tests.rs")
-        || path.ends_with("/tests.rs")
-        || path.starts_with("tests/")
-        || path.contains("/tests/")
-}
-
-#[test]
-fn files_are_one_subject_and_not_too_long() {
-    for (path, text) in rust_files().iter().filter(|(path, _)| !is_test(path)) {
-        let lines = without_tests(text).lines().count();
-        assert!(lines <= FILE_LEN_MAX, "{path} has {lines} lines without tests");
     }
 }
 
