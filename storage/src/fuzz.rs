@@ -1,8 +1,8 @@
 //! The fuzz targets of this crate. Each function panics if something does not hold, and returns
 //! true if the octets are accepted.
 
-use crate::backup;
-use crate::encoding::{self, CommittedBatch};
+use crate::format::encoding::{self, CommittedBatch};
+use crate::ledger::backup;
 use crate::{StorageError, Table};
 use replication_ledger::{
     AddressRange, Batch, Command, LogTime, MemberId, Prefix, Proposal, ReferenceTable, Role,
@@ -119,5 +119,4 @@ mod replay;
 mod seeds;
 
 #[cfg(test)]
-#[path = "fuzz_tests.rs"]
 mod tests;

@@ -5,45 +5,33 @@
 //! the ledger's image. After a crash the ledger is rebuilt from the last flushed image and the log.
 //! The third has the history of all addresses, and the events.
 
-mod backup;
-mod committed_entry;
-pub mod encoding;
 mod error;
-mod events;
-pub mod faults;
+mod format;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
-mod generations;
 mod history;
-mod history_copy;
-mod host_revisions;
-mod image;
-mod key_search;
-mod ledger_store;
-mod log_flusher;
-mod log_format;
-mod log_journal;
-mod log_state;
-pub mod log_store;
-pub mod memory;
+mod ledger;
+mod log;
 pub mod metrics;
-mod past;
-mod revisions;
-mod schema;
-pub mod snapshot;
 mod table;
+mod testing;
 
-pub use backup::{BackupKeys, BackupOrigin, BackupSource, BackupSummary, check_backup};
-pub use committed_entry::{CommittedEntry, EntryContent, ProposalOutcome};
 pub use error::{Cause, StorageError};
-pub use events::EventPage;
+pub use format::encoding;
+pub use format::schema::OPEN_FILES_MAX;
+pub use history::copy::HistoryRecord;
+pub use history::events::EventPage;
 pub use history::{History, HistoryKey};
-pub use history_copy::HistoryRecord;
-pub use ledger_store::LedgerStore;
-pub use log_store::{
+pub use ledger::backup::{BackupKeys, BackupOrigin, BackupSource, BackupSummary, check_backup};
+pub use ledger::committed_entry::{CommittedEntry, EntryContent, ProposalOutcome};
+pub use ledger::past::Past;
+pub use ledger::snapshot;
+pub use ledger::snapshot::{SnapshotSummary, snapshot_summary};
+pub use ledger::store::LedgerStore;
+pub use log::store as log_store;
+pub use log::store::{
     DurableListener, JournalBounds, JournalWrite, LogBounds, LogStore, OnDurable, RocksLogStore,
 };
-pub use past::Past;
-pub use schema::OPEN_FILES_MAX;
-pub use snapshot::{SnapshotSummary, snapshot_summary};
 pub use table::{IndexKey, Table};
+pub use testing::faults;
+pub use testing::memory;

@@ -23,7 +23,7 @@ pub(crate) use self::slots_by_key::Place;
 use self::slots_by_key::{Age, SlotsByKey};
 pub(crate) use self::unsaved_records::Replaces;
 use self::unsaved_records::UnsavedRecords;
-use crate::key_search::SearchKey;
+use crate::ledger::key_search::SearchKey;
 use replication_ledger::{
     Binding, BindingState, ClassNumber, ClientKey, ConfigRevision, Event, Globals, HardwareAddress,
     Host, HostRevision, HostTable, LedgerTable, LedgerView, Line, LineCounts, LogTime, MemberId,

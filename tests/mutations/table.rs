@@ -563,7 +563,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "FilesGoAtOnce",
         breaks: "row 4: a purge deletes whole files before its mark is on the disk",
-        file: "storage/src/log_store.rs",
+        file: "storage/src/log/store.rs",
         text: "let through = self.shared.purge_durable.load(Ordering::Acquire);",
         by: "let through = state.deleted_before.saturating_sub(1);",
         noticed: Noticed::Test(&["--package", "storage", "a_crash_in_a_purge"]),

@@ -206,11 +206,12 @@ impl Table {
         if std::mem::take(&mut unsaved.globals_changed) {
             // Settings are large and rarely change. The other globals are small and often change.
             let settings = std::mem::take(&mut globals.settings);
-            beginning.globals = Some(crate::encoding::encode_globals(globals));
+            beginning.globals = Some(crate::format::encoding::encode_globals(globals));
             globals.settings = settings;
             let Settings { revision, .. } = globals.settings;
             if std::mem::replace(&mut unsaved.settings_revision, revision) != revision {
-                let settings = crate::encoding::encode_settings(globals.version, &globals.settings);
+                let settings =
+                    crate::format::encoding::encode_settings(globals.version, &globals.settings);
                 beginning.settings = Some(settings);
             }
         }

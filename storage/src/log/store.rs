@@ -13,10 +13,11 @@
 //! further writes, and must not try again. If the process crashes, bytes that were not synced are
 //! lost, but no callback has reported them as durable.
 
-use crate::log_flusher::{QueuedOperation, Shared, flush_until_stopped, sync};
-use crate::log_state::{DurableIndex, State, complete, read_entries};
-use crate::schema::log as schema;
-use crate::{StorageError, log_format};
+use crate::StorageError;
+use crate::format::schema::log as schema;
+use crate::log::flusher::{QueuedOperation, Shared, flush_until_stopped, sync};
+use crate::log::format;
+use crate::log::state::{DurableIndex, State, complete, read_entries};
 use bytes::Bytes;
 use parking_lot::{Condvar, Mutex, RwLock};
 use rocksdb::{ColumnFamily, DB, WriteBatch, WriteOptions};
@@ -179,14 +180,14 @@ impl RocksLogStore {
         let open_error =
             |source| StorageError::Open { database: "log", path: directory.to_owned(), source };
         std::fs::create_dir_all(directory).map_err(|source| open_error(Arc::new(source)))?;
-        log_format::refuse_foreign(directory)?;
+        format::refuse_foreign(directory)?;
         let db = DB::open_cf_descriptors(
             &schema::database_options(),
             directory,
             schema::column_families(),
         )
         .map_err(|source| open_error(Arc::new(source)))?;
-        log_format::mark(&db, directory)?;
+        format::mark(&db, directory)?;
         let state = State::load(&db)?;
         let shared = Arc::new(Shared {
             db,
@@ -489,5 +490,4 @@ pub(crate) fn column_family<'a>(db: &'a DB, name: &'static str) -> &'a ColumnFam
 }
 
 #[cfg(test)]
-#[path = "log_store_tests.rs"]
 mod tests;

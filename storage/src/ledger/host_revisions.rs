@@ -13,9 +13,10 @@
 //! key of a volume alone has its beginning and its size. All records are part of each image and of
 //! each snapshot.
 
-use crate::image::{DATABASE, column_family};
-use crate::schema::ledger as schema;
-use crate::{LedgerStore, StorageError, encoding};
+use crate::format::encoding;
+use crate::format::schema::ledger as schema;
+use crate::ledger::image::{DATABASE, column_family};
+use crate::{LedgerStore, StorageError};
 use replication_ledger::{ConfigChange, Host, HostRevision, Timestamp};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 use std::sync::Arc;

@@ -5,12 +5,13 @@
 //! [`MemoryLogStore::manual`] writes become durable only when the caller calls
 //! [`MemoryLogStore::sync`].
 
-use crate::log_journal::JournalState;
-use crate::log_state::DurableIndex;
-use crate::log_store::{
+use crate::StorageError;
+use crate::log::journal::JournalState;
+use crate::log::state::DurableIndex;
+use crate::log::store;
+use crate::log::store::{
     DurableListener, JournalBounds, JournalWrite, LogBounds, LogStore, OnDurable,
 };
-use crate::{StorageError, log_store};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -340,7 +341,7 @@ impl LogStore for MemoryLogStore {
         self.durable.load()
     }
 
-    fn listen_durable(&self, listener: log_store::DurableListener) {
+    fn listen_durable(&self, listener: store::DurableListener) {
         self.listeners.lock().push(listener);
     }
 

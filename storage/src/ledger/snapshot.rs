@@ -9,12 +9,13 @@
 //! hosts, and revisions of the configuration and of hosts. The last frame has the number of all
 //! records, so a truncated or damaged file is refused completely.
 
+use crate::StorageError;
+use crate::format::encoding;
+use crate::format::schema::ledger as schema;
 use crate::history::History;
-use crate::history_copy::HistoryRecord;
-use crate::image::{ImageHeader, Records, address_key, column_family};
-use crate::ledger_store::LedgerStore;
-use crate::schema::ledger as schema;
-use crate::{StorageError, encoding};
+use crate::history::copy::HistoryRecord;
+use crate::ledger::image::{ImageHeader, Records, address_key, column_family};
+use crate::ledger::store::LedgerStore;
 use replication_ledger::{Binding, Globals, Host, NameEntry, Settings, Version};
 use rocksdb::{DB, IngestExternalFileOptions, IteratorMode, SstFileWriter, WriteBatch};
 use std::fs::File;

@@ -19,8 +19,8 @@
 //!   for the newest one.
 
 use crate::StorageError;
-use crate::log_store::{JournalBounds, JournalWrite, OnDurable, RocksLogStore, column_family};
-use crate::schema::log as schema;
+use crate::format::schema::log as schema;
+use crate::log::store::{JournalBounds, JournalWrite, OnDurable, RocksLogStore, column_family};
 use bytes::Bytes;
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 
@@ -180,5 +180,4 @@ impl RocksLogStore {
 }
 
 #[cfg(test)]
-#[path = "log_journal_tests.rs"]
 mod tests;

@@ -1,7 +1,7 @@
 //! Tests of the journal in every [`LogStore`], and of power failures.
 
-use crate::faults::FaultyLogStore;
-use crate::memory::MemoryLogStore;
+use crate::testing::faults::FaultyLogStore;
+use crate::testing::memory::MemoryLogStore;
 use crate::{JournalBounds, JournalWrite, LogStore, OnDurable, RocksLogStore, StorageError};
 use bytes::Bytes;
 use std::ops::RangeInclusive;

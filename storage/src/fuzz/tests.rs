@@ -1,8 +1,8 @@
 //! The seeds in the formats of the disk and of the log.
 
 use super::*;
-use crate::encoding::settings_tests::clients;
-use crate::encoding::tests::{batch, globals, journal_record, name_entry};
+use crate::format::encoding::settings_tests::clients;
+use crate::format::encoding::tests::{batch, globals, journal_record, name_entry};
 use crate::{BackupOrigin, CommittedEntry, EntryContent, LedgerStore};
 use replication_ledger::view::contract;
 use replication_ledger::{

@@ -1,12 +1,13 @@
 //! Backups: the whole ledger in one file.
 //!
 //! A backup begins with a line of text and a frame with its origin. The rest is a snapshot as in
-//! [`crate::snapshot`]. Every frame has a checksum, and the last one has the number of records. A
-//! damaged, truncated or lengthened file is therefore refused completely.
+//! [`crate::ledger::snapshot`]. Every frame has a checksum, and the last one has the number of
+//! records. A damaged, truncated or lengthened file is therefore refused completely.
 
-use crate::ledger_store::LedgerStore;
-use crate::snapshot::{SnapshotReader, SnapshotRecord, read_frame, write_frame};
-use crate::{SnapshotSummary, StorageError, encoding};
+use crate::format::encoding;
+use crate::ledger::snapshot::{SnapshotReader, SnapshotRecord, read_frame, write_frame};
+use crate::ledger::store::LedgerStore;
+use crate::{SnapshotSummary, StorageError};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::fs::File;

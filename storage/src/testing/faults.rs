@@ -1,7 +1,7 @@
 //! A log store that fails on request, for tests and simulation.
 
 use crate::StorageError;
-use crate::log_store::{
+use crate::log::store::{
     DurableListener, JournalBounds, JournalWrite, LogBounds, LogStore, OnDurable,
 };
 use bytes::Bytes;

@@ -9,10 +9,11 @@
 //! old directory is deleted with its last [`Past`]. So a [`Past`] that is kept for hours holds old
 //! records on disk. Until it is dropped, no store can be opened again in this directory.
 
-use crate::generations::OpenDatabase;
-use crate::image::{DATABASE, ImageHeader, address_key, address_of, column_family};
-use crate::schema::ledger as schema;
-use crate::{LedgerStore, StorageError, encoding};
+use crate::format::encoding;
+use crate::format::schema::ledger as schema;
+use crate::ledger::generations::OpenDatabase;
+use crate::ledger::image::{DATABASE, ImageHeader, address_key, address_of, column_family};
+use crate::{LedgerStore, StorageError};
 use parking_lot::Mutex;
 use replication_ledger::{Binding, BindingKey, PastUnreadable, PastView, VpnAddress};
 use rocksdb::{Direction, IteratorMode, ReadOptions, Snapshot};
@@ -172,5 +173,4 @@ impl From<StorageError> for PastUnreadable {
 }
 
 #[cfg(test)]
-#[path = "past_tests.rs"]
 mod tests;

@@ -1,8 +1,8 @@
 //! Format version of the log. A program opens only logs of its own format.
 
 use crate::StorageError;
-use crate::log_store::column_family;
-use crate::schema::log as schema;
+use crate::format::schema::log as schema;
+use crate::log::store::column_family;
 use rocksdb::{DB, Options};
 use std::path::Path;
 use std::sync::Arc;

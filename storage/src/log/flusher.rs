@@ -2,8 +2,8 @@
 //! reports them in order.
 
 use crate::StorageError;
-use crate::log_state::{DurableIndex, State};
-use crate::log_store::{DurableListener, OnDurable};
+use crate::log::state::{DurableIndex, State};
+use crate::log::store::{DurableListener, OnDurable};
 use crate::metrics;
 use parking_lot::{Condvar, Mutex, RwLock};
 use rocksdb::DB;

@@ -1,7 +1,7 @@
 //! The layout of the two databases of the log and of the ledger.
 //!
 //! Numbers in keys are big-endian, so keys sort by number. The history has a third database, whose
-//! keys are in `history.rs` and `events.rs`.
+//! keys are in `history/mod.rs` and `history/events.rs`.
 
 /// The most table files that each database keeps open. Others are closed, and opened again when
 /// they are read. RocksDB has some more files open that it does not count here.
@@ -156,7 +156,7 @@ pub(crate) mod ledger {
     /// Version of this layout and of the stored values. A ledger with another version is refused.
     pub(crate) const FORMAT_VERSION: u32 = 9;
 
-    /// Column family: address (see [`crate::image::address_key`]) → binding.
+    /// Column family: address (see [`crate::ledger::image::address_key`]) → binding.
     pub(crate) const BINDINGS: &str = "bindings";
     /// Column family: `length (2), Relay-ID, address (8)` → nothing. The length keeps a Relay-ID
     /// apart from longer ones that begin with it. All other indexes exist only in memory.
@@ -164,13 +164,13 @@ pub(crate) mod ledger {
     /// Column family: identifier that a binding has lost (see [`identifier_key`]) → nothing. Keys
     /// are never deleted.
     pub(crate) const IDENTIFIERS: &str = "identifiers";
-    /// Column family: address (see [`crate::image::address_key`]) → DNS names.
+    /// Column family: address (see [`crate::ledger::image::address_key`]) → DNS names.
     pub(crate) const NAMES: &str = "names";
     /// Column family: name → host.
     pub(crate) const HOSTS: &str = "hosts";
-    /// Column family: revisions of the configuration (see [`crate::revisions`]).
+    /// Column family: revisions of the configuration (see [`crate::ledger::revisions`]).
     pub(crate) const REVISIONS: &str = "revisions";
-    /// Column family: changes of hosts (see [`crate::host_revisions`]).
+    /// Column family: changes of hosts (see [`crate::ledger::host_revisions`]).
     pub(crate) const HOST_REVISIONS: &str = "host-revisions";
     /// Column family: fixed keys.
     pub(crate) const META: &str = "meta";

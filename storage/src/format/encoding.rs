@@ -279,9 +279,7 @@ fn decode_in<T: DeserializeOwned>(
 }
 
 #[cfg(test)]
-#[path = "encoding_settings_tests.rs"]
 pub(crate) mod settings_tests;
 
 #[cfg(test)]
-#[path = "encoding_tests.rs"]
 pub(crate) mod tests;

@@ -1,6 +1,6 @@
 //! Committed log entries on their way into the ledger, and the outcomes of their proposals.
 
-use crate::encoding::CommittedBatch;
+use crate::format::encoding::CommittedBatch;
 use bytes::Bytes;
 use replication_ledger::{MemberId, Outcome};
 

@@ -12,9 +12,13 @@
 //! A member that gets a snapshot lacks the holdings that ended before it. So the history remembers
 //! since when it is complete.
 
-use crate::events::EVENTS;
-use crate::image::address_key;
-use crate::{StorageError, encoding};
+pub(crate) mod copy;
+pub(crate) mod events;
+
+use crate::StorageError;
+use crate::format::encoding;
+use crate::ledger::image::address_key;
+use events::EVENTS;
 use replication_ledger::{
     ClientKey, Event, EventId, HardwareAddress, Holding, Timestamp, Version, VpnAddress,
     relay_sub_option,
@@ -130,9 +134,9 @@ impl History {
     /// If the database cannot be opened.
     pub fn open(data_dir: &Path, now: Timestamp) -> Result<History, StorageError> {
         let path = data_dir.join(DATABASE);
-        let mut options = crate::schema::common_options();
+        let mut options = crate::format::schema::common_options();
         options.set_compression_type(DBCompressionType::Lz4);
-        options.set_block_based_table_factory(&crate::schema::block_options());
+        options.set_block_based_table_factory(&crate::format::schema::block_options());
         options.set_write_buffer_size(8 << 20);
         // A start reads the whole write-ahead log again.
         options.set_max_total_wal_size(16 << 20);
@@ -140,7 +144,7 @@ impl History {
         // compaction.
         let mut of_events = options.clone();
         of_events.set_write_buffer_size(4 << 20);
-        crate::schema::compact_rarely(&mut options);
+        crate::format::schema::compact_rarely(&mut options);
         let families = [(DEFAULT, options.clone()), (EVENTS, of_events)];
         let db = DB::open_cf_with_opts(&options, &path, families).map_err(|source| {
             StorageError::Open { database: DATABASE, path, source: Arc::new(source) }

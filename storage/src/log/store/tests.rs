@@ -1,8 +1,8 @@
 //! Tests of what every [`LogStore`] must do, and of crashes.
 
 use super::*;
-use crate::faults::FaultyLogStore;
-use crate::memory::MemoryLogStore;
+use crate::testing::faults::FaultyLogStore;
+use crate::testing::memory::MemoryLogStore;
 use std::sync::mpsc;
 
 fn bytes(text: &str) -> Bytes {

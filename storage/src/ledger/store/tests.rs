@@ -1,7 +1,7 @@
 use super::*;
 use crate::EntryContent;
 use crate::IndexKey;
-use crate::key_search::SearchKey;
+use crate::ledger::key_search::SearchKey;
 use crate::snapshot_summary;
 use replication_ledger::VpnAddress;
 use replication_ledger::{

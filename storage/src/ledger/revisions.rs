@@ -8,9 +8,10 @@
 //! before it, and those whose texts would exceed [`TEXTS_LEN_MAX`] together with all newer ones.
 //! The newest one always stays.
 
-use crate::image::{DATABASE, column_family};
-use crate::schema::ledger as schema;
-use crate::{LedgerStore, StorageError, encoding};
+use crate::format::encoding;
+use crate::format::schema::ledger as schema;
+use crate::ledger::image::{DATABASE, column_family};
+use crate::{LedgerStore, StorageError};
 use replication_ledger::{ConfigChange, ConfigRevision, Globals, Octets, Timestamp};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 

@@ -1,9 +1,9 @@
 //! The part of the log that the log store keeps in memory: bounds, vote and newest entries.
 
 use crate::StorageError;
-use crate::log_journal::{self, JournalState};
-use crate::log_store::{LogBounds, column_family};
-use crate::schema::log as schema;
+use crate::format::schema::log as schema;
+use crate::log::journal::{self, JournalState};
+use crate::log::store::{LogBounds, column_family};
 use bytes::Bytes;
 use rocksdb::{DB, IteratorMode};
 use std::collections::VecDeque;
@@ -127,7 +127,7 @@ impl State {
         let last = if first.is_some() { at(IteratorMode::End)? } else { None };
         Ok(State {
             bounds: LogBounds { first, last, purged },
-            journal: log_journal::load(db)?,
+            journal: journal::load(db)?,
             vote: get(schema::VOTE)?.map(Bytes::from),
             // Entries before the last purge may still be on disk. The next range deletion begins at
             // 0 and removes them.

@@ -1,5 +1,5 @@
 use super::*;
-use crate::ledger_store::tests::{bind, entry, open, preamble, reopen_when_free};
+use crate::ledger::store::tests::{bind, entry, open, preamble, reopen_when_free};
 use crate::{CommittedEntry, EntryContent, IndexKey};
 use proptest::prelude::*;
 use replication_ledger::{Command, HardwareAddress, LedgerView, ReferencePast, ReferenceTable};

@@ -3,9 +3,10 @@
 //! The database has no write-ahead log, because the Raft log still has all that a crash loses. All
 //! column families are flushed together.
 
-use crate::schema::ledger as schema;
+use crate::format::encoding;
+use crate::format::schema::ledger as schema;
 use crate::table::Replaces;
-use crate::{IndexKey, StorageError, encoding};
+use crate::{IndexKey, StorageError};
 use replication_ledger::{
     Binding, BindingKey, Globals, Host, HostTable, LogTime, NameEntry, NameTable, Version,
     VpnAddress,

@@ -20,21 +20,22 @@
 //!   unfinished one.
 //! - After a disk error every `apply_all` returns that error, so the member stops serving.
 
-use crate::committed_entry::{CommittedEntry, Decoded, DecodedContent, ProposalOutcome};
-use crate::events::EventPage;
-use crate::generations::{self, Generations, OpenDatabase, generation_dir, point_to};
+use crate::format::encoding;
+use crate::format::schema::ledger as schema;
 use crate::history::History;
-use crate::host_revisions::write_host_revisions;
-use crate::image::{
+use crate::history::events::EventPage;
+use crate::ledger::committed_entry::{CommittedEntry, Decoded, DecodedContent, ProposalOutcome};
+use crate::ledger::generations::{self, Generations, OpenDatabase, generation_dir, point_to};
+use crate::ledger::host_revisions::write_host_revisions;
+use crate::ledger::image::{
     DATABASE, ImageHeader, Records, audit_hosts, audit_names, column_family, flush_database,
     index_key_of, open_database, read_bindings, read_hosts, read_meta, read_names, without_wal,
     write_hosts, write_identifiers, write_meta, write_names,
 };
-use crate::revisions::{revisions_kept_since, write_revisions};
-use crate::schema::ledger as schema;
-use crate::snapshot::{Filling, SnapshotReader};
+use crate::ledger::revisions::{revisions_kept_since, write_revisions};
+use crate::ledger::snapshot::{Filling, SnapshotReader};
 use crate::table::Table;
-use crate::{StorageError, encoding, metrics};
+use crate::{StorageError, metrics};
 use parking_lot::{Condvar, MappedRwLockReadGuard, Mutex, RwLock, RwLockReadGuard};
 use replication_ledger::{Binding, EventId, LedgerView, LogTime};
 use rocksdb::{DB, IteratorMode, SstFileWriter, WriteBatch};
@@ -458,5 +459,4 @@ fn load(
 }
 
 #[cfg(test)]
-#[path = "ledger_store_tests.rs"]
 pub(crate) mod tests;

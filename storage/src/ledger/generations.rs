@@ -9,7 +9,7 @@
 //! marked as unfinished is deleted then. Other leftovers stay until the member has run.
 
 use crate::StorageError;
-use crate::image::DATABASE;
+use crate::ledger::image::DATABASE;
 use rocksdb::DB;
 use std::io::{self, ErrorKind, Write};
 use std::ops::Deref;
@@ -199,7 +199,7 @@ pub(crate) fn remove(data_dir: &Path, generations: impl IntoIterator<Item = u64>
 mod tests {
     use super::*;
     use crate::LedgerStore;
-    use crate::ledger_store::tests::{bind, entry, open, preamble, reopen_when_free};
+    use crate::ledger::store::tests::{bind, entry, open, preamble, reopen_when_free};
     use replication_ledger::LedgerView;
     use tempfile::TempDir;
 
@@ -222,7 +222,7 @@ mod tests {
     fn leave(dir: &TempDir, generation: u64, is_finished: bool) -> PathBuf {
         let path = generation_dir(dir.path(), generation);
         begin(&path).expect("made");
-        drop(crate::image::open_database(&path).expect("opens"));
+        drop(crate::ledger::image::open_database(&path).expect("opens"));
         if is_finished {
             finish(&path).expect("finished");
         }

@@ -8,9 +8,10 @@
 //! A member that gets a snapshot lacks the events before it, and old events are deleted. A listener
 //! that asks for them is told that some are missing.
 
+use crate::StorageError;
+use crate::format::encoding;
 use crate::history::{DATABASE, History};
-use crate::image::column_family;
-use crate::{StorageError, encoding};
+use crate::ledger::image::column_family;
 use replication_ledger::{Event, EventId, Timestamp, Version};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
