@@ -1,6 +1,6 @@
 //! Every metric of this crate. Each thread counts for itself, and adds its counts once per batch.
 
-use crate::prober::ProbeResult;
+use crate::v4::prober::ProbeResult;
 use metrics::{Counter, Histogram, counter, describe_counter, describe_gauge, describe_histogram};
 use metrics::{Unit, gauge, histogram};
 use replication_ledger::{LeasequeryDialect, LeasequeryKind};

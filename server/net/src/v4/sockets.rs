@@ -1,11 +1,11 @@
 //! The sockets of the packet path: UDP sockets, and packet sockets on the links of direct clients.
 
-use crate::direct_link::DirectLink;
-use crate::dispatch::{Outbox, ReceivedOn, Recipient};
 use crate::metrics::ThreadCounters;
-use crate::receive::{Buffer, ReceivedDatagram};
-use crate::reply_address::{Ports, ReplyAddress};
-use crate::udp::{DatagramHeaders, UdpEndpoint};
+use crate::v4::direct_link::DirectLink;
+use crate::v4::dispatch::{Outbox, ReceivedOn, Recipient};
+use crate::v4::receive::{Buffer, ReceivedDatagram};
+use crate::v4::reply_address::{Ports, ReplyAddress};
+use crate::v4::udp::{DatagramHeaders, UdpEndpoint};
 use server_rules::DropReason;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Instant;

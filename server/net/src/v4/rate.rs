@@ -15,7 +15,7 @@
 //! Two kinds of messages have other rules. DHCPDECLINEs have a second bucket per circuit, because
 //! each of them blocks an address for a day. A client beyond its rate may still request the address
 //! that it has, because the answer needs no commit ([`RateGuard::may_repeat`]). Leasequeries do not
-//! count here: see `flood.rs`.
+//! count here: see `leasequery/flood.rs`.
 //!
 //! An attacker can invent any number of clients, so the tables have a fixed size. A new bucket
 //! replaces the fullest of [`BUCKETS_PER_SET`]. The sender of that bucket may then exceed its rate
@@ -303,5 +303,4 @@ impl BucketTable {
 }
 
 #[cfg(test)]
-#[path = "rate_tests.rs"]
 mod tests;

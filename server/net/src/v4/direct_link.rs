@@ -11,10 +11,10 @@
 //! Any host on the link can send messages with false addresses. So replies leave on this link only,
 //! to `chaddr` or as a broadcast.
 
-use crate::dispatch::{Outbox, OutgoingReply, Recipient};
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, show_interface};
-use crate::receive::{Buffer, ReceivedDatagram};
+use crate::v4::dispatch::{Outbox, OutgoingReply, Recipient};
+use crate::v4::receive::{Buffer, ReceivedDatagram};
 use nix::errno::Errno;
 use parking_lot::{Mutex, RwLock};
 use server_link::frame;

@@ -1,8 +1,8 @@
 //! Updates the direct links when the interfaces of this machine change.
 
-use crate::direct_link::DirectLink;
 use crate::limits::INTERFACES_CHECK_EVERY;
-use crate::sockets::Sockets;
+use crate::v4::direct_link::DirectLink;
+use crate::v4::sockets::Sockets;
 use server_link::{InterfaceChanges, interfaces};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,6 +1,6 @@
 //! Leasequery over TCP: accepts, counts and refuses connections.
 //!
-//! One thread runs all connections, each as a task: `leasequery_connection.rs`. The thread has a
+//! One thread runs all connections, each as a task: `connection.rs`. The thread has a
 //! low priority, because DHCP clients are more urgent. `throttle.rs` pauses the answers while
 //! clients are served.
 //!
@@ -11,13 +11,13 @@
 
 use crate::backend::LeasequeryBackend;
 use crate::error::ListenError;
-use crate::leasequery_connection::{AcceptedConnection, Ending};
+use crate::leasequery::connection::{AcceptedConnection, Ending};
+use crate::leasequery::throttle::LeasequeryThrottle;
+use crate::leasequery::tls::LeasequeryTls;
 use crate::limits::{
     ACCEPT_RETRY_MAX, ACCEPT_RETRY_MIN, LEASEQUERY_BACKLOG, LEASEQUERY_IDLE_MIN,
     LEASEQUERY_NICENESS, LEASEQUERY_RECEIVE_BUFFER_LEN, LEASEQUERY_SEND_BUFFER_LEN, STOP_WAIT_MAX,
 };
-use crate::throttle::LeasequeryThrottle;
-use crate::tls::LeasequeryTls;
 use metrics::{counter, gauge};
 use parking_lot::Mutex;
 use replication_ledger::LedgerView;
@@ -398,5 +398,4 @@ fn report(ended: Result<(Ipv4Addr, Ending), tokio::task::JoinError>) {
 }
 
 #[cfg(test)]
-#[path = "leasequery_tcp_tests.rs"]
 mod tests;

@@ -4,14 +4,14 @@
 //! `transmit.rs` sends the replies that wait for them.
 
 use crate::backend::LeaseBackend;
-use crate::flood::FloodGuard;
+use crate::leasequery::flood::FloodGuard;
 use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
-use crate::prober::ProbeResult;
-use crate::rate::RateGuard;
-use crate::reply_address::{Ports, ReplyAddress, answer_address, on_link, reply_address};
-use crate::service::Service;
-use crate::sockets::{ReplyRoute, SocketId, Sockets};
+use crate::v4::prober::ProbeResult;
+use crate::v4::rate::RateGuard;
+use crate::v4::reply_address::{Ports, ReplyAddress, answer_address, on_link, reply_address};
+use crate::v4::service::Service;
+use crate::v4::sockets::{ReplyRoute, SocketId, Sockets};
 use replication_ledger::{Command, LedgerView, Octets, Settings, VpnAddress};
 use server_link::EthernetAddress;
 use server_link::LinkAddress;

@@ -5,12 +5,12 @@
 //! socket is full, the thread `dhcp-overflow` gets the replies and waits.
 
 use crate::backend::LeaseBackend;
-use crate::dispatch::{Outbox, PendingOutcome};
 use crate::limits::{STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
-use crate::receive::Dispatcher;
-use crate::service::Service;
-use crate::sockets::{SocketId, Sockets};
+use crate::v4::dispatch::{Outbox, PendingOutcome};
+use crate::v4::receive::Dispatcher;
+use crate::v4::service::Service;
+use crate::v4::sockets::{SocketId, Sockets};
 use replication_ledger::{Outcome, VpnAddress};
 use server_rules::{Answer, ClientMessage, DropReason, Offers, answer};
 use server_wire::MessageType;

@@ -2,9 +2,9 @@
 
 use crate::backend::LeaseBackend;
 use crate::limits::PROMISES_IN_FLIGHT_MAX;
-use crate::prober::Prober;
-use crate::rate::Rates;
 use crate::recent::RecentClientTable;
+use crate::v4::prober::Prober;
+use crate::v4::rate::Rates;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use replication_ledger::{LedgerView, Settings, Timestamp, VpnAddress, VpnRange};
 use server_rules::leasequery::ReplayGuard;

@@ -4,11 +4,11 @@
 //! takes several of them as one long datagram and divides it when it leaves (`UDP_SEGMENT`,
 //! `udp(7)`). That costs much less than as many datagrams.
 
-use crate::dispatch::{Outbox, OutgoingReply};
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
-use crate::sockets::ReplyRoute;
-use crate::udp::headers;
+use crate::v4::dispatch::{Outbox, OutgoingReply};
+use crate::v4::sockets::ReplyRoute;
+use crate::v4::udp::headers;
 use nix::errno::Errno;
 use nix::sys::socket::{ControlMessage, MsgFlags, SockaddrIn, sendmmsg, sendmsg};
 use server_rules::DropReason;

@@ -1,19 +1,19 @@
 //! The UDP sockets, and the start and stop of all threads of the packet path.
 
 use crate::backend::LeaseBackend;
-use crate::direct_link::DirectLink;
-use crate::dispatch::Outbox;
 use crate::error::ListenError;
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
-use crate::link_watch;
 use crate::metrics::ThreadCounters;
-use crate::prober::probe;
-use crate::receive::{Buffer, Dispatcher, ReceivedDatagram, receive};
-use crate::reply_address::Ports;
-use crate::send::send;
-use crate::service::Service;
-use crate::sockets::Sockets;
-use crate::transmit::{Transmitter, send_overflow};
+use crate::v4::direct_link::DirectLink;
+use crate::v4::dispatch::Outbox;
+use crate::v4::link_watch;
+use crate::v4::prober::probe;
+use crate::v4::receive::{Buffer, Dispatcher, ReceivedDatagram, receive};
+use crate::v4::reply_address::Ports;
+use crate::v4::send::send;
+use crate::v4::service::Service;
+use crate::v4::sockets::Sockets;
+use crate::v4::transmit::{Transmitter, send_overflow};
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, setsockopt, sockopt};
 use parking_lot::Mutex;
@@ -249,5 +249,4 @@ impl UdpEndpoint {
 }
 
 #[cfg(test)]
-#[path = "udp_tests.rs"]
 mod tests;

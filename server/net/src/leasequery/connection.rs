@@ -5,13 +5,13 @@
 //! run.
 
 use crate::backend::LeasequeryBackend;
-use crate::leasequery_tcp::ConnectionSlot;
+use crate::leasequery::tcp::ConnectionSlot;
+use crate::leasequery::tls::{HANDSHAKE_RECORD, LeasequeryTls, MaybeTlsStream, OutgoingOctets};
 use crate::limits::{
     CLOSE_INPUT_LEN_MAX, CLOSE_TIMEOUT, HANDSHAKE_TIMEOUT, LEASEQUERY_CHUNK_LEN,
     LEASEQUERY_INPUT_LEN,
 };
 use crate::metrics::count_leasequeries;
-use crate::tls::{HANDSHAKE_RECORD, LeasequeryTls, MaybeTlsStream, OutgoingOctets};
 use replication_ledger::{LeasequeryDialect, LedgerView, PastUnreadable};
 use server_rules::leasequery::{
     CallTime, CloseReason, Connected, LeasequeryConnection, LeasequerySource, Next, TlsOffer,

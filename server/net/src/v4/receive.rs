@@ -1,13 +1,13 @@
 //! The loop of a receiving thread.
 
 use crate::backend::LeaseBackend;
-use crate::dispatch::{BatchOutput, Datagram, dispatch};
 use crate::limits::{BATCH_LEN_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
-use crate::service::Service;
-use crate::sockets::{SocketId, Sockets};
-use crate::transmit::{Completed, Transmitter, transmit};
-use crate::udp;
+use crate::v4::dispatch::{BatchOutput, Datagram, dispatch};
+use crate::v4::service::Service;
+use crate::v4::sockets::{SocketId, Sockets};
+use crate::v4::transmit::{Completed, Transmitter, transmit};
+use crate::v4::udp;
 use parking_lot::Mutex;
 use std::net::SocketAddrV4;
 use std::ops::Range;

@@ -4,9 +4,9 @@
 use super::*;
 use crate::backend::OnOutcomes;
 use crate::limits::REQUEST_LEN_MAX;
-use crate::service::OfferTable;
-use crate::sockets::{ReplyRoute, SocketId};
-use crate::transmit::Overflow;
+use crate::v4::service::OfferTable;
+use crate::v4::sockets::{ReplyRoute, SocketId};
+use crate::v4::transmit::Overflow;
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{
     AddressRange, AuthenticationProtocol, Batch, Command, HardwareAddress, LeasequerySecret,

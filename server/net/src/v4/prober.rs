@@ -7,12 +7,12 @@
 //! If the system permits no ICMP socket, offers are sent without a probe.
 
 use crate::backend::LeaseBackend;
-use crate::dispatch::{BatchOutput, Datagram, with_context};
-use crate::echo;
 use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, count_probe};
-use crate::receive::{Dispatcher, serve_batch};
-use crate::sockets::SocketId;
+use crate::v4::dispatch::{BatchOutput, Datagram, with_context};
+use crate::v4::echo;
+use crate::v4::receive::{Dispatcher, serve_batch};
+use crate::v4::sockets::SocketId;
 use nix::errno::Errno;
 use nix::sys::socket::sockopt::ReceiveTimeout;
 use nix::sys::socket::{SockaddrIn, recvfrom, setsockopt};

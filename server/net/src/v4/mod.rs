@@ -1,0 +1,15 @@
+//! The DHCPv4 packet path: sockets, receive, dispatch, transmit, direct links and ICMP probes.
+
+mod direct_link;
+mod dispatch;
+mod echo;
+mod link_watch;
+pub(crate) mod prober;
+pub(crate) mod rate;
+mod receive;
+mod reply_address;
+mod send;
+pub(crate) mod service;
+mod sockets;
+mod transmit;
+pub(crate) mod udp;
