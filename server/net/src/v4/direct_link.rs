@@ -13,7 +13,7 @@
 
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, show_interface};
-use crate::v4::dispatch::{Outbox, OutgoingReply, Recipient};
+use crate::v4::outbox::{Outbox, OutgoingReply, Recipient};
 use crate::v4::receive::{Buffer, ReceivedDatagram};
 use nix::errno::Errno;
 use parking_lot::{Mutex, RwLock};

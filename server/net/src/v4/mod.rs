@@ -4,6 +4,7 @@ mod direct_link;
 mod dispatch;
 mod echo;
 mod link_watch;
+mod outbox;
 pub(crate) mod prober;
 pub(crate) mod rate;
 mod receive;

@@ -9,8 +9,9 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, count_probe};
-use crate::v4::dispatch::{BatchOutput, Datagram, with_context};
+use crate::v4::dispatch::{BatchOutput, with_context};
 use crate::v4::echo;
+use crate::v4::outbox::Datagram;
 use crate::v4::receive::{Dispatcher, serve_batch};
 use crate::v4::sockets::SocketId;
 use nix::errno::Errno;

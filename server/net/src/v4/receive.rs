@@ -3,7 +3,8 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{BATCH_LEN_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
-use crate::v4::dispatch::{BatchOutput, Datagram, dispatch};
+use crate::v4::dispatch::{BatchOutput, dispatch};
+use crate::v4::outbox::Datagram;
 use crate::v4::service::Service;
 use crate::v4::sockets::{SocketId, Sockets};
 use crate::v4::transmit::{Completed, Transmitter, transmit};

@@ -6,7 +6,7 @@
 
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
-use crate::v4::dispatch::{Outbox, OutgoingReply};
+use crate::v4::outbox::{Outbox, OutgoingReply};
 use crate::v4::sockets::ReplyRoute;
 use crate::v4::udp::headers;
 use nix::errno::Errno;

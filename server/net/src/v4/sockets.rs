@@ -2,7 +2,8 @@
 
 use crate::metrics::ThreadCounters;
 use crate::v4::direct_link::DirectLink;
-use crate::v4::dispatch::{Outbox, ReceivedOn, Recipient};
+use crate::v4::dispatch::ReceivedOn;
+use crate::v4::outbox::{Outbox, Recipient};
 use crate::v4::receive::{Buffer, ReceivedDatagram};
 use crate::v4::reply_address::{Ports, ReplyAddress};
 use crate::v4::udp::{DatagramHeaders, UdpEndpoint};

@@ -7,7 +7,8 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
-use crate::v4::dispatch::{Outbox, PendingOutcome};
+use crate::v4::dispatch::PendingOutcome;
+use crate::v4::outbox::Outbox;
 use crate::v4::receive::Dispatcher;
 use crate::v4::service::Service;
 use crate::v4::sockets::{SocketId, Sockets};
