@@ -200,7 +200,6 @@ mod tests {
     use super::*;
     use crate::LedgerStore;
     use crate::ledger::store::tests::{bind, entry, open, preamble, reopen_when_free};
-    use replication_ledger::LedgerView;
     use tempfile::TempDir;
 
     /// Returns a data directory with one binding, in the generation after so many snapshots.
