@@ -2,17 +2,20 @@
 # isc.sh: an ISC dhcpd, or two as a failover pair, in the lab. It syncs its lease file before each
 # ACK, as Debian ships it.
 #
-# Verbs: see driver.sh. Settings: MODE=single|failover; LEASE=7200 (seconds); LAST=10.19.255.255
-# (the first address is 10.16.1.0); POOL=2048, addresses a pool: dhcpd walks the lists of a pool
-# lease by lease, so that one large pool makes it crawl and many small ones show its best.
+# Verbs: see driver.sh. Settings: MODE=single|failover; LEASE=7200 (seconds); LAST=10.19.255.255,
+# or 10.16.255.255 for a pair (the first address is 10.16.1.0); POOL=2048, addresses a pool: dhcpd
+# walks the lists of a pool lease by lease, so that one large pool makes it crawl and many small ones
+# show its best.
 set -euo pipefail
 # Readiness is read from the lease file, which is long.
 PAUSE=${PAUSE:-0.5}
-# A new pair shares out its addresses one by one, each with a sync.
+# A new pair balances its pools address by address.
 READY_SECONDS=${READY_SECONDS:-300}
 # shellcheck source=driver.sh
 . "$(dirname "$0")/driver.sh"
-MODE=${MODE:-single} LAST=${LAST:-10.19.255.255} POOL=${POOL:-2048}
+MODE=${MODE:-single} POOL=${POOL:-2048}
+if [ "$MODE" = single ]; then LAST=${LAST:-10.19.255.255}; else LAST=${LAST:-10.16.255.255}; fi
+unsynced=false
 
 names() { if [ "$MODE" = single ]; then echo server1; else echo server1 server2; fi; }
 
@@ -62,6 +65,7 @@ allow leasequery;
 default-lease-time $LEASE;
 max-lease-time $LEASE;
 dhcp-cache-threshold 0;
+dont-use-fsync $unsynced;
 $(failover "$1")
 subnet 192.0.2.0 netmask 255.255.255.0 { }
 subnet 10.16.0.0 netmask 255.240.0.0 {
@@ -83,11 +87,27 @@ is_ready() {
   local name
   for name in $(names); do
     inside "$name" ss -uln | grep -q ':67 ' || return 1
-    [ "$MODE" = single ] || [ "$(state_of "$name")" = normal ] || return 1
+    [ "$MODE" != single ] || continue
+    # After a restart, the lease file still has the state of the previous process.
+    inside "$name" ss -Htn state established | grep -q ':647\b' || return 1
+    [ "$(state_of "$name")" = normal ] || return 1
   done
-  # "normal" comes before the pair has shared out its free addresses; nothing tells when it has.
-  [ "$MODE" = single ] || [ -e "$STATE/balanced" ] || sleep 12
-  touch "$STATE/balanced"
+}
+
+# A new pair reports "normal" before it has balanced its pools, and with a sync for each address that
+# takes minutes. So it runs without syncs until its lease files stop growing, and is then restarted.
+form() {
+  [ "$MODE" = failover ] || return 0
+  local before sizes=
+  wait_ready
+  until [ "${before-none}" = "$sizes" ]; do
+    before=$sizes
+    sleep 1
+    sizes=$(stat -c %s "$STATE"/server[12]/leases)
+  done
+  stop_all
+  unsynced=false
+  start_all
 }
 
 leases() {
@@ -100,5 +120,5 @@ leases() {
     END { for (address in held) print address, held[address] }' "$STATE/$1/leases"
 }
 
-if [ "${1:-}" = fresh ]; then rm -f "$STATE/balanced"; fi
+if [ "${1:-}" = fresh ] && [ "$MODE" = failover ]; then unsynced=true; fi
 drive "$@"
