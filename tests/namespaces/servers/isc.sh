@@ -53,6 +53,12 @@ pools() {
     }'
 }
 
+# If both servers of a pair try to connect before the other listens, they try again only after 90 s.
+wait_for_primary() {
+  local end=$((SECONDS + 30))
+  until inside server1 ss -Htln | grep -q ':647\b' || [ $SECONDS -ge $end ]; do sleep 0.1; done
+}
+
 launch() {
   local folder=$STATE/$1
   # dhcp-cache-threshold 0: every renewal is written, as every renewal of ours is.
@@ -74,6 +80,7 @@ $(pools)
 }
 CONF
   touch "$folder/leases"
+  [ "$1" != server2 ] || wait_for_primary
   exec ip netns exec "$LAB-$1" dhcpd -f -4 -q -cf "$folder/dhcpd.conf" -lf "$folder/leases" \
     -pf "$folder/pid" eth0
 }
