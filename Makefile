@@ -12,7 +12,9 @@ CARGO := $(WITH_ROCKSDB) cargo
 
 DEMO_OPTIONS ?=
 PACKAGES ?= target/packages
-BENCH_OPTIONS ?= --goals --page docs/develop/performance.md
+BENCH_OPTIONS ?= --page docs/develop/performance.md
+# A commit that `make bench` measures in the same turns; none: no comparison.
+BASELINE ?=
 SCHEMATHESIS_OPTIONS ?=
 # How far `make simulate` goes, and from which seed on.
 SIMULATE_STEPS ?= 40000000
@@ -53,8 +55,8 @@ help:
 	@echo "make console  uses the console in Chromium as people do (CONSOLE_PICTURES=... is a folder for"
 	@echo "             pictures of all screens)"
 	@echo "make audit   known weaknesses of our dependencies; needs github.com"
-	@echo "make bench   measures our goals for speed beside ISC Kea and an earlier commit; needs root, and"
-	@echo "             half an hour (BENCH_OPTIONS=... measures something else; --help shows what)"
+	@echo "make bench   measures speed beside ISC Kea and dhcpd, and writes docs/develop/performance.md; needs"
+	@echo "             root (BASELINE=COMMIT compares with that commit; BENCH_OPTIONS=--help lists other parts)"
 	@echo "make lint    formatting, clippy, and the linters of other languages, read-only"
 	@echo "make fix     format, and let clippy mend what it can"
 	@echo "make shell   a shell in which plain cargo uses the same RocksDB and target folder as make"
@@ -113,7 +115,7 @@ audit: toolchain
 	tests/run.sh audit
 
 bench: toolchain
-	tests/bench/run.sh $(BENCH_OPTIONS)
+	BASELINE='$(BASELINE)' tests/bench/run.sh $(BENCH_OPTIONS)
 
 lint: toolchain
 	$(WITH_ROCKSDB) tests/run.sh lint

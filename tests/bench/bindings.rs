@@ -1,6 +1,7 @@
 //! Measures servers with many bindings: the time to load them, their memory and disk space, and the
 //! time until the server is ready again after it was stopped or killed.
 
+use std::fmt::Write;
 use std::fs;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -10,9 +11,11 @@ use serde_json::Value;
 use tests::process::resident_octets;
 
 use crate::case::{Case, Lab, RunningCase};
+use crate::leasequery;
 use crate::measure::RELAY;
+use crate::report::thousands;
 
-/// The longest time for loading. If a server is slower, it has fewer bindings when it is measured.
+/// The longest time for loading.
 const LOAD_LIMIT: &str = "15m";
 /// The disk is at rest if a server writes less than `REST_OCTETS` in this time.
 const REST: Duration = Duration::from_secs(3);
@@ -28,7 +31,7 @@ pools = ["10.16.1.0-10.111.255.255"]
 options = { routers = ["10.16.0.1"] }
 
 [leasequery]
-permitted = ["10.16.0.0/12", "192.0.2.0/24"]
+permitted = ["10.16.0.2/32", "192.0.2.0/24"]
 "#;
 
 /// Writes a network.toml with more than six million addresses and these further lines, and returns
@@ -42,16 +45,18 @@ pub(crate) fn large_network(lab: &Lab, more: &str) -> Result<String> {
 /// The results with many bindings.
 pub(crate) struct Loaded {
     pub(crate) case: &'static str,
-    pub(crate) bindings: u64,
-    pub(crate) seconds: f64,
+    bindings: u64,
+    seconds: f64,
     /// The name and the resident octets of each process.
     pub(crate) resident: Vec<(String, u64)>,
     /// The time from the start of a killed server until all servers are ready.
     pub(crate) killed: Duration,
     /// Resident octets of the restarted server.
-    pub(crate) resident_after: u64,
+    resident_after: u64,
     /// The same time for a server that was stopped.
     pub(crate) stopped: Duration,
+    /// Addresses per second in the answer to a bulk leasequery for everything. Only ours has one.
+    pub(crate) bulk_rate: Option<f64>,
 }
 
 /// Gives an address to so many clients. `more` are further arguments of the generator. Returns the
@@ -77,10 +82,14 @@ pub(crate) fn fill(
     serde_json::from_slice(&output.stdout).context("the summary")
 }
 
-/// Loads so many bindings, then kills the first server, and later stops it.
-pub(crate) fn load(lab: &Lab, case: &Case, bindings: u32) -> Result<Loaded> {
+/// Loads so many bindings, then kills the first server, and later stops it. At last it is asked for
+/// all bindings so many times, which also shows that it still has them.
+pub(crate) fn load(lab: &Lab, case: &Case, bindings: u32, queries: u32) -> Result<Loaded> {
     let running = lab.start(case)?;
     let summary = fill(lab, case, &running, bindings, &[])?;
+    let done = u32::try_from(summary["done"].as_u64().unwrap_or(0))?;
+    // The generator may end before its last clients have retransmitted.
+    ensure!(done >= bindings - bindings / 1000, "only {done} of {bindings} clients got an address");
     let resident = resident(&running)?;
     let (first, _) = resident.first().cloned().context("no process")?;
     let killed = restart(lab, case, "kill", &first)?;
@@ -89,9 +98,11 @@ pub(crate) fn load(lab: &Lab, case: &Case, bindings: u32) -> Result<Loaded> {
         .find(|(name, _)| *name == first)
         .map_or(0, |(_, octets)| octets);
     let stopped = restart(lab, case, "end", &first)?;
+    let bulk_rate = case.is_ours().then(|| leasequery::read_all(lab, &running, done, queries));
     Ok(Loaded {
         case: case.name,
-        bindings: summary["done"].as_u64().unwrap_or(0),
+        bulk_rate: bulk_rate.transpose()?.as_ref().map(leasequery::per_second),
+        bindings: done.into(),
         seconds: summary["seconds"].as_f64().unwrap_or(0.0),
         resident,
         killed,
@@ -117,13 +128,15 @@ fn resident(running: &RunningCase<'_>) -> Result<Vec<(String, u64)>> {
 
 /// The results with more bindings than the usual network has addresses.
 pub(crate) struct LoadedMore {
-    pub(crate) bindings: u64,
-    pub(crate) seconds: f64,
-    pub(crate) resident: u64,
+    case: &'static str,
+    one_mac: bool,
+    bindings: u64,
+    seconds: f64,
+    resident: u64,
     /// The octets that the server wrote to its disk until it was at rest.
-    pub(crate) written: u64,
+    written: u64,
     /// The longest time for applying a batch of log entries.
-    pub(crate) longest_apply: Duration,
+    longest_apply: Duration,
 }
 
 /// Loads so many bindings into a member of ours. With `one_mac`, all clients have the same hardware
@@ -147,6 +160,8 @@ pub(crate) fn load_more(
     let resident = resident_octets(id)?;
     let longest = lab.metric(case, &name, "leasehold_apply_longest_seconds", &[])?;
     Ok(LoadedMore {
+        case: case.name,
+        one_mac,
         bindings: done,
         seconds: summary["seconds"].as_f64().unwrap_or(0.0),
         resident,
@@ -174,4 +189,58 @@ fn written(id: u32) -> Result<u64> {
     let text = fs::read_to_string(format!("/proc/{id}/io")).context("no such process")?;
     let line = text.lines().find_map(|line| line.strip_prefix("write_bytes:"));
     line.and_then(|octets| octets.trim().parse().ok()).context("no write_bytes")
+}
+
+/// Writes the table of the part `bindings`.
+pub(crate) fn table(out: &mut String, loaded: &[Loaded]) {
+    // Writing to a String does not fail.
+    let _ = writeln!(
+        out,
+        "### Many leases: memory and start time\n\n\
+         | server | leases | loaded in s | resident MiB | ready after SIGKILL in s | \
+         resident MiB then | ready after a clean stop in s |\n|---|---:|---:|---|---:|---:|---:|"
+    );
+    for each in loaded {
+        let resident: Vec<String> =
+            each.resident.iter().map(|(name, bytes)| format!("{name} {}", bytes >> 20)).collect();
+        let _ = writeln!(
+            out,
+            "| {} | {} | {:.0} | {} | {:.1} | {} | {:.1} |",
+            each.case,
+            thousands(each.bindings as f64),
+            each.seconds,
+            resident.join(", "),
+            each.killed.as_secs_f64(),
+            each.resident_after >> 20,
+            each.stopped.as_secs_f64(),
+        );
+    }
+    let _ = writeln!(out);
+}
+
+/// Writes the table of the part `growth`.
+pub(crate) fn growth_table<'a>(out: &mut String, loaded: impl Iterator<Item = &'a LoadedMore>) {
+    let _ = writeln!(
+        out,
+        "### Growth with the number of leases\n\n\
+         | server | leases | new clients per second | resident MiB | resident bytes per lease | \
+         bytes written per lease, with compaction | longest `apply` ms |\n\
+         |---|---:|---:|---:|---:|---:|---:|"
+    );
+    for each in loaded {
+        let leases = each.bindings as f64;
+        let _ = writeln!(
+            out,
+            "| {} | {}{} | {} | {} | {} | {} | {:.1} |",
+            each.case,
+            thousands(leases),
+            if each.one_mac { ", all with one MAC" } else { "" },
+            thousands(leases / each.seconds),
+            each.resident >> 20,
+            thousands(each.resident as f64 / leases),
+            thousands(each.written as f64 / leases),
+            each.longest_apply.as_secs_f64() * 1e3,
+        );
+    }
+    let _ = writeln!(out);
 }

@@ -1,7 +1,6 @@
 //! The servers that are measured, and the network namespaces in which they run.
 //!
-//! A script in `tests/namespaces/servers` configures, starts and stops each kind of server. The
-//! earlier commit of ours is started by the script of its own time.
+//! A script in `tests/namespaces/servers` configures, starts and stops each kind of server.
 
 use std::fs;
 use std::net::SocketAddr;
@@ -18,16 +17,19 @@ use crate::measure::Measure;
 pub(crate) const SINGLE: &str = "leasehold-single";
 pub(crate) const PAIR: &str = "leasehold-pair";
 pub(crate) const WITNESS: &str = "leasehold-pair-witness";
-pub(crate) const OLD_SINGLE: &str = "old-single";
-pub(crate) const OLD_PAIR: &str = "old-pair";
 pub(crate) const KEA: &str = "kea-single";
 pub(crate) const KEA_PAIR: &str = "kea-hot-standby";
 pub(crate) const KEA3: &str = "kea3-single";
+pub(crate) const ISC: &str = "isc-single";
+pub(crate) const ISC_PAIR: &str = "isc-failover";
 pub(crate) const NULL_SERVER: &str = "null-server";
 
 /// A server or a group of servers.
+#[derive(Clone, Copy)]
 pub(crate) struct Case {
     pub(crate) name: &'static str,
+    /// The heading of its column in the overview.
+    pub(crate) title: &'static str,
     /// The script, without its folder and ending.
     driver: &'static str,
     /// The script's setting `MODE`.
@@ -39,9 +41,10 @@ pub(crate) struct Case {
     pub(crate) leasequery: bool,
 }
 
-const CASES: [Case; 11] = [
+pub(crate) const ALL: [Case; 9] = [
     Case {
         name: SINGLE,
+        title: "Leasehold, single",
         driver: "leasehold",
         mode: "single",
         durability: "synced",
@@ -50,6 +53,7 @@ const CASES: [Case; 11] = [
     },
     Case {
         name: PAIR,
+        title: "Leasehold, pair",
         driver: "leasehold",
         mode: "pair",
         durability: "synced on both",
@@ -58,6 +62,7 @@ const CASES: [Case; 11] = [
     },
     Case {
         name: WITNESS,
+        title: "Leasehold, pair and witness",
         driver: "leasehold",
         mode: "witness",
         durability: "synced on two of three",
@@ -65,23 +70,8 @@ const CASES: [Case; 11] = [
         leasequery: true,
     },
     Case {
-        name: OLD_SINGLE,
-        driver: OLD,
-        mode: "single",
-        durability: "synced",
-        all_answer: false,
-        leasequery: true,
-    },
-    Case {
-        name: OLD_PAIR,
-        driver: OLD,
-        mode: "pair",
-        durability: "synced on both",
-        all_answer: true,
-        leasequery: true,
-    },
-    Case {
         name: KEA,
+        title: "Kea, single",
         driver: "kea",
         mode: "single",
         durability: "written, not synced",
@@ -90,6 +80,7 @@ const CASES: [Case; 11] = [
     },
     Case {
         name: KEA_PAIR,
+        title: "Kea, hot standby",
         driver: "kea",
         mode: "hot-standby",
         durability: "written on both, not synced",
@@ -98,6 +89,7 @@ const CASES: [Case; 11] = [
     },
     Case {
         name: KEA3,
+        title: "Kea 3, single",
         driver: "kea3",
         mode: "single",
         durability: "written, not synced",
@@ -105,7 +97,8 @@ const CASES: [Case; 11] = [
         leasequery: true,
     },
     Case {
-        name: "isc-single",
+        name: ISC,
+        title: "dhcpd, single",
         driver: "isc",
         mode: "single",
         durability: "synced",
@@ -113,25 +106,34 @@ const CASES: [Case; 11] = [
         leasequery: true,
     },
     Case {
-        name: "isc-failover",
+        name: ISC_PAIR,
+        title: "dhcpd, failover",
         driver: "isc",
         mode: "failover",
-        durability: "synced on one, the other later",
+        durability: "synced on one",
         all_answer: true,
         leasequery: true,
     },
     Case {
         name: NULL_SERVER,
+        title: "Null server",
         driver: "null",
         mode: "",
-        durability: "nothing: it forgets",
+        durability: "not stored",
         all_answer: false,
         leasequery: true,
     },
 ];
 
-/// The `driver` of the earlier commit.
-const OLD: &str = "old";
+/// The `driver` of a baseline: the script of our server, with another program.
+const BASELINE: &str = "baseline";
+
+/// Who may send leasequeries, as in network.toml: the generator, and the servers' own link.
+const REQUESTORS: &str = r#""10.16.0.2/32", "192.0.2.0/24""#;
+
+pub(crate) fn names() -> impl Iterator<Item = &'static str> {
+    ALL.iter().map(|case| case.name)
+}
 
 impl Case {
     /// True if the server can do this.
@@ -142,6 +144,26 @@ impl Case {
     /// True for the present program of ours.
     pub(crate) fn is_ours(&self) -> bool {
         self.driver == "leasehold"
+    }
+
+    /// True if it goes on when one of its servers fails.
+    pub(crate) fn is_group(&self) -> bool {
+        self.is_real() && self.mode != "single"
+    }
+
+    /// The same case with the program in `BASELINE_BIN`, if it is one of ours.
+    pub(crate) fn baseline(&self) -> Option<Case> {
+        let name = match self.name {
+            SINGLE => "baseline-single",
+            PAIR => "baseline-pair",
+            WITNESS => "baseline-pair-witness",
+            _ => return None,
+        };
+        Some(Case { name, driver: BASELINE, ..*self })
+    }
+
+    pub(crate) fn is_baseline(&self) -> bool {
+        self.driver == BASELINE
     }
 
     /// True if it stores leases. The null server does not.
@@ -169,47 +191,17 @@ impl Case {
         Case { name, ..*self }
     }
 
-    /// Returns why this server cannot be measured here.
-    fn missing(&self, lab: &Lab) -> Option<&'static str> {
+    /// Returns an error if this server is not installed.
+    pub(crate) fn check(&self, lab: &Lab) -> Result<()> {
         let (is_there, reason) = match self.driver {
             "leasehold" => (lab.leasehold.is_file(), "leasehold is missing"),
             "null" => (lab.load.is_file(), "leasehold-load is missing"),
             "kea" => (on_path("kea-dhcp4"), "kea-dhcp4 is missing"),
             "kea3" => (lab.has_kea3(), "Kea 3 is missing; tests/namespaces/kea3.sh installs it"),
-            OLD => (
-                lab.old.as_ref().is_some_and(|old| old.program.is_file()),
-                "commit 9961a72 is not built; it must be in the history of this clone",
-            ),
             _ => (on_path("dhcpd"), "dhcpd is missing"),
         };
-        (!is_there).then_some(reason)
-    }
-}
-
-/// Returns every case that can be measured here, and the names of the others with what is missing.
-pub(crate) fn all(lab: &Lab) -> Result<(Vec<Case>, Vec<Absent>)> {
-    let (mut cases, mut absent) = (Vec::new(), Vec::new());
-    for case in CASES {
-        match case.missing(lab) {
-            None => cases.push(case),
-            Some(reason) => absent.push(Absent { name: case.name, reason: reason.to_owned() }),
-        }
-    }
-    ensure!(!cases.is_empty(), "no server to measure is installed");
-    Ok((cases, absent))
-}
-
-/// Something that was not measured.
-pub(crate) struct Absent {
-    pub(crate) name: &'static str,
-    pub(crate) reason: String,
-}
-
-impl Absent {
-    /// Prints why a measurement has failed, and returns the reason.
-    pub(crate) fn failed(name: &'static str, error: &anyhow::Error) -> Absent {
-        eprintln!("leasehold-bench: {name}: {error:#}");
-        Absent { name, reason: format!("{error:#}") }
+        ensure!(is_there, reason);
+        Ok(())
     }
 }
 
@@ -227,21 +219,7 @@ pub(crate) struct Lab {
     leasehold: PathBuf,
     load: PathBuf,
     relay: PathBuf,
-    old: Option<OldCommit>,
-}
-
-/// The earlier commit of ours.
-struct OldCommit {
-    program: PathBuf,
-    /// The folder of its source, where the script is that configures it.
-    source: PathBuf,
-}
-
-impl OldCommit {
-    fn from_environment() -> Option<Self> {
-        let source = PathBuf::from(std::env::var_os("OLD_SOURCE")?);
-        Some(OldCommit { program: std::env::var_os("OLD_BIN")?.into(), source })
-    }
+    baseline: Option<PathBuf>,
 }
 
 impl Lab {
@@ -270,7 +248,7 @@ impl Lab {
             load: folder.join("leasehold-load"),
             relay: std::env::var_os("RELAY_BIN")
                 .map_or_else(|| folder.join("leasehold-relay"), PathBuf::from),
-            old: OldCommit::from_environment(),
+            baseline: std::env::var_os("BASELINE_BIN").map(PathBuf::from),
         };
         fs::create_dir_all(state).with_context(|| format!("cannot make {}", state.display()))?;
         lab.script("up")?;
@@ -285,6 +263,10 @@ impl Lab {
     /// Our relay agent's program.
     pub(crate) fn relay(&self) -> &Path {
         &self.relay
+    }
+
+    pub(crate) fn has_baseline(&self) -> bool {
+        self.baseline.is_some()
     }
 
     fn has_kea3(&self) -> bool {
@@ -312,13 +294,11 @@ impl Lab {
     }
 
     fn driver(&self, case: &Case, arguments: &[&str]) -> Command {
-        let (script, program) = match &self.old {
-            Some(old) if case.driver == OLD => {
-                (old.source.join("tests/namespaces/servers/leasehold.sh"), &old.program)
-            }
-            _ => (self.scripts.join(format!("servers/{}.sh", case.driver)), &self.leasehold),
+        let (script, program) = match &self.baseline {
+            Some(baseline) if case.is_baseline() => ("leasehold", baseline),
+            _ => (case.driver, &self.leasehold),
         };
-        let mut command = Command::new(script);
+        let mut command = Command::new(self.scripts.join(format!("servers/{script}.sh")));
         command
             .args(arguments)
             .env("LAB", &self.name)
@@ -326,6 +306,7 @@ impl Lab {
             .env("MODE", case.mode)
             .env("LEASEHOLD_BIN", program)
             .env("LOAD_BIN", &self.load)
+            .env("PERMITTED", REQUESTORS)
             .stdin(Stdio::null());
         command
     }

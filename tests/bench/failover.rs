@@ -5,8 +5,7 @@
 //! messages after 4, 8 and 16 s (RFC 2131 section 4.1). During the load, one server fails.
 //!
 //! The gap and the seconds with too few answers depend on the server. The longest wait also depends
-//! on the clients, because each repeats its message only after 4 s. The goals are in
-//! docs/develop/performance.md.
+//! on the clients, because each repeats its message only after 4 s.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -15,19 +14,17 @@ use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use ::tests::load::{Ack, AckKind, read_acks, service_gap};
 use anyhow::{Context, Result, ensure};
-use serde::Serialize;
 use serde_json::Value;
-use tests::load::{Ack, AckKind, read_acks, service_gap};
 
 use crate::case::{Case, Lab, RunningCase};
 use crate::measure::RELAY;
 
 /// The number of new clients in a second.
 const RATE: u64 = 200;
-/// The duration of the load before the fault, and after it.
-const BEFORE: Duration = Duration::from_secs(10);
-const AFTER: Duration = Duration::from_secs(40);
+/// The duration of the load before the fault.
+const BEFORE: Duration = Duration::from_secs(5);
 /// A gap between DHCPACKs is an effect of the fault if it starts at most so long before or after
 /// it.
 const NEAR: Duration = Duration::from_millis(500);
@@ -51,52 +48,76 @@ pub(crate) enum Hit {
 pub(crate) const HITS: [Hit; 3] = [Hit::Kill, Hit::Stop, Hit::Cut];
 
 impl Hit {
-    fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Hit::Kill => "SIGKILL",
             Hit::Stop => "SIGSTOP",
-            Hit::Cut => "cable out",
+            Hit::Cut => "link down",
+        }
+    }
+
+    pub(crate) fn title(self) -> &'static str {
+        match self {
+            Hit::Kill => "One server is killed",
+            Hit::Stop => "One server hangs",
+            Hit::Cut => "One server loses its link",
         }
     }
 }
 
+/// How long the clients go on after the fault.
+#[derive(Clone, Copy)]
+pub(crate) struct Timing {
+    /// New clients come for this time.
+    after: Duration,
+    /// Then those without an address go on retransmitting for at most this time.
+    linger: Duration,
+}
+
+impl Timing {
+    /// Enough for the figures about the servers, but not for the waits of single clients.
+    pub(crate) fn short(after: Duration) -> Self {
+        Timing { after, linger: Duration::ZERO }
+    }
+
+    pub(crate) fn until_all_are_served(after: Duration) -> Self {
+        Timing { after, linger: Duration::from_secs(30) }
+    }
+}
+
 /// The result of one fault.
-#[derive(Serialize)]
 pub(crate) struct Outcome {
-    case: &'static str,
-    hit: &'static str,
-    victim: String,
-    /// The longest time without any DHCPACK that starts near the fault.
-    gap_s: f64,
+    pub(crate) case: &'static str,
+    pub(crate) hit: Hit,
+    /// The longest time without any DHCPACK that starts near the fault. `None` if it did not end.
+    pub(crate) gap: Option<Duration>,
     /// The time from the fault until every second is fully served for [`STEADY`].
-    restored_s: Option<f64>,
+    pub(crate) restored: Option<Duration>,
     /// The time after the fault in which less than half of the rate was served.
     below_half_s: f64,
     /// The number of DHCPACKs in the worst second after the fault.
     worst_second: usize,
-    /// The time from a client's first message to its DHCPACK.
-    wait_p99_ms: f64,
+    /// The longest time from a client's first message to its DHCPACK.
     wait_max_ms: f64,
     unserved: u64,
     /// The number of addresses that were promised to two clients.
-    duplicates: u64,
+    pub(crate) duplicates: u64,
     /// The number of leases with a DHCPACK before the fault, and how many of them no remaining
     /// server has.
-    acked_before: usize,
-    lost: usize,
+    pub(crate) acked_before: usize,
+    pub(crate) lost: usize,
 }
 
 /// Starts a case without any lease, and lets one fault happen under load.
-pub(crate) fn strike(lab: &Lab, case: &Case, hit: Hit) -> Result<Outcome> {
+pub(crate) fn strike(lab: &Lab, case: &Case, hit: Hit, timing: Timing) -> Result<Outcome> {
     let running = lab.start(case)?;
     let acks_path = running.file("failover-acks");
     let mut command = lab.generator();
     command.args(["run", "--relay", RELAY, "--to", "all", "--retransmit", "rfc"]);
-    command.args(["--rate", &RATE.to_string(), "--outstanding", "60000", "--linger", "30s"]);
-    command
-        .args(["--duration", &format!("{}s", (BEFORE + AFTER).as_secs())])
-        .arg("--acks")
-        .arg(&acks_path);
+    command.args(["--rate", &RATE.to_string(), "--outstanding", "60000"]);
+    command.args(["--duration", &format!("{}ms", (BEFORE + timing.after).as_millis())]);
+    command.args(["--linger", &format!("{}ms", timing.linger.as_millis())]);
+    command.arg("--acks").arg(&acks_path);
     for target in running.targets()? {
         command.args(["--server", &target]);
     }
@@ -118,30 +139,42 @@ pub(crate) fn strike(lab: &Lab, case: &Case, hit: Hit) -> Result<Outcome> {
     let acks: Vec<Ack> =
         read_acks(&acks_path)?.into_iter().filter(|ack| ack.kind == AckKind::Dora).collect();
     let before: Vec<&Ack> = acks.iter().filter(|ack| ack.wall_us < at_us).collect();
+    ensure!(!before.is_empty(), "no client was served before the fault");
     let held = holders(&held?);
     let after: Vec<Duration> = acks
         .iter()
         .filter_map(|ack| ack.wall_us.checked_sub(at_us).map(Duration::from_micros))
         .collect();
-    let seconds = seconds(&after);
+    let seconds = seconds(&after, timing.after);
     let short =
         |part: f64| move |(_, count): &&(Duration, usize)| (*count as f64) < part * RATE as f64;
-    let number = |value: &Value| value.as_f64().unwrap_or(f64::NAN);
+    let gap = gap(&acks, at_us);
+    eprintln!("{:24} {:20} {:>11}", case.name, hit.name(), time_text(gap));
     Ok(Outcome {
         case: case.name,
-        hit: hit.name(),
-        gap_s: service_gap(&acks, at_us, NEAR).map_or(f64::NAN, |gap| gap.as_secs_f64()),
-        restored_s: restored(&seconds).map(|from| from.as_secs_f64()),
+        hit,
+        gap,
+        // A second that begins in the gap may be full, because waiting clients are served late in it.
+        restored: restored(&seconds).map(|from| from.max(gap.unwrap_or_default())),
         below_half_s: seconds.iter().filter(short(HALF)).count() as f64 * STEP.as_secs_f64(),
         worst_second: seconds.iter().map(|(_, count)| *count).min().unwrap_or(0),
-        wait_p99_ms: number(&summary["dora"]["p99_ms"]),
-        wait_max_ms: number(&summary["worst_wait_ms"]),
+        wait_max_ms: summary["worst_wait_ms"].as_f64().unwrap_or(f64::NAN),
         unserved: summary["unfinished"].as_u64().unwrap_or(0),
         duplicates: summary["duplicates"].as_u64().unwrap_or(0),
         acked_before: before.len(),
         lost: before.iter().filter(|ack| held.get(&ack.address) != Some(&mac_text(ack))).count(),
-        victim,
     })
+}
+
+/// Returns the gap in the DHCPACKs that the fault has caused, or `None` if they did not resume.
+fn gap(acks: &[Ack], fault_us: u64) -> Option<Duration> {
+    let has_resumed = acks.last()?.wall_us > fault_us + NEAR.as_micros() as u64;
+    service_gap(acks, fault_us, NEAR).filter(|_| has_resumed)
+}
+
+/// Formats a time that ends with an event. `None` means that the load ended first.
+pub(crate) fn time_text(time: Option<Duration>) -> String {
+    time.map_or("not reached".to_owned(), |time| format!("{:.2} s", time.as_secs_f64()))
 }
 
 fn fall(lab: &Lab, hit: Hit, victim: &str, process: u32) -> Result<()> {
@@ -178,9 +211,9 @@ fn wall_us() -> Result<u64> {
 
 /// Returns the start of every second after the fault, and the number of its DHCPACKs. The seconds
 /// start at intervals of [`STEP`]. Those that the end of the load cuts short are left out.
-fn seconds(after: &[Duration]) -> Vec<(Duration, usize)> {
+fn seconds(after: &[Duration], load: Duration) -> Vec<(Duration, usize)> {
     let second = Duration::from_secs(1);
-    let count = (AFTER.saturating_sub(2 * second).as_millis() / STEP.as_millis()) as u32;
+    let count = (load.saturating_sub(2 * second).as_millis() / STEP.as_millis()) as u32;
     (0..count)
         .map(|number| {
             let from = number * STEP;
@@ -219,20 +252,20 @@ pub(crate) fn table(text: &mut String, outcomes: &[Outcome]) {
     }
     let _ = write!(
         text,
-        "\n## When a server is lost\n\n{RATE} new clients a second, relayed to every server, asking again \
+        "### When a server is lost\n\n{RATE} new clients a second, relayed to every server, asking again \
          after 4, 8, 16 s as RFC 2131 says.\n\n\
-         | server | hit | no ACK for s | all seconds full after s | below half s | worst second | \
-         longest wait s | unserved | two holders | acknowledged before | lost |\n\
+         | server | fault | no DHCPACK for | full service after | below half s | worst second | \
+         longest wait s | unserved | addresses given twice | acknowledged before | lost |\n\
          |---|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|\n"
     );
     for each in outcomes {
-        let restored = each.restored_s.map_or("never".to_owned(), |s| format!("{s:.2}"));
         let _ = writeln!(
             text,
-            "| {} | {} | {:.2} | {restored} | {:.2} | {} | {:.1} | {} | {} | {} | {} |",
+            "| {} | {} | {} | {} | {:.2} | {} | {:.1} | {} | {} | {} | {} |",
             each.case,
-            each.hit,
-            each.gap_s,
+            each.hit.name(),
+            time_text(each.gap),
+            time_text(each.restored),
             each.below_half_s,
             each.worst_second,
             each.wait_max_ms / 1000.0,
@@ -241,5 +274,25 @@ pub(crate) fn table(text: &mut String, outcomes: &[Outcome]) {
             each.acked_before,
             each.lost
         );
+    }
+    let _ = writeln!(text);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The moments of all DHCPACKs if service is complete between these seconds.
+    fn served(from: u64, to: u64) -> Vec<Duration> {
+        (from * RATE..to * RATE).map(|ack| Duration::from_millis(ack * 1000 / RATE)).collect()
+    }
+
+    #[test]
+    fn service_is_restored_only_if_it_stays_full() {
+        let restored = |acks: &[Duration]| restored(&seconds(acks, Duration::from_secs(20)));
+        // A second counts as full if only its first 5 % are missing.
+        assert_eq!(restored(&served(11, 20)), Some(Duration::from_millis(10_950)));
+        assert_eq!(restored(&served(1, 4)), None);
+        assert_eq!(restored(&served(16, 20)), None);
     }
 }

@@ -7,6 +7,7 @@
 //! The speed of a virtual machine changes within seconds, so long loads could not be compared.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
 use std::fs;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::bindings::{fill, written_at_rest};
 use crate::case::{Case, Lab, RunningCase};
-use crate::measure::{self, Measure, Sample};
+use crate::measure::{self, Measure};
 
 /// One in so many of the former clients belongs to the line and the hardware address with a
 /// history.
@@ -43,11 +44,9 @@ const ONE_LINE: [&str; 4] = ["--one-line", "--one-mac", "--outstanding", "16"];
 
 /// Processor time of one kind of message, in microseconds.
 pub(crate) struct MessageCost {
-    pub(crate) message: &'static str,
-    pub(crate) empty_us: f64,
-    pub(crate) year_us: f64,
-    /// The processor time of the generator for the same message, in microseconds.
-    pub(crate) generator_us: f64,
+    message: &'static str,
+    empty_us: f64,
+    year_us: f64,
 }
 
 /// Makes the history, and measures this number of rounds. Returns means, because medians would
@@ -93,10 +92,9 @@ pub(crate) fn measure(
                     );
                     Ok(sample)
                 };
-                let Sample { server_us: empty_us, generator_us, .. } =
-                    take(lab, case, &empty, &for_empty)?;
+                let empty_us = take(lab, case, &empty, &for_empty)?.server_us;
                 let year_us = take(&old_lab, &old_case, &old, &for_old)?.server_us;
-                let cost = MessageCost { message, empty_us, year_us, generator_us };
+                let cost = MessageCost { message, empty_us, year_us };
                 costs.entry(message).or_default().push(cost);
             }
         }
@@ -104,9 +102,11 @@ pub(crate) fn measure(
     let means = costs.into_iter().map(|(message, turns)| {
         let mean =
             |of: fn(&MessageCost) -> f64| turns.iter().map(of).sum::<f64>() / turns.len() as f64;
-        let (empty_us, year_us) = (mean(|cost| cost.empty_us), mean(|cost| cost.year_us));
-        eprintln!("{:24} {message:36} {year_us:.1} / {empty_us:.1} us", old_case.name);
-        MessageCost { message, empty_us, year_us, generator_us: mean(|cost| cost.generator_us) }
+        MessageCost {
+            message,
+            empty_us: mean(|cost| cost.empty_us),
+            year_us: mean(|cost| cost.year_us),
+        }
     });
     Ok(means.collect())
 }
@@ -145,4 +145,19 @@ fn loads(running: &RunningCase<'_>, turn: u32) -> [(&'static str, Vec<String>); 
         ),
     ];
     loads.map(|(message, arguments)| (message, arguments.into_iter().map(str::to_owned).collect()))
+}
+
+pub(crate) fn table(out: &mut String, case: &Case, costs: &[MessageCost]) {
+    // Writing to a String does not fail.
+    let _ = writeln!(
+        out,
+        "### CPU time after a simulated year, {}\n\n\
+         | message | empty server, µs | after a year, µs | ratio |\n|---|---:|---:|---:|",
+        case.name
+    );
+    for MessageCost { message, empty_us, year_us } in costs {
+        let ratio = year_us / empty_us;
+        let _ = writeln!(out, "| {message} | {empty_us:.1} | {year_us:.1} | {ratio:.2} |");
+    }
+    let _ = writeln!(out);
 }

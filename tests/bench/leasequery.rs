@@ -15,7 +15,7 @@ use serde_json::Value;
 use crate::bindings::fill;
 use crate::case::{Case, Lab, RunningCase};
 use crate::measure::RELAY;
-use crate::report::thousands;
+use crate::report::{median, thousands};
 
 /// Bindings of one relay agent.
 const PER_RELAY: u32 = 10_000;
@@ -36,26 +36,7 @@ pub(crate) struct Queried {
     loaded_seconds: f64,
     /// Leasequeries by IP address over UDP, per second, of each round.
     udp: Vec<f64>,
-    /// Processor time of the generator for each of them, in microseconds.
-    generator_us: Vec<f64>,
     bulk: Option<Bulk>,
-}
-
-impl Queried {
-    /// Returns the number of leasequeries over UDP in a second.
-    pub(crate) fn udp_rate(&self) -> f64 {
-        median(&self.udp)
-    }
-
-    pub(crate) fn generator_us(&self) -> f64 {
-        median(&self.generator_us)
-    }
-
-    /// Returns the number of addresses in a second in the answer to a bulk leasequery for
-    /// everything.
-    pub(crate) fn bulk_rate(&self) -> Option<f64> {
-        self.bulk.as_ref().map(|bulk| per_second(&bulk.all))
-    }
 }
 
 /// The results of bulk leasequery.
@@ -85,13 +66,11 @@ pub(crate) fn query(
     let loaded = fill(lab, case, &running, bindings, &more)?;
     let done = loaded["done"].as_u64().unwrap_or(0);
     eprintln!("{:24} {:20} {done:>9}", case.name, "bindings loaded");
-    let (mut udp, mut generator_us) = (Vec::new(), Vec::new());
+    let mut udp = Vec::new();
     for _ in 0..rounds {
         let milliseconds = format!("{}ms", duration.as_millis());
         let arguments = ["--work", "query-ip", "--leases", &acks, "--duration", &milliseconds];
-        let (rate, cost) = rate(lab, &running, &arguments)?;
-        udp.push(rate);
-        generator_us.push(cost);
+        udp.push(rate(lab, &running, &arguments)?);
     }
     eprintln!("{:24} {:20} {:>9.0} /s", case.name, "query-ip-64", median(&udp));
     let bulk = match case.is_ours() {
@@ -99,7 +78,7 @@ pub(crate) fn query(
         false => None,
     };
     let loaded_seconds = loaded["seconds"].as_f64().unwrap_or(f64::NAN);
-    Ok(Queried { case: case.name, bindings: done, loaded_seconds, udp, generator_us, bulk })
+    Ok(Queried { case: case.name, bindings: done, loaded_seconds, udp, bulk })
 }
 
 fn bulk(
@@ -110,9 +89,7 @@ fn bulk(
     rounds: u32,
 ) -> Result<Bulk> {
     let server = running.targets()?.first().cloned().context("no server")?;
-    let all = bulk_read(lab, &server, "all", rounds)?;
-    ensure!(all.active >= u64::from(bindings) * u64::from(rounds), "bindings are missing: {all:?}");
-    eprintln!("{:24} {:20} {:>9.0} /s", case.name, "bulk-all", per_second(&all));
+    let all = read_all(lab, running, bindings, rounds)?;
     // All bindings of this relay agent are loaded. It is in the middle of such relay agents.
     let relay = relay_id_of((bindings / PER_RELAY).saturating_sub(1) / 2);
     let key: String = relay.iter().map(|octet| format!("{octet:02x}")).collect();
@@ -128,7 +105,7 @@ fn bulk(
         let count = NEW_CLIENTS.to_string();
         let first_client = first.to_string();
         let arguments = ["--count", &count, "--first-client", &first_client, "--duration", "60s"];
-        dora[usize::from(busy)].push(rate(lab, running, &arguments)?.0);
+        dora[usize::from(busy)].push(rate(lab, running, &arguments)?);
         if let Some(background) = background {
             background.stop()?;
         }
@@ -139,9 +116,22 @@ fn bulk(
     Ok(Bulk { all, relay, dora })
 }
 
-/// Runs the generator and returns its rate, and its own processor time for each exchange in
-/// microseconds.
-fn rate(lab: &Lab, running: &RunningCase<'_>, arguments: &[&str]) -> Result<(f64, f64)> {
+/// Asks the first server so many times for every address. Each answer must have all bindings.
+pub(crate) fn read_all(
+    lab: &Lab,
+    running: &RunningCase<'_>,
+    bindings: u32,
+    times: u32,
+) -> Result<BulkReadSummary> {
+    let server = running.targets()?.first().cloned().context("no server")?;
+    let all = bulk_read(lab, &server, "all", times)?;
+    let expected = u64::from(bindings) * u64::from(times);
+    ensure!(all.active >= expected, "bulk leasequery: {} of {expected} bindings", all.active);
+    Ok(all)
+}
+
+/// Runs the generator and returns its rate.
+fn rate(lab: &Lab, running: &RunningCase<'_>, arguments: &[&str]) -> Result<f64> {
     let target = running.targets()?.first().cloned().context("no server")?;
     let mut command = lab.generator();
     command.args(["run", "--relay", RELAY, "--server", &target, "--retransmit", "1s"]);
@@ -150,9 +140,8 @@ fn rate(lab: &Lab, running: &RunningCase<'_>, arguments: &[&str]) -> Result<(f64
     ensure!(output.status.success(), "the generator failed: {errors}");
     let summary: Value = serde_json::from_slice(&output.stdout).context("the summary")?;
     let number = |key: &str| summary[key].as_f64().with_context(|| format!("no {key}"));
-    let done = number("done")?;
-    ensure!(done > 0.0, "nothing was answered");
-    Ok((number("rate")?, number("cpu_seconds")? * 1e6 / done))
+    ensure!(number("done")? > 0.0, "nothing was answered");
+    number("rate")
 }
 
 fn bulk_read(lab: &Lab, server: &str, key: &str, repeat: u32) -> Result<BulkReadSummary> {
@@ -186,15 +175,9 @@ impl Background {
 }
 
 /// Returns the number of addresses in a second.
-fn per_second(summary: &BulkReadSummary) -> f64 {
+pub(crate) fn per_second(summary: &BulkReadSummary) -> f64 {
     let milliseconds: f64 = summary.answer_ms.iter().sum();
     (summary.active + summary.unassigned) as f64 * 1e3 / milliseconds
-}
-
-pub(crate) fn median(values: &[f64]) -> f64 {
-    let mut values = values.to_vec();
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
 /// The part's tables as Markdown.

@@ -139,6 +139,29 @@ pub(crate) struct Sample {
     pub(crate) duplicates: u64,
 }
 
+impl Sample {
+    pub(crate) fn is(&self, case: &str, measure: Measure) -> bool {
+        self.case == case && self.measure == measure
+    }
+
+    #[cfg(test)]
+    pub(crate) fn with_rate(case: &'static str, rate: f64) -> Self {
+        Sample {
+            case,
+            measure: Measure::Dora64,
+            done: rate,
+            rate,
+            p50_ms: 1.0,
+            p99_ms: 1.0,
+            drop_percent: 0.0,
+            server_us: 1.0,
+            generator_us: 1.0,
+            other_percent: 0.0,
+            duplicates: 0,
+        }
+    }
+}
+
 /// Measures one load on a running case.
 pub(crate) fn take(
     lab: &Lab,

@@ -4,6 +4,7 @@
 //! One server of a pair with a witness is killed and removed. Then the rate of the other one is
 //! measured, and again while a new server catches up.
 
+use std::fmt::Write;
 use std::net::SocketAddrV4;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -14,6 +15,7 @@ use anyhow::{Context, Result, ensure};
 use crate::bindings::{fill, large_network};
 use crate::case::{Case, Lab};
 use crate::measure::RELAY;
+use crate::report::thousands;
 
 /// The server that is replaced: its name, its id, and the id of the new one.
 const LOST: [&str; 3] = ["server2", "2", "4"];
@@ -23,34 +25,25 @@ const LOAD_LIMIT: Duration = Duration::from_secs(600);
 const BEFORE: u32 = 1_000_000_000;
 const DURING: u32 = 2_000_000_000;
 
-/// The results of this part.
+/// The results of one round.
 pub(crate) struct NewMember {
     /// The time from the start of the new server until all members are ready.
-    pub(crate) caught_up: Duration,
+    caught_up: Duration,
     /// The load of new clients on the other server without the new one, and while the new one
     /// catches up.
-    pub(crate) before: Summary,
-    pub(crate) during: Summary,
+    before: Summary,
+    during: Summary,
 }
 
-/// Returns the rates of the round with the median ratio, and the longest time of all rounds.
+/// Replaces a server once in each round.
 pub(crate) fn measure(
     lab: &Lab,
     case: &Case,
     bindings: u32,
     duration: Duration,
     rounds: u32,
-) -> Result<NewMember> {
-    let ratio = |joined: &NewMember| joined.during.rate / joined.before.rate;
-    let mut all = Vec::new();
-    for _ in 0..rounds {
-        let joined = replace_server(lab, case, bindings, duration)?;
-        eprintln!("{:24} {:20} {:>9.2}", case.name, "beside a new member", ratio(&joined));
-        all.push(joined);
-    }
-    let caught_up = all.iter().map(|joined| joined.caught_up).max().context("no round")?;
-    all.sort_by(|one, other| ratio(one).total_cmp(&ratio(other)));
-    Ok(NewMember { caught_up, ..all.swap_remove((all.len() - 1) / 2) })
+) -> Result<Vec<NewMember>> {
+    (0..rounds).map(|_| replace_server(lab, case, bindings, duration)).collect()
 }
 
 /// Loads so many bindings, and replaces a server.
@@ -85,8 +78,27 @@ fn replace_server(lab: &Lab, case: &Case, bindings: u32, duration: Duration) -> 
     let caught_up = caught_up?;
     let held = lab.metric(case, name, "leasehold_addresses", &["state=\"active\""])?;
     ensure!(held >= f64::from(bindings), "the new server has only {held} bindings");
-    let mut during = during?;
-    // A summary has the processor time of this process since its start.
-    during.cpu_seconds -= before.cpu_seconds;
-    Ok(NewMember { caught_up, before, during })
+    Ok(NewMember { caught_up, before, during: during? })
+}
+
+pub(crate) fn table(out: &mut String, bindings: u32, rounds: &[NewMember]) {
+    // Writing to a String does not fail.
+    let _ = writeln!(
+        out,
+        "### An empty server joins a cluster with {} leases\n\n\
+         | it serves after s | new clients per second at the other server, before | meanwhile | \
+         ratio |\n|---:|---:|---:|---:|",
+        thousands(bindings.into())
+    );
+    for NewMember { caught_up, before, during } in rounds {
+        let _ = writeln!(
+            out,
+            "| {:.1} | {} | {} | {:.2} |",
+            caught_up.as_secs_f64(),
+            thousands(before.rate),
+            thousands(during.rate),
+            during.rate / before.rate,
+        );
+    }
+    let _ = writeln!(out);
 }

@@ -18,9 +18,8 @@ use serde_json::Value;
 use tests::process::{resident_octets, spawn};
 
 use crate::case::{Case, Lab};
-use crate::leasequery::median;
 use crate::measure::process_seconds;
-use crate::report::thousands;
+use crate::report::{median, thousands};
 
 /// The numbers of exchanges in flight.
 const OUTSTANDING: [u32; 2] = [64, 512];
@@ -196,12 +195,11 @@ fn take(
 }
 
 /// The part's tables as Markdown.
-pub(crate) fn table(out: &mut String, relaying: Option<&Relaying>) {
-    let Some(relaying) = relaying else { return };
+pub(crate) fn table(out: &mut String, relaying: &Relaying) {
     let of = |agent, outstanding, value: fn(&Relayed) -> f64| {
         let loads = relaying.loads.iter();
         let loads = loads.filter(|load| load.agent == agent && load.outstanding == outstanding);
-        median(&loads.map(value).collect::<Vec<_>>())
+        median(loads.map(value))
     };
     // Writing to a String does not fail.
     let _ = writeln!(

@@ -1,76 +1,84 @@
-//! Medians, ratios, and the tables of loads and bindings as Markdown.
+//! What all tables share: the description of the machine, medians and the format of numbers. Also
+//! the tables of the part `loads`.
 
+use std::borrow::Borrow;
 use std::fmt::Write;
 use std::fs;
 use std::process::Command;
 
-use crate::bindings::Loaded;
 use crate::case::Case;
-use crate::measure::{Measure, Sample};
+use crate::measure::{self, Sample};
+use crate::turns::Compared;
 
-/// Figures are marked if other processes used more processor time than this, in per cent of a core.
-const DISTURBED_PERCENT: f64 = 10.0;
-
-/// Returns a description of the machine, and all tables of loads and bindings.
-pub(crate) fn markdown(
-    cases: &[Case],
-    measures: &[Measure],
-    samples: &[Sample],
-    loaded: &[Loaded],
-    rounds: u32,
-) -> String {
-    let mut text = String::new();
-    machine(&mut text, rounds);
-    for measure in measures {
-        table(&mut text, cases, samples, *measure);
-    }
-    ratios(&mut text, cases, measures, samples);
-    bindings(&mut text, loaded);
-    text
-}
-
-/// Writes a description of the machine, and the versions of the servers.
-pub(crate) fn machine(out: &mut String, rounds: u32) {
+/// Returns a paragraph about the machine and the versions of the servers.
+pub(crate) fn machine() -> String {
     let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
     let field = |text: &str, name: &str| {
         let line = text.lines().find(|line| line.starts_with(name)).unwrap_or_default();
         line.split_once(':').map_or(String::new(), |(_, value)| value.trim().to_owned())
     };
-    let (cpu, memory) = (read("/proc/cpuinfo"), read("/proc/meminfo"));
+    let cpu = read("/proc/cpuinfo");
     let cores = cpu.lines().filter(|line| line.starts_with("processor")).count();
-    let versions: Vec<String> = ["kea-dhcp4-server", "isc-dhcp-server"]
-        .iter()
-        .filter_map(|package| {
-            let output = Command::new("dpkg-query")
-                .args(["-W", "-f", "${Version}", package])
-                .output()
-                .ok()?;
-            let version = String::from_utf8(output.stdout).ok()?;
-            (output.status.success() && !version.is_empty()).then(|| format!("{package} {version}"))
-        })
-        .collect();
-    // Writing to a String does not fail.
-    let _ = writeln!(
-        out,
-        "Machine: {cores} cores of {}, {} memory, Linux {}. Peers: {}. Leasehold {}. \
-         Medians of {rounds} interleaved rounds; servers and generator share the cores; \
-         \"other\" is what further processes used, in per cent of one core, \
-         * marks medians taken above {DISTURBED_PERCENT:.0} %.\n",
+    let is_virtual = field(&cpu, "flags").split(' ').any(|flag| flag == "hypervisor");
+    let memory = field(&read("/proc/meminfo"), "MemTotal");
+    let kib: f64 = memory.trim_end_matches(" kB").parse().unwrap_or(f64::NAN);
+    let peers = ["kea-dhcp4-server", "isc-dhcp-server"].into_iter().filter_map(|package| {
+        let query = Command::new("dpkg-query").args(["-W", "-f", "${Version}", package]).output();
+        let version = String::from_utf8(query.ok()?.stdout).ok()?;
+        (!version.is_empty()).then(|| format!(", {package} {version}"))
+    });
+    format!(
+        "Machine: {cores} {}cores of {}, {:.0} GiB of memory, Linux {}. Servers: Leasehold {}{}.\n\n",
+        if is_virtual { "virtual " } else { "" },
         field(&cpu, "model name"),
-        field(&memory, "MemTotal"),
+        kib / f64::from(1 << 20),
         read("/proc/sys/kernel/osrelease").trim(),
-        if versions.is_empty() { "none".to_owned() } else { versions.join(", ") },
         env!("CARGO_PKG_VERSION"),
-    );
+        peers.collect::<String>(),
+    )
 }
 
-/// Returns the samples of one case and measure.
-pub(crate) fn of<'a>(samples: &'a [Sample], case: &str, measure: Measure) -> Vec<&'a Sample> {
-    samples.iter().filter(|sample| sample.case == case && sample.measure == measure).collect()
+/// Writes a table for each load.
+pub(crate) fn loads(out: &mut String, cases: &[Case], compared: &Compared) {
+    for measure in measure::ALL {
+        // Writing to a String does not fail.
+        let _ = writeln!(
+            out,
+            "### {}\n\n\
+             | server | per second | lowest to highest | p50 ms | p99 ms | drops % | server CPU µs each | \
+             generator CPU µs each | other processes, % of a core | addresses given twice |\n\
+             |---|---:|---:|---:|---:|---:|---:|---:|---:|---:|",
+            measure.title()
+        );
+        for case in cases {
+            let samples = || compared.of(case.name, measure);
+            let of = |value: fn(&Sample) -> f64| median(samples().map(value));
+            let rates: Vec<f64> = samples().map(|sample| sample.rate).collect();
+            if rates.is_empty() {
+                continue;
+            }
+            let _ = writeln!(
+                out,
+                "| {} | {} | {} | {:.2} | {:.2} | {:.2} | {:.0} | {:.0} | {:.0} | {} |",
+                case.name,
+                thousands(median(&rates)),
+                range(&rates),
+                of(|sample| sample.p50_ms),
+                of(|sample| sample.p99_ms),
+                of(|sample| sample.drop_percent),
+                of(|sample| sample.server_us),
+                of(|sample| sample.generator_us),
+                of(|sample| sample.other_percent),
+                samples().map(|sample| sample.duplicates).sum::<u64>(),
+            );
+        }
+        let _ = writeln!(out);
+    }
 }
 
-pub(crate) fn median(samples: &[&Sample], value: impl Fn(&Sample) -> f64) -> f64 {
-    let mut values: Vec<f64> = samples.iter().map(|sample| value(sample)).collect();
+/// Returns the median, or NaN if there are no values.
+pub(crate) fn median(values: impl IntoIterator<Item = impl Borrow<f64>>) -> f64 {
+    let mut values: Vec<f64> = values.into_iter().map(|value| *value.borrow()).collect();
     values.sort_by(f64::total_cmp);
     match values.len() {
         0 => f64::NAN,
@@ -79,106 +87,11 @@ pub(crate) fn median(samples: &[&Sample], value: impl Fn(&Sample) -> f64) -> f64
     }
 }
 
-/// Writes the table of one measure, unless it has no samples.
-pub(crate) fn table(out: &mut String, cases: &[Case], samples: &[Sample], measure: Measure) {
-    if !samples.iter().any(|sample| sample.measure == measure) {
-        return;
-    }
-    let _ = writeln!(out, "### {}\n", measure.title());
-    let _ = writeln!(
-        out,
-        "| server | behind an ACK | per second | min to max | p50 ms | p99 ms | drops % | \
-         server CPU µs each | generator CPU µs each | other % |"
-    );
-    let _ = writeln!(out, "|---|---|---:|---:|---:|---:|---:|---:|---:|---:|");
-    for case in cases {
-        let of = of(samples, case.name, measure);
-        if of.is_empty() {
-            continue;
-        }
-        let rates = of.iter().map(|sample| sample.rate);
-        let (least, most) =
-            rates.fold((f64::MAX, 0f64), |(least, most), rate| (least.min(rate), most.max(rate)));
-        let other = median(&of, |sample| sample.other_percent);
-        let duplicates: u64 = of.iter().map(|sample| sample.duplicates).sum();
-        let _ = writeln!(
-            out,
-            "| {}{}{} | {} | {} | {} to {} | {:.2} | {:.2} | {:.2} | {:.0} | {:.0} | {:.0} |",
-            case.name,
-            if other > DISTURBED_PERCENT { " *" } else { "" },
-            if duplicates > 0 { " (gave an address twice)" } else { "" },
-            if measure.is_leasequery() { "-" } else { case.durability },
-            thousands(median(&of, |sample| sample.rate)),
-            thousands(least),
-            thousands(most),
-            median(&of, |sample| sample.p50_ms),
-            median(&of, |sample| sample.p99_ms),
-            median(&of, |sample| sample.drop_percent),
-            median(&of, |sample| sample.server_us),
-            median(&of, |sample| sample.generator_us),
-            other,
-        );
-    }
-    let _ = writeln!(out);
-}
-
-/// Writes the rate of each case of ours, divided by that of each other server.
-fn ratios(out: &mut String, cases: &[Case], measures: &[Measure], samples: &[Sample]) {
-    let (ours, peers): (Vec<&Case>, Vec<&Case>) = cases.iter().partition(|case| case.is_ours());
-    if ours.is_empty() || peers.is_empty() || measures.is_empty() {
-        return;
-    }
-    let _ = writeln!(out, "### Ratios of rates, ours over each peer\n");
-    let heads: Vec<&str> = peers.iter().map(|peer| peer.name).collect();
-    let _ = writeln!(out, "| ours | measure | {} |", heads.join(" | "));
-    let _ = writeln!(out, "|---|---|{}", "---:|".repeat(peers.len()));
-    for case in ours {
-        for measure in measures.iter().filter(|measure| measure.is_rate()) {
-            let mine = median(&of(samples, case.name, *measure), |sample| sample.rate);
-            if mine.is_nan() {
-                continue;
-            }
-            let cells: Vec<String> = peers
-                .iter()
-                .map(|peer| median(&of(samples, peer.name, *measure), |sample| sample.rate))
-                .map(|theirs| match theirs.is_nan() {
-                    true => "-".to_owned(),
-                    false => format!("{:.2}", mine / theirs),
-                })
-                .collect();
-            let _ = writeln!(out, "| {} | {} | {} |", case.name, measure.name(), cells.join(" | "));
-        }
-    }
-    let _ = writeln!(out);
-}
-
-fn bindings(out: &mut String, loaded: &[Loaded]) {
-    if loaded.is_empty() {
-        return;
-    }
-    let _ = writeln!(out, "### Many bindings: memory, and serving again\n");
-    let _ = writeln!(
-        out,
-        "| server | bindings | loaded in s | resident MiB | ready after SIGKILL in s | \
-         resident MiB then | ready after a clean stop in s |"
-    );
-    let _ = writeln!(out, "|---|---:|---:|---|---:|---:|---:|");
-    for each in loaded {
-        let resident: Vec<String> =
-            each.resident.iter().map(|(name, octets)| format!("{name} {}", octets >> 20)).collect();
-        let _ = writeln!(
-            out,
-            "| {} | {} | {:.0} | {} | {:.1} | {} | {:.1} |",
-            each.case,
-            thousands(each.bindings as f64),
-            each.seconds,
-            resident.join(", "),
-            each.killed.as_secs_f64(),
-            each.resident_after >> 20,
-            each.stopped.as_secs_f64(),
-        );
-    }
-    let _ = writeln!(out);
+/// Returns "LOWEST to HIGHEST".
+pub(crate) fn range(values: &[f64]) -> String {
+    let extreme =
+        |pick: fn(f64, f64) -> f64| thousands(values.iter().copied().fold(f64::NAN, pick));
+    format!("{} to {}", extreme(f64::min), extreme(f64::max))
 }
 
 /// Returns a number with a comma between thousands.
@@ -209,22 +122,8 @@ mod tests {
 
     #[test]
     fn the_median_of_an_even_number_is_between_the_two_in_the_middle() {
-        let sample = |rate| Sample {
-            done: rate,
-            case: "x",
-            measure: Measure::Dora64,
-            rate,
-            p50_ms: 0.0,
-            p99_ms: 0.0,
-            drop_percent: 0.0,
-            server_us: 0.0,
-            generator_us: 0.0,
-            other_percent: 0.0,
-            duplicates: 0,
-        };
-        let (one, two, three) = (sample(1.0), sample(5.0), sample(2.0));
-        assert_eq!(median(&[&one, &two, &three], |sample| sample.rate), 2.0);
-        assert_eq!(median(&[&one, &two], |sample| sample.rate), 3.0);
-        assert!(median(&[], |sample| sample.rate).is_nan());
+        assert_eq!(median([1.0, 5.0, 2.0]), 2.0);
+        assert_eq!(median([1.0, 5.0]), 3.0);
+        assert!(median([0.0; 0]).is_nan());
     }
 }

@@ -1,49 +1,63 @@
 #!/usr/bin/env bash
 # run.sh: installs the peers if they are missing, builds, and measures our server beside them.
 #
-# Usage: run.sh [OPTION...]     options of leasehold-bench; see `leasehold-bench --help`
-# The programs are those of `make package`; TRAINING=no builds them sooner.
-# Needs root for network namespaces (it uses sudo). All goals take about half an hour.
-# With --goals, or a case whose name begins with "old", an earlier commit of ours is measured, too.
-# The first time, building it takes some minutes. OLD_BIN names a binary of it that exists already.
+# Usage: run.sh [OPTION...]     options of leasehold-bench; --help lists them
+# Needs root for network namespaces (it uses sudo).
+# Environment:
+#   LEASEHOLD_BIN  the server to measure; default: build it as `make package` does
+#   RELAY_BIN      default: leasehold-relay beside that server
+#   TRAINING=no    builds the servers sooner; see ops/deploy/build.sh
+#   BASELINE       a commit, which is built in the cache and measured in the same turns
+#   BASELINE_BIN   the same with a program that exists already
 set -euo pipefail
-cd "$(dirname "$0")/../.."
-
-OLD_COMMIT=9961a72
-target=${CARGO_TARGET_DIR:-$PWD/target}
-
-build_old_commit() {
-  local library folder=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/$OLD_COMMIT
-  if ! git cat-file -e "$OLD_COMMIT^{commit}" 2>/dev/null; then
-    echo "run.sh: this clone lacks commit $OLD_COMMIT, so nothing is compared with it" >&2
-    return
-  fi
-  # The source has the script that configures this version.
-  export OLD_SOURCE=$folder/source OLD_BIN=${OLD_BIN:-$folder/target/release/leasehold}
-  if [ ! -e "$OLD_SOURCE" ]; then
-    rm -rf "$OLD_SOURCE.part"
-    mkdir -p "$OLD_SOURCE.part"
-    git archive "$OLD_COMMIT" | tar -x -C "$OLD_SOURCE.part"
-    mv "$OLD_SOURCE.part" "$OLD_SOURCE"
-  fi
-  [ ! -x "$OLD_BIN" ] || return 0
-  # RocksDB takes longest to compile. If both versions have the same one, it is not compiled again.
-  library=$(ls -t "$target"/*/build/librocksdb-sys-*/out/librocksdb.a | head -n 1)
-  if [ -n "$library" ] && [ "$(rocksdb_of .)" = "$(rocksdb_of "$OLD_SOURCE")" ]; then
-    export ROCKSDB_STATIC=1 ROCKSDB_LIB_DIR=${library%/*}
-  fi
-  CARGO_TARGET_DIR=$folder/target cargo build --release --locked --package ops \
-    --manifest-path "$OLD_SOURCE/Cargo.toml"
+fail() {
+  echo "run.sh: $*" >&2
+  exit 1
 }
 
-rocksdb_of() { grep -A 1 'name = "librocksdb-sys"' "$1/Cargo.lock"; }
+for name in LEASEHOLD_BIN RELAY_BIN BASELINE_BIN; do
+  if [ -z "${!name:-}" ]; then
+    unset "$name"
+    continue
+  fi
+  [[ -f ${!name} && -x ${!name} ]] || fail "$name: ${!name} is not a program"
+  export "$name=$(realpath "${!name}")"
+done
+cd "$(dirname "$0")/../.."
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+bench=$target/release/leasehold-bench
+
+commit=
+if [ -n "${BASELINE:-}" ]; then
+  [ -z "${BASELINE_BIN:-}" ] || fail "set either BASELINE or BASELINE_BIN, not both"
+  commit=$(git rev-parse --quiet --verify "$BASELINE^{commit}") ||
+    fail "BASELINE: this clone has no commit $BASELINE"
+fi
+
+# The baseline shares nothing with this tree: it has its own build script, RocksDB and training.
+# Otherwise a change in any of them would be on both sides of the comparison.
+build_baseline() {
+  local folder=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/baseline/$commit training=yes
+  [ "${TRAINING:-}" != no ] || training=no
+  export BASELINE_BIN=$folder/leasehold-training-$training
+  [ ! -x "$BASELINE_BIN" ] || return 0
+  echo "run.sh: building the baseline $BASELINE in $folder" >&2
+  mkdir -p "$folder/source"
+  git archive "$commit" | tar -x -C "$folder/source"
+  env -u ROCKSDB_LIB_DIR -u ROCKSDB_STATIC CARGO_TARGET_DIR="$folder/target" TRAINING=$training \
+    "$folder/source/ops/deploy/build.sh"
+  mv "$folder/target/programs/leasehold" "$BASELINE_BIN"
+}
 
 tests/install-packages.sh build peers
-ops/deploy/build.sh
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$target/programs/leasehold}
-export RELAY_BIN=${RELAY_BIN:-$target/programs/leasehold-relay}
-cargo build --profile delivery --locked --package tests --bin leasehold-bench --bin leasehold-load
-case " $* " in *" --goals"* | *" old"* | *"=old"*) build_old_commit ;; esac
-bench=$target/delivery/leasehold-bench
+# All servers get the same generator, so it needs no link-time optimization.
+cargo build --release --locked --package tests --bin leasehold-bench --bin leasehold-load
+case " $* " in *" --help "* | *" -h "*) exec "$bench" "$@" ;; esac
+if [ -z "${LEASEHOLD_BIN:-}" ]; then
+  ops/deploy/build.sh
+  export LEASEHOLD_BIN=$target/programs/leasehold
+fi
+export RELAY_BIN=${RELAY_BIN:-$(dirname "$LEASEHOLD_BIN")/leasehold-relay}
+[ -z "$commit" ] || build_baseline
 if [ "$(id -u)" = 0 ]; then exec "$bench" "$@"; fi
-exec sudo --preserve-env=LEASEHOLD_BIN,RELAY_BIN,OLD_BIN,OLD_SOURCE "$bench" "$@"
+exec sudo --preserve-env=LAB,LEASEHOLD_BIN,RELAY_BIN,BASELINE_BIN "$bench" "$@"

@@ -14,9 +14,8 @@ use anyhow::{Context, Result, ensure};
 use tests::process::resident_octets;
 
 use crate::case::{Case, Lab};
-use crate::leasequery::median;
 use crate::measure::{self, Measure, Sample};
-use crate::report::thousands;
+use crate::report::{median, thousands};
 
 /// Reservations in each subnet.
 const RESERVATIONS_EACH: u32 = 40;
@@ -120,7 +119,7 @@ pub(crate) fn measure(
 }
 
 fn of(samples: &[Sample], value: impl Fn(&Sample) -> f64) -> f64 {
-    median(&samples.iter().map(value).collect::<Vec<_>>())
+    median(samples.iter().map(value))
 }
 
 fn check(lab: &Lab, file: &Path) -> Result<f64> {
@@ -134,8 +133,7 @@ fn check(lab: &Lab, file: &Path) -> Result<f64> {
 }
 
 /// The part's table as Markdown.
-pub(crate) fn table(out: &mut String, scaled: Option<&Scaled>) {
-    let Some(scaled) = scaled else { return };
+pub(crate) fn table(out: &mut String, scaled: &Scaled) {
     let [few, many] = scaled.dora.each_ref();
     let rates = [few, many].map(|samples| of(samples, |sample| sample.rate));
     let costs = [few, many].map(|samples| of(samples, |sample| sample.server_us));

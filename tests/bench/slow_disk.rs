@@ -5,6 +5,7 @@
 //! whether its syncs were delayed at all. If a member synced in another way, its result would be
 //! too good.
 
+use std::fmt::Write;
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
@@ -16,6 +17,7 @@ use anyhow::{Context, Result, ensure};
 use crate::bindings::large_network;
 use crate::case::{Case, Lab};
 use crate::measure::{self, Measure, Sample};
+use crate::report::{median, thousands};
 
 const DELAY: Duration = Duration::from_millis(2);
 /// The position of the delay in the file that the library reads.
@@ -25,8 +27,9 @@ const CLIENTS_EACH: u32 = 10_000_000;
 
 /// The loads without the delay, and those with it.
 pub(crate) struct SlowDisk {
-    pub(crate) usual: Vec<Sample>,
-    pub(crate) delayed: Vec<Sample>,
+    case: &'static str,
+    usual: Vec<Sample>,
+    delayed: Vec<Sample>,
 }
 
 /// Measures loads with and without the delay, in turns.
@@ -43,7 +46,7 @@ pub(crate) fn measure(lab: &Lab, case: &Case, duration: Duration, rounds: u32) -
         [("LD_PRELOAD", &*library), ("FAULTY_HOST", &*host_path), ("NETWORK", &*network)];
     let running = lab.start_with(case, &settings)?;
     let host = File::options().write(true).open(&host).context("the file with the delay")?;
-    let mut measured = SlowDisk { usual: Vec::new(), delayed: Vec::new() };
+    let mut measured = SlowDisk { case: case.name, usual: Vec::new(), delayed: Vec::new() };
     for turn in 0..2 * rounds {
         let is_delayed = turn % 2 == 1;
         let delay = if is_delayed { DELAY } else { Duration::ZERO };
@@ -70,4 +73,25 @@ pub(crate) fn measure(lab: &Lab, case: &Case, duration: Duration, rounds: u32) -
 fn syncs(lab: &Lab, case: &Case) -> Result<(f64, f64)> {
     let metric = |name| lab.metric(case, "server1", name, &[]);
     Ok((metric("leasehold_log_fsync_seconds_sum")?, metric("leasehold_log_fsync_seconds_count")?))
+}
+
+pub(crate) fn table(out: &mut String, measured: &[SlowDisk]) {
+    // Writing to a String does not fail.
+    let _ = writeln!(
+        out,
+        "### New clients per second, 512 in flight, if every sync takes {} ms longer\n\n\
+         | server | without the delay | with it | ratio |\n|---|---:|---:|---:|",
+        DELAY.as_millis()
+    );
+    for SlowDisk { case, usual, delayed } in measured {
+        let [usual, delayed] = [usual, delayed].map(|all| median(all.iter().map(|each| each.rate)));
+        let ratio = delayed / usual;
+        let _ = writeln!(
+            out,
+            "| {case} | {} | {} | {ratio:.2} |",
+            thousands(usual),
+            thousands(delayed)
+        );
+    }
+    let _ = writeln!(out);
 }

@@ -7,98 +7,151 @@
 
 use std::collections::HashSet;
 use std::net::Ipv4Addr;
+use std::time::Duration;
 
 use ::tests::load::read_acks;
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 
-use crate::case::{Absent, Case, Lab, RunningCase};
-use crate::goal_run::Scale;
+use crate::case::{Case, Lab, RunningCase};
 use crate::measure::{self, Measure, Sample, servers_seconds};
+
+#[derive(Clone, Copy)]
+pub(crate) struct Schedule {
+    pub(crate) rounds: u32,
+    /// The length of each load in each round.
+    pub(crate) duration: Duration,
+    /// The number of turns into which a load is divided.
+    pub(crate) turns: u32,
+}
 
 /// The results of all rounds.
 #[derive(Default)]
 pub(crate) struct Compared {
-    /// One sample for each round, case and measure.
-    pub(crate) samples: Vec<Sample>,
-    pub(crate) failed: Vec<Absent>,
+    /// For each round, one sample for each case and measure.
+    pub(crate) rounds: Vec<Vec<Sample>>,
+    pub(crate) failures: Vec<(Case, anyhow::Error)>,
 }
 
-/// A running case, and the measures that are wanted of it.
-struct Contender<'a> {
-    lab: &'a Lab,
-    case: &'a Case,
-    running: RunningCase<'a>,
-    measures: &'a [Measure],
+impl Compared {
+    /// Returns the samples of one case and measure.
+    pub(crate) fn of(&self, case: &str, measure: Measure) -> impl Iterator<Item = &Sample> {
+        self.rounds.iter().flatten().filter(move |sample| sample.is(case, measure))
+    }
 }
 
 /// Starts all cases afresh for each round, and takes their measures. If one fails, the others
 /// continue.
+///
+/// A group is one server, or a server and its baseline. Its cases take their turns next to each
+/// other.
 pub(crate) fn compare(
     lab: &Lab,
-    loads: &[(&Case, Vec<Measure>)],
-    scale: Scale,
+    groups: &[Vec<Case>],
+    measures: &[Measure],
+    schedule: Schedule,
 ) -> Result<Compared> {
-    let loads: Vec<_> = loads.iter().filter(|(_, measures)| !measures.is_empty()).collect();
-    let labs = (0..loads.len()).map(|number| lab.further(number)).collect::<Result<Vec<_>>>()?;
+    let cases = groups.concat();
+    let sizes: Vec<usize> = groups.iter().map(Vec::len).collect();
+    let labs = (0..cases.len()).map(|number| lab.further(number)).collect::<Result<Vec<_>>>()?;
     let mut compared = Compared::default();
-    for round in 0..scale.rounds as usize {
-        let mut contenders = Vec::new();
-        for (lab, (case, measures)) in labs.iter().zip(&loads) {
+    for round in 0..schedule.rounds {
+        let mut contenders: Vec<Option<Contender<'_>>> = cases.iter().map(|_| None).collect();
+        for at in order(&sizes, round, 0) {
+            let (lab, case) = (&labs[at], &cases[at]);
             match lab.start(case) {
-                Ok(running) => contenders.push(Contender { lab, case, running, measures }),
-                Err(error) => compared.failed.push(Absent::failed(case.name, &error)),
+                Ok(running) => contenders[at] = Some(Contender { lab, case, running }),
+                Err(error) => compared.failures.push((*case, error)),
             }
         }
-        for measure in measure::ALL {
-            let is_wanted = |each: &&Contender<'_>| {
-                each.measures.contains(&measure) && each.case.knows(measure)
-            };
-            let mut wanted: Vec<_> = contenders.iter().filter(is_wanted).collect();
-            let first = round % wanted.len().max(1);
-            wanted.rotate_left(first);
-            compared.take_turns(&wanted, measure, scale);
+        let mut samples = Vec::new();
+        for &measure in measures {
+            // A short load would have too few replies for the slowest per cent.
+            let turns = if measure.is_rate() { schedule.turns } else { 1 };
+            let mut loads: Vec<Option<Load<'_>>> =
+                contenders.iter().map(|each| Load::begin(each.as_ref()?, measure)).collect();
+            for turn in 0..turns {
+                for at in order(&sizes, round, turn) {
+                    if let Some(load) = &mut loads[at] {
+                        load.take_turn(turn, schedule.duration / turns);
+                    }
+                }
+            }
+            for load in loads.into_iter().flatten() {
+                let case = load.contender.case;
+                match load.finish().context(measure.name()) {
+                    Ok(sample) => {
+                        eprintln!("{:24} {:20} {:>9.0} /s", case.name, measure.name(), sample.rate);
+                        samples.push(sample);
+                    }
+                    Err(error) => compared.failures.push((*case, error)),
+                }
+            }
         }
+        compared.rounds.push(samples);
     }
     Ok(compared)
 }
 
-impl Compared {
-    fn take_turns(&mut self, contenders: &[&Contender<'_>], measure: Measure, scale: Scale) {
-        // A short load would have too few replies for the slowest per cent.
-        let turns = if measure.is_rate() { scale.turns } else { 1 };
-        let mut taken: Vec<_> = contenders
-            .iter()
-            .map(|each| (each, servers_seconds(&each.running), Vec::new()))
-            .collect();
-        for turn in 0..turns {
-            for (Contender { lab, case, running, .. }, _, samples) in &mut taken {
-                let (arguments, each) = (measure.arguments(running, turn), scale.duration / turns);
-                samples.push(measure::take_with(lab, case, running, measure, &arguments, each));
-            }
-            // No server shall always follow the same one.
-            taken.reverse();
-        }
-        for (Contender { case, running, .. }, before, samples) in taken {
-            let sample = before.and_then(|before| {
-                let samples = samples.into_iter().collect::<Result<Vec<_>>>()?;
-                let mut sample = joined(&samples, servers_seconds(running)? - before);
-                if matches!(measure, Measure::Dora64 | Measure::Dora512) {
-                    let given = (0..turns).map(|turn| {
-                        let acks = read_acks(&measure.acks(running, turn))?;
-                        Ok(acks.iter().map(|ack| ack.address).collect())
-                    });
-                    sample.duplicates += given_again(&given.collect::<Result<Vec<_>>>()?);
-                }
-                Ok(sample)
+/// Returns the indexes of all cases, whose groups have these sizes, in the order of one turn.
+///
+/// A server is slowed by what its predecessor still has to do. So a server and its baseline change
+/// places in every turn, and the order of the groups is reversed in every round.
+fn order(sizes: &[usize], round: u32, turn: u32) -> Vec<usize> {
+    let mut indexes = 0..;
+    let mut groups: Vec<Vec<usize>> =
+        sizes.iter().map(|size| indexes.by_ref().take(*size).collect()).collect();
+    if (round + turn) % 2 == 1 {
+        groups.iter_mut().for_each(|group| group.reverse());
+    }
+    if round % 2 == 1 {
+        groups.reverse();
+    }
+    groups.concat()
+}
+
+/// A running case in namespaces of its own.
+struct Contender<'a> {
+    lab: &'a Lab,
+    case: &'a Case,
+    running: RunningCase<'a>,
+}
+
+/// The turns of one contender with one measure.
+struct Load<'a> {
+    contender: &'a Contender<'a>,
+    measure: Measure,
+    /// The CPU time of its servers before the first turn.
+    seconds_before: Result<f64>,
+    turns: Vec<Result<Sample>>,
+}
+
+impl<'a> Load<'a> {
+    /// Returns `None` if the server cannot do this kind of work.
+    fn begin(contender: &'a Contender<'a>, measure: Measure) -> Option<Self> {
+        let seconds_before = servers_seconds(&contender.running);
+        let load = Load { contender, measure, seconds_before, turns: Vec::new() };
+        contender.case.knows(measure).then_some(load)
+    }
+
+    fn take_turn(&mut self, turn: u32, duration: Duration) {
+        let Contender { lab, case, running } = self.contender;
+        let arguments = self.measure.arguments(running, turn);
+        self.turns.push(measure::take_with(lab, case, running, self.measure, &arguments, duration));
+    }
+
+    fn finish(self) -> Result<Sample> {
+        let Load { contender: Contender { running, .. }, measure, seconds_before, turns } = self;
+        let turns = turns.into_iter().collect::<Result<Vec<_>>>()?;
+        let mut sample = joined(&turns, servers_seconds(running)? - seconds_before?);
+        ensure!(sample.rate > 0.0, "nothing was answered");
+        if matches!(measure, Measure::Dora64 | Measure::Dora512) {
+            let given = (0..turns.len() as u32).map(|turn| {
+                let acks = read_acks(&measure.acks(running, turn))?;
+                Ok(acks.iter().map(|ack| ack.address).collect())
             });
-            match sample.context(measure.name()) {
-                Ok(sample) => {
-                    eprintln!("{:24} {:20} {:>9.0} /s", case.name, measure.name(), sample.rate);
-                    self.samples.push(sample);
-                }
-                Err(error) => self.failed.push(Absent::failed(case.name, &error)),
-            }
+            sample.duplicates += given_again(&given.collect::<Result<Vec<_>>>()?);
         }
+        Ok(sample)
     }
 }
 
@@ -131,6 +184,15 @@ fn given_again(turns: &[HashSet<Ipv4Addr>]) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_server_and_its_baseline_change_places_in_every_turn() {
+        let sizes = [2, 2, 1];
+        assert_eq!(order(&sizes, 0, 0), [0, 1, 2, 3, 4]);
+        assert_eq!(order(&sizes, 0, 1), [1, 0, 3, 2, 4]);
+        assert_eq!(order(&sizes, 1, 0), [4, 3, 2, 1, 0]);
+        assert_eq!(order(&sizes, 1, 1), [4, 2, 3, 0, 1]);
+    }
 
     #[test]
     fn an_address_of_an_earlier_turn_is_a_duplicate() {

@@ -1,0 +1,266 @@
+//! The parts that `--part` chooses: which servers each one measures, and the tables that it prints.
+
+use std::fmt::Write;
+
+use anyhow::{Context, Result, ensure};
+use clap::ValueEnum;
+
+use crate::case::{
+    self, Case, ISC, ISC_PAIR, KEA, KEA_PAIR, KEA3, Lab, NULL_SERVER, PAIR, SINGLE, WITNESS,
+};
+use crate::failover::{self, Hit, Timing};
+use crate::measure::{self, Measure};
+use crate::overview::{self, Overview};
+use crate::turns::{self, Compared};
+use crate::{
+    Options, attacks, baseline, bindings, history, leasequery, new_member, relaying, report, scale,
+    slow_disk,
+};
+
+/// The part `growth` loads this many times `--bindings`.
+const GROWTH: u32 = 5;
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Part {
+    /// The table of docs/develop/performance.md
+    Overview,
+    /// Rates, latency, drops and CPU time of each load, in detail
+    Loads,
+    /// A server of a pair is killed, hangs or loses its link, once in each round
+    Failover,
+    /// Memory and start time with many leases
+    Bindings,
+    /// Memory, disk writes and pauses with five times as many leases
+    Growth,
+    /// Leasequeries over UDP and in bulk, with many leases
+    Leasequery,
+    /// CPU time of each kind of message after a simulated year
+    History,
+    /// A server with an empty disk joins under load
+    Join,
+    /// Every sync takes 2 ms longer
+    SlowDisk,
+    /// A network.toml with thousands of subnets
+    LargeConfig,
+    /// leasehold-relay beside ISC dhcrelay
+    RelayAgents,
+    /// The service that other clients get during an attack
+    Attacks,
+}
+
+impl Part {
+    fn default_servers(self) -> &'static [&'static str] {
+        match self {
+            Part::Overview => &[SINGLE, PAIR, KEA, KEA_PAIR, ISC, ISC_PAIR],
+            Part::Loads => &[SINGLE, PAIR, WITNESS, KEA, KEA_PAIR, ISC, ISC_PAIR, NULL_SERVER],
+            Part::Failover => &[PAIR, WITNESS, KEA_PAIR, ISC_PAIR],
+            Part::Bindings => &[SINGLE, PAIR, KEA],
+            Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
+            Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
+            Part::Join => &[WITNESS],
+            Part::SlowDisk => &[PAIR],
+            Part::RelayAgents => &[NULL_SERVER],
+            Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
+        }
+    }
+}
+
+/// The results of a part, as Markdown.
+pub(crate) struct Tables {
+    pub(crate) own: String,
+    /// The comparison with the baseline, or "". It is kept apart because it goes into no page.
+    pub(crate) baseline: String,
+}
+
+/// A run of the bench. A measurement that fails is recorded, and the others go on.
+pub(crate) struct Bench<'a> {
+    lab: &'a Lab,
+    options: &'a Options,
+    failures: Vec<Failure>,
+}
+
+struct Failure {
+    of_baseline: bool,
+    text: String,
+}
+
+impl<'a> Bench<'a> {
+    pub(crate) fn new(lab: &'a Lab, options: &'a Options) -> Self {
+        Bench { lab, options, failures: Vec::new() }
+    }
+
+    pub(crate) fn run(&mut self, part: Part) -> Result<Tables> {
+        let (lab, earlier_failures) = (self.lab, self.failures.len());
+        let Options { rounds, duration, bindings, subnets, subscribers, .. } = *self.options;
+        let cases = self.cases(part);
+        let (mut own, mut baseline) = (String::new(), String::new());
+        let out = &mut own;
+        match part {
+            Part::Overview => {
+                let compared = self.compare(&cases, &overview::MEASURES, &mut baseline)?;
+                self.overview(&cases, compared).table(out, self.options);
+            }
+            Part::Loads => {
+                let compared = self.compare(&cases, &measure::ALL, &mut baseline)?;
+                report::loads(out, &cases, &compared);
+            }
+            Part::Failover => {
+                let timing = Timing::until_all_are_served(self.options.after_fault);
+                failover::table(out, &self.failovers(&cases, &failover::HITS, timing, rounds));
+            }
+            Part::Bindings => {
+                let loaded = self.each(&cases, |case| bindings::load(lab, case, bindings, rounds));
+                bindings::table(out, &loaded);
+            }
+            Part::Growth => {
+                let more = bindings.saturating_mul(GROWTH);
+                let loaded =
+                    [(bindings, false), (more, false), (more, true)].map(|(count, one_mac)| {
+                        self.each(&cases, |case| bindings::load_more(lab, case, count, one_mac))
+                    });
+                bindings::growth_table(out, loaded.iter().flatten());
+            }
+            Part::Leasequery => {
+                let query = |case: &Case| leasequery::query(lab, case, bindings, duration, rounds);
+                leasequery::table(out, &self.each(&cases, query));
+            }
+            Part::History => {
+                self.each(&cases, |case| {
+                    let costs = history::measure(lab, case, bindings, duration, rounds)?;
+                    history::table(out, case, &costs);
+                    Ok(())
+                });
+            }
+            Part::Join => {
+                let join = |case: &Case| new_member::measure(lab, case, bindings, duration, rounds);
+                for joined in self.each(&cases, join) {
+                    new_member::table(out, bindings, &joined);
+                }
+            }
+            Part::SlowDisk => {
+                let delay = |case: &Case| slow_disk::measure(lab, case, duration, rounds);
+                slow_disk::table(out, &self.each(&cases, delay));
+            }
+            Part::LargeConfig => {
+                let apply = |case: &Case| scale::measure(lab, case, subnets, duration, rounds);
+                for scaled in self.each(&cases, apply) {
+                    scale::table(out, &scaled);
+                }
+            }
+            Part::RelayAgents => {
+                let state = &self.options.state;
+                let relay = |case: &Case| {
+                    relaying::measure(lab, case, state, duration, rounds, subscribers)
+                };
+                for relayed in self.each(&cases, relay) {
+                    relaying::table(out, &relayed);
+                }
+            }
+            Part::Attacks => attacks::table(out, &self.attacks(&cases)),
+        }
+        for failure in &self.failures[earlier_failures..] {
+            let out = if failure.of_baseline { &mut baseline } else { &mut own };
+            // Writing to a String does not fail.
+            let _ = writeln!(out, "**Failed:** {}\n", failure.text);
+        }
+        Ok(Tables { own, baseline })
+    }
+
+    /// Returns an error if any measurement has failed.
+    pub(crate) fn finish(self) -> Result<()> {
+        let count = self.failures.len();
+        ensure!(count == 0, "failed measurements: {count}; their reasons are below the tables");
+        Ok(())
+    }
+
+    /// Returns the servers of a part that are installed.
+    fn cases(&mut self, part: Part) -> Vec<Case> {
+        let (lab, chosen) = (self.lab, &self.options.servers);
+        let is_wanted = |case: &Case| match chosen.is_empty() {
+            // Debian has no Kea 3 yet, so it is optional.
+            true if case.name == KEA3 => part == Part::Leasequery && case.check(lab).is_ok(),
+            true => part.default_servers().contains(&case.name),
+            false => chosen.iter().any(|name| name == case.name),
+        };
+        let wanted: Vec<Case> = case::ALL.into_iter().filter(is_wanted).collect();
+        self.each(&wanted, |case| case.check(lab).map(|()| *case))
+    }
+
+    /// Takes one measurement of each case, and returns the results of those that succeed.
+    fn each<'c, T>(
+        &mut self,
+        cases: impl IntoIterator<Item = &'c Case>,
+        mut measure: impl FnMut(&Case) -> Result<T>,
+    ) -> Vec<T> {
+        let measured = |case: &Case| self.record(case, measure(case));
+        cases.into_iter().filter_map(measured).collect()
+    }
+
+    fn record<T>(&mut self, case: &Case, result: Result<T>) -> Option<T> {
+        result.map_err(|error| self.fail(case, &error)).ok()
+    }
+
+    fn fail(&mut self, case: &Case, error: &anyhow::Error) {
+        let text = format!("{}: {error:#}", case.name).trim_end().to_owned();
+        eprintln!("leasehold-bench: {text}");
+        self.failures.push(Failure { of_baseline: case.is_baseline(), text });
+    }
+
+    /// Gives the loads to these cases and to their baselines, and writes the table of the latter.
+    fn compare(
+        &mut self,
+        cases: &[Case],
+        measures: &[Measure],
+        ratios: &mut String,
+    ) -> Result<Compared> {
+        let with_baseline = |case: &Case| {
+            let baseline = case.baseline().filter(|_| self.lab.has_baseline());
+            [*case].into_iter().chain(baseline).collect()
+        };
+        let groups: Vec<Vec<Case>> = cases.iter().map(with_baseline).collect();
+        let compared = turns::compare(self.lab, &groups, measures, self.options.schedule())?;
+        compared.failures.iter().for_each(|(case, error)| self.fail(case, error));
+        baseline::table(ratios, cases, &compared);
+        Ok(compared)
+    }
+
+    fn overview<'c>(&mut self, cases: &'c [Case], compared: Compared) -> Overview<'c> {
+        let (lab, Options { rounds, bindings, after_fault, .. }) = (self.lab, self.options);
+        let pairs: Vec<Case> = cases.iter().copied().filter(Case::is_group).collect();
+        let failovers = self.failovers(&pairs, &overview::HITS, Timing::short(*after_fault), 1);
+        // The other servers would take minutes to load.
+        let single = cases.iter().filter(|case| case.name == SINGLE);
+        let loaded = self.each(single, |case| bindings::load(lab, case, *bindings, *rounds));
+        Overview { cases, compared, failovers, loaded }
+    }
+
+    fn failovers(
+        &mut self,
+        cases: &[Case],
+        hits: &[Hit],
+        timing: Timing,
+        times: u32,
+    ) -> Vec<failover::Outcome> {
+        let (lab, mut outcomes) = (self.lab, Vec::new());
+        for case in cases {
+            for hit in hits {
+                for _ in 0..times {
+                    let outcome = failover::strike(lab, case, *hit, timing);
+                    outcomes.extend(self.record(case, outcome.context(hit.name())));
+                }
+            }
+        }
+        outcomes
+    }
+
+    fn attacks(&mut self, cases: &[Case]) -> Vec<attacks::Outcome> {
+        let (lab, wanted, mut outcomes) = (self.lab, &self.options.attack, Vec::new());
+        for attack in &attacks::ATTACKS {
+            if wanted.is_empty() || wanted.iter().any(|part| attack.name.contains(part.as_str())) {
+                let run = |case: &Case| attacks::attack(lab, case, attack).context(attack.name);
+                outcomes.extend(self.each(cases, run).into_iter().flatten());
+            }
+        }
+        outcomes
+    }
+}
