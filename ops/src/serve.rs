@@ -12,19 +12,14 @@ use crate::config::{DhcpConfig, LeasequeryConfig, MemberConfig};
 use crate::console_records::{self, ConsoleRecords};
 use crate::data_directory::DataDirectory;
 use crate::error::ServeError;
-use crate::events;
-use crate::history_copy;
-use crate::lease_log;
-use crate::metrics;
-use crate::metrics::Counted;
+use crate::metrics::{self, Counted};
 use crate::pool_gauges::PoolGauges;
-use crate::questions;
 use crate::reload::Reload;
-use crate::restore;
 use crate::running_member::RunningMember;
-use crate::service_manager;
-use crate::webhooks;
-use crate::{descriptors, pem};
+use crate::{
+    descriptors, events, history_copy, lease_log, pem, questions, restore, service_manager,
+    webhooks,
+};
 use metrics_exporter_prometheus::PrometheusHandle;
 use replication_ledger::Version;
 use replication_raft::{
@@ -33,7 +28,7 @@ use replication_raft::{
 };
 use server_net::{
     LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError, Listeners, NetConfig,
-    OfferTable, Service,
+    OfferTable, Rates, Service,
 };
 use server_rules::leasequery::AnsweringMember;
 use server_rules::{MemberFacts, OfferLimits};
@@ -322,7 +317,8 @@ fn serve_dhcp(
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
     let (held, clock) = (Arc::clone(&offers), running.clone());
     running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
-    let service = Service::new(running.member.clone(), me, offers).with_rates(dhcp.rates);
+    let rates = Rates::default().within(dhcp.rates);
+    let service = Service::new(running.member.clone(), me, offers).with_rates(rates);
     let (recent, backend, records) =
         (service.recent_clients(), running.clone(), Arc::clone(records));
     let console_url = config.console_url();

@@ -1,5 +1,6 @@
 //! `[dns]`: zones, their servers and keys.
 
+use super::key_secret::key_secret;
 use super::secrets::refuse_hidden;
 use super::value;
 use super::vpns::Vpns;
@@ -91,7 +92,7 @@ fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) -> Vec<O
         let secret = secret.and_then(|item| {
             item.parse(|text| {
                 refuse_hidden(text)?;
-                server_dns::key_secret(text).map_err(|error| error.to_string())
+                key_secret(text).map_err(|error| error.to_string())
             })
         });
         section.finish();

@@ -1,11 +1,8 @@
 //! member.toml: the settings of one member.
 
-use super::clients;
-use super::value;
-use ops_config_file::{ConfigValue, Section, parse};
-use ops_config_file::{InvalidFile, Problems};
-use replication_ledger::{MemberId, Role};
-use server_net::Rates;
+use super::{clients, value};
+use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
+use replication_ledger::{MemberId, MessageRates, Role};
 use server_wire::BOOTP_PORT_CLIENT;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
@@ -60,8 +57,8 @@ pub struct DhcpConfig {
     pub trust_option_82: Vec<String>,
     /// Option 54.
     pub server_id: Ipv4Addr,
-    /// The highest rates of one sender.
-    pub rates: Rates,
+    /// The highest rates of one sender, if they differ from the defaults.
+    pub rates: MessageRates,
 }
 
 /// The addresses for bulk and active leasequery.
@@ -291,7 +288,6 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
             Some(address)
         });
     let rates = section.section("rates").map(clients::rates).unwrap_or_default();
-    let rates = Rates::default().within(rates);
     section.finish();
     Some(DhcpConfig { listen: listen?, interfaces, trust_option_82, server_id: server_id?, rates })
 }

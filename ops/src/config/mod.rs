@@ -13,6 +13,7 @@ mod expression;
 mod hooks;
 mod host_entry;
 mod hosts;
+mod key_secret;
 mod layer;
 mod lease;
 mod leasequery;

@@ -25,7 +25,6 @@ mod backend;
 mod dhcid;
 mod exchange;
 mod executor;
-mod key;
 pub mod limits;
 mod metrics;
 mod procedure;
@@ -38,5 +37,4 @@ pub use dhcid::{DHCID_LEN, dhcid};
 #[cfg(any(test, fuzzing))]
 pub use exchange::fuzz;
 pub use executor::Executor;
-pub use key::{KeySecretError, key_secret};
 pub use metrics::describe;
