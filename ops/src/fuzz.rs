@@ -1,9 +1,11 @@
 //! The fuzz targets of this crate. Each function panics if a check fails, and returns true if the
 //! octets are valid.
 
-use crate::api::dto::{Join, PartnerDown, TargetMember};
-use crate::config::{self, InvalidFile};
-use replication_ledger::{Condition, FAILS, HOLDS, Settings};
+use ops_api::cluster::{Join, TargetMember};
+use ops_api::partner_down::PartnerDown;
+use ops_config::InvalidFile;
+use ops_daemon::secrets::{encrypt_secrets, with_secrets};
+use replication_ledger::Settings;
 use replication_raft::ClusterKey;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -11,8 +13,8 @@ use server_requestor::{
     AnswerPart, Dialect, PrintedRecord, QueryFormat, Reconciler, ServerClock, ServerIndex,
     Transactions, UnixSeconds, read,
 };
-use server_rules::{NetworkIndex, holds};
-use server_wire::{Framer, Header, MESSAGE_LEN_MAX, Message, MessageWriter, Op};
+use server_rules::NetworkIndex;
+use server_wire::{Framer, MESSAGE_LEN_MAX, Message};
 use std::fmt::Debug;
 
 /// A name, and a check that returns false if the octets cannot be decoded.
@@ -20,34 +22,30 @@ pub type Target = (&'static str, fn(&[u8]) -> bool);
 
 /// The targets, by the name of their corpus in `tests/fuzz/corpus`.
 pub const TARGETS: &[Target] = &[
-    ("expression", expression),
     ("network_toml", network_toml),
     ("member_toml", member_toml),
     ("api_body", api_body),
     ("leasequery_replies", leasequery_replies),
 ];
 
-/// The octets before the options: the header and the cookie (RFC 2131 section 2).
-const OPTIONS_AT: usize = 240;
-
 /// Parses network.toml. It is either refused with a line for each problem, or its settings are the
 /// same after they were stored.
 fn network_toml(octets: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(octets) else { return false };
-    let settings = config::network("network.toml", text);
+    let settings = ops_config::network("network.toml", text);
     // Callers with the role `read` get every file without its secrets.
-    let clear = config::without_secrets(text);
+    let clear = ops_config::without_secrets(text);
     let Some(settings) = accepted(settings, text) else { return false };
     let stored = storage::encoding::encode(&settings);
     let read = storage::encoding::decode::<Settings>(&stored, "settings");
     assert_eq!(read.ok().as_ref(), Some(&settings));
     drop(NetworkIndex::new(&settings));
     let (key, mut encrypted) = (ClusterKey::from_octets([7; ClusterKey::LEN]), settings.clone());
-    config::encrypt_secrets(&mut encrypted, text, &key);
-    let stored = config::stored_text(&encrypted.source).expect("it was compressed just now");
-    assert_eq!(config::with_secrets(&stored, &key).as_deref(), Some(text));
-    assert_eq!(config::without_secrets(&stored), clear);
-    assert_eq!(config::restore_hidden(&clear, text), text);
+    encrypt_secrets(&mut encrypted, text, &key);
+    let stored = ops_config::stored_text(&encrypted.source).expect("it was compressed just now");
+    assert_eq!(with_secrets(&stored, &key).as_deref(), Some(text));
+    assert_eq!(ops_config::without_secrets(&stored), clear);
+    assert_eq!(ops_config::restore_hidden(&clear, text), text);
     for secret in &settings.leasequery.secrets {
         let secret = String::from_utf8_lossy(&secret.secret);
         assert!(secret.len() < 8 || !clear.contains(&*secret), "a secret is shown");
@@ -58,7 +56,7 @@ fn network_toml(octets: &[u8]) -> bool {
 /// Parses member.toml.
 fn member_toml(octets: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(octets) else { return false };
-    accepted(config::member("member.toml", text), text).is_some()
+    accepted(ops_config::member("member.toml", text), text).is_some()
 }
 
 /// Checks that a refusal names lines of the file.
@@ -117,43 +115,6 @@ fn leasequery_replies(octets: &[u8]) -> bool {
         assert!(!cells.chars().any(char::is_control), "{cells:?}");
     }
     transactions.outstanding_len() == 0
-}
-
-/// Parses the expression of a class, up to the first octet that is zero, and evaluates it for the
-/// options after it. It is either refused, or all its steps lead forward and the result is the same
-/// twice.
-pub(crate) fn expression(octets: &[u8]) -> bool {
-    let text_len = octets.iter().position(|octet| *octet == 0).unwrap_or(octets.len());
-    let (text, rest) = octets.split_at(text_len);
-    let Some(condition) = std::str::from_utf8(text).ok().and_then(condition) else { return false };
-    for (place, step) in condition.steps.iter().enumerate() {
-        for way in [step.yes, step.no] {
-            let forward = usize::from(way) > place && usize::from(way) < condition.steps.len();
-            assert!(forward || [HOLDS, FAILS].contains(&way), "{place} to {way}");
-        }
-    }
-    let mut datagram = Vec::new();
-    let mut writer = MessageWriter::new(&mut datagram, 1500);
-    writer.header(&Header::new(Op::BootRequest));
-    writer.finish();
-    datagram.truncate(OPTIONS_AT);
-    datagram.extend(rest.get(1..).unwrap_or_default());
-    if let Ok(message) = Message::decode(&datagram) {
-        assert_eq!(holds(&condition, &message), holds(&condition, &message));
-    }
-    true
-}
-
-/// Parses an expression after two other classes.
-fn condition(text: &str) -> Option<Condition> {
-    let class = |name, text: &str| {
-        let text = toml::Value::from(text);
-        format!("[[class]]\nname = \"{name}\"\nmatch = {text}\n")
-    };
-    let others = ["first", "second"].map(|name| class(name, "option.host-name = \"a\""));
-    let file = others.concat() + &class("third", text);
-    let mut settings = config::network("network.toml", &file).ok()?;
-    settings.classes.pop().map(|class| class.condition)
 }
 
 #[cfg(test)]

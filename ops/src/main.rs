@@ -1,4 +1,4 @@
-//! The binary `leasehold`: see `cli`.
+//! The binary `leasehold`: see `commands`.
 
 use std::process::ExitCode;
 
@@ -8,5 +8,5 @@ use std::process::ExitCode;
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> ExitCode {
-    ops::cli::run()
+    ops::commands::run()
 }

@@ -14,6 +14,7 @@ static TARGET: LazyLock<fn(&[u8]) -> bool> = LazyLock::new(|| {
         server_dns::fuzz::TARGETS,
         storage::fuzz::TARGETS,
         replication_raft::fuzz::TARGETS,
+        ops_config::fuzz::TARGETS,
         ops::fuzz::TARGETS,
     ]
     .into_iter()

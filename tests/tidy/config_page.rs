@@ -44,9 +44,9 @@ fn every_key_stands_on_the_page_of_configuration() {
     let mut read = BTreeSet::new();
     for (path, source) in rust_files() {
         // Expressions are a language of their own, with a page of their own.
-        let is_of_expressions = path.starts_with("ops/src/config/expression/");
-        let reads_keys = path.starts_with("ops/src/config/") && !is_of_expressions;
-        if reads_keys && !path.ends_with("tests.rs") {
+        let is_of_expressions = path.starts_with("ops/config/src/expression/");
+        let reads_keys = path.starts_with("ops/config/src/") && !is_of_expressions;
+        if reads_keys && !path.ends_with("tests.rs") && !path.ends_with("fuzz.rs") {
             read.append(&mut keys_in(&source));
         }
     }

@@ -11,6 +11,8 @@ const OURS: &[(&str, &[&str])] = &[
     ("server-requestor", &["server-wire"]),
     ("ops-config-file", &[]),
     ("ops-console", &[]),
+    ("ops-config", &["ops-config-file", "server-wire", "server-rules", "replication-ledger"]),
+    ("ops-api", &["ops-config", "replication-ledger", "replication-member"]),
     ("ops-import", &["server-wire", "ops-config-file"]),
     (
         "server-relay",
@@ -34,14 +36,31 @@ const OURS: &[(&str, &[&str])] = &[
         ],
     ),
     (
+        "ops-daemon",
+        &[
+            "ops-api",
+            "ops-config",
+            "ops-console",
+            "server-net",
+            "server-dns",
+            "server-link",
+            "server-wire",
+            "server-rules",
+            "replication-raft",
+            "replication-member",
+            "replication-ledger",
+            "storage",
+        ],
+    ),
+    (
         "ops",
         &[
+            "ops-daemon",
+            "ops-api",
+            "ops-config",
             "ops-config-file",
-            "ops-console",
             "ops-import",
-            "server-net",
             "server-requestor",
-            "server-dns",
             "server-link",
             "server-wire",
             "server-rules",
@@ -61,34 +80,43 @@ const FOREIGN: &[(&str, &[&str])] = &[
     ("openraft-rt-sim", &["replication-raft"]),
     ("rocksdb", &["storage"]),
     ("bincode", &["storage"]),
-    ("axum", &["ops"]),
-    ("hyper", &["ops"]),
-    ("hyper-util", &["ops"]),
-    ("clap", &["ops", "server-relay", "tests"]),
-    ("toml", &["ops", "ops-config-file", "ops-import"]),
-    ("metrics-exporter-prometheus", &["ops", "server-relay"]),
+    // In `ops` only for a test of the client.
+    ("axum", &["ops-daemon", "ops"]),
+    ("hyper", &["ops-daemon"]),
+    ("hyper-util", &["ops-daemon"]),
+    ("clap", &["ops", "ops-api", "server-relay", "tests"]),
+    ("toml", &["ops-daemon", "ops-config", "ops-config-file", "ops-import"]),
+    ("metrics-exporter-prometheus", &["ops-daemon", "server-relay"]),
     ("dhcproto", &["server-wire", "tests"]),
     ("netlink-sys", &["server-guard"]),
     ("socket2", &["server-link", "server-net", "replication-raft"]),
     // To end the process at once.
-    ("rustix", &["server-net", "ops"]),
+    ("rustix", &["server-net", "ops", "ops-daemon"]),
     ("signal-hook", &["ops"]),
     ("csv", &["ops"]),
     ("indicatif", &["ops"]),
-    ("sd-notify", &["ops", "server-relay"]),
+    ("sd-notify", &["ops", "ops-daemon", "server-relay"]),
     ("strsim", &["ops-config-file"]),
     ("tar", &["ops"]),
-    ("utoipa", &["ops"]),
+    ("utoipa", &["ops-daemon", "ops-api", "ops-config"]),
     ("arc-swap", &["replication-raft"]),
     ("aws-lc-rs", &["replication-raft"]),
     (
         "rustls",
-        &["server-net", "server-relay", "server-requestor", "replication-raft", "ops", "tests"],
+        &[
+            "server-net",
+            "server-relay",
+            "server-requestor",
+            "replication-raft",
+            "ops",
+            "ops-daemon",
+            "tests",
+        ],
     ),
-    ("tokio-rustls", &["server-net", "server-requestor", "replication-raft", "ops"]),
-    ("anyhow", &["ops", "server-relay", "tests"]),
+    ("tokio-rustls", &["server-net", "server-requestor", "replication-raft", "ops-daemon"]),
+    ("anyhow", &["ops", "ops-daemon", "server-relay", "tests"]),
     ("domain", &["server-dns"]),
-    ("hmac", &["server-wire", "server-dns", "ops", "ops-console"]),
+    ("hmac", &["server-wire", "server-dns", "ops-daemon", "ops-console"]),
     ("md-5", &["server-wire", "server-dns"]),
 ];
 
@@ -166,20 +194,37 @@ fn pure_crates_use_nothing_that_could_reach_a_clock_or_a_socket() {
     }
 }
 
-/// A router has no room for a database, and no use for Raft and HTTP.
-#[test]
-fn the_concentrator_is_a_small_program() {
+/// The libraries that cargo builds for a package, along these kinds of edges.
+fn built_for(package: &str, edges: &str) -> BTreeSet<String> {
     let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".into());
     let output = Command::new(cargo)
-        .args(["tree", "--package", "server-relay", "--edges", "normal", "--prefix", "none"])
+        .args(["tree", "--package", package, "--edges", edges, "--prefix", "none"])
         .args(["--offline", "--format", "{lib}"])
         .current_dir(env!("CARGO_MANIFEST_DIR"))
         .output()
         .expect("cargo tree runs");
     let tree = String::from_utf8(output.stdout).expect("crates have names");
-    let used: BTreeSet<&str> = tree.lines().collect();
+    let used: BTreeSet<String> = tree.lines().map(str::to_owned).collect();
     assert!(used.contains("server_wire"), "cargo tree printed {tree}");
+    used
+}
+
+/// A router has no room for a database, and no use for Raft and HTTP.
+#[test]
+fn the_concentrator_is_a_small_program() {
+    let used = built_for("server-relay", "normal");
     for foreign in ["rocksdb", "librocksdb_sys", "openraft", "axum", "hyper", "replication_raft"] {
         assert!(!used.contains(foreign), "the concentrator uses {foreign}");
+    }
+}
+
+/// Their tests would otherwise wait minutes for RocksDB.
+#[test]
+fn configuration_and_api_types_are_tested_without_a_database_or_a_runtime() {
+    for package in ["ops-config", "ops-api"] {
+        let used = built_for(package, "normal,build,dev");
+        for foreign in ["rocksdb", "librocksdb_sys", "tokio", "axum"] {
+            assert!(!used.contains(foreign), "`cargo test -p {package}` builds {foreign}");
+        }
     }
 }

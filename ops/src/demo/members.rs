@@ -1,7 +1,7 @@
 //! The members of the demonstration: processes of this program, on loopback with unprivileged
 //! ports.
 
-use crate::cli::{AdminClient, AdminTarget};
+use crate::client::{AdminClient, AdminTarget};
 use anyhow::{Context, Result, bail};
 use replication_ledger::Role;
 use std::fs::{self, File};
@@ -246,7 +246,7 @@ mod tests {
         let socket = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
         for role in [Role::Server, Role::Witness] {
             let text = member_toml(1, "a", role, socket(1), socket(2), socket(3));
-            let config = crate::config::member("m.toml", &text).expect("it is good");
+            let config = ops_config::member("m.toml", &text).expect("it is good");
             assert_eq!((config.role, config.dhcp.is_some()), (role, role == Role::Server));
         }
     }

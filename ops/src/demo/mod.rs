@@ -11,12 +11,13 @@ mod concentrator;
 mod link;
 mod members;
 
-use crate::api::dto;
-use crate::cli::{AdminClient, AdminTarget};
+use crate::client::{AdminClient, AdminTarget};
 use anyhow::{Context, Result, bail, ensure};
 use clients::{DemoClients, Round};
 use concentrator::DemoConcentrator;
 use members::{Members, Process};
+use ops_api::cluster::{Cluster, Join, JoinToken, Joined};
+use ops_api::config::ConfigOutcome;
 use replication_ledger::Role;
 use std::io::{IsTerminal, Write};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -224,14 +225,14 @@ fn start(members: &mut Members, servers: [Ipv4Addr; 2], stop: &AtomicBool) -> Re
     }
     let peer = members.processes[0].peer.to_string();
     let nothing = serde_json::json!({});
-    let cluster: dto::Cluster = apis[0].post("/v1/cluster/init", &nothing)?;
+    let cluster: Cluster = apis[0].post("/v1/cluster/init", &nothing)?;
     for api in &apis[1..] {
-        let dto::JoinToken { token } = apis[0].post("/v1/cluster/token", &nothing)?;
-        let join = dto::Join { peer: peer.clone(), token };
-        let _: dto::Joined = api.post("/v1/cluster/join", &join)?;
+        let JoinToken { token } = apis[0].post("/v1/cluster/token", &nothing)?;
+        let join = Join { peer: peer.clone(), token };
+        let _: Joined = api.post("/v1/cluster/join", &join)?;
     }
     println!("cluster     {} of a pair and a witness", cluster.cluster.unwrap_or_default());
-    let outcome: dto::ConfigOutcome = apis[0].put_toml("/v1/config", NETWORK)?;
+    let outcome: ConfigOutcome = apis[0].put_toml("/v1/config", NETWORK)?;
     println!("network     10.77.0.0/16 in force as revision {}", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }
@@ -317,7 +318,7 @@ fn kill_leader(
     stop: &AtomicBool,
 ) -> Result<()> {
     let api = AdminClient::new(&AdminTarget::local(&members.processes[0].data()))?;
-    let cluster: dto::Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
     let leader = cluster.leader.context("there is no leader to kill")?;
     let process = members
         .processes
@@ -341,7 +342,7 @@ mod tests {
 
     #[test]
     fn the_network_of_the_demonstration_is_good() {
-        let settings = crate::config::network("n.toml", NETWORK).expect("it is good");
+        let settings = ops_config::network("n.toml", NETWORK).expect("it is good");
         assert_eq!(settings.subnets[0].relays, [GIADDR, concentrator::GIADDR]);
         assert!(settings.pools().map(|pool| pool.size()).sum::<u64>() > 50_000);
     }

@@ -1,0 +1,22 @@
+//! The JSON shapes of keys and certificates.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The key or certificate with which a member authenticates itself at one of its ports.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Certificate {
+    /// The member.
+    pub member: u64,
+    /// peer (towards other members), admin or leasequery.
+    pub port: String,
+    /// The common name of the authority that has signed it.
+    pub issuer: String,
+    /// The end of its validity, in seconds since 1970; null if it never ends.
+    pub end: Option<i64>,
+    /// The file with the certificate; null if the cluster issues and renews it.
+    pub file: Option<String>,
+    /// SHA-256 of the member's public key, which is the only one that the others accept; null if
+    /// renewals may change the key.
+    pub key: Option<String>,
+}

@@ -1,0 +1,99 @@
+//! The JSON shapes of `/v1/config`.
+
+use replication_ledger::ConfigChange;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A revision of the configuration, with its text.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Config {
+    /// Its number and origin.
+    #[serde(flatten)]
+    pub entry: ConfigRevisionEntry,
+    /// The tag of this revision, which no other has. It is also the `ETag` of the response.
+    pub tag: String,
+    /// network.toml as the operator wrote it.
+    pub source: String,
+}
+
+/// A revision of the configuration in a listing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConfigRevisionEntry {
+    /// The number of changes up to this one.
+    pub revision: u64,
+    /// The time of the change, in seconds since 1970.
+    pub changed: u64,
+    /// The name of the token and the address of the caller that made it.
+    pub caller: String,
+    /// The message of the caller; empty if there is none.
+    pub message: String,
+}
+
+/// One page of revisions, the newest first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConfigHistory {
+    /// The revisions.
+    pub items: Vec<ConfigRevisionEntry>,
+    /// The value of `after` for the next page; null on the last page.
+    pub next: Option<String>,
+}
+
+/// Answer of `PUT /v1/config` and of `POST /v1/config/rollback`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConfigOutcome {
+    /// The revision in force after the call.
+    pub revision: u64,
+    /// False if it was only checked.
+    pub applied: bool,
+    /// The effect of the change on clients.
+    pub effect: ConfigEffect,
+}
+
+/// The effect of a configuration on the clients with present leases.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ConfigEffect {
+    /// The number of leases that end, because their addresses are no longer in the pools, or no
+    /// longer reserved for their clients.
+    pub leases_ended: u64,
+    /// The number of leases that are not renewed, because their addresses are reserved for other
+    /// clients now.
+    pub leases_not_renewed: u64,
+    /// The number of addresses that new clients can get now, and could not get before.
+    pub addresses_freed: u64,
+    /// The effect on each pool with such leases.
+    pub pools: Vec<PoolEffect>,
+}
+
+/// The effect of a configuration on the clients of one pool.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PoolEffect {
+    /// The VPN; null for the global one.
+    pub vpn: Option<String>,
+    /// The prefix of the subnet.
+    pub subnet: String,
+    /// First and last address; null for reserved addresses outside pools.
+    pub pool: Option<String>,
+    /// The number of leases that end.
+    pub leases_ended: u64,
+    /// The number of leases that are not renewed.
+    pub leases_not_renewed: u64,
+}
+
+/// Body of `POST /v1/config/rollback`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfigRollback {
+    /// The revision whose text is put in force again.
+    pub revision: u64,
+    /// The message of the new revision. The default names the old one.
+    #[serde(default)]
+    pub message: String,
+}
+
+impl ConfigRevisionEntry {
+    /// Converts the origin of a revision.
+    pub fn new(revision: u64, change: ConfigChange) -> ConfigRevisionEntry {
+        let ConfigChange { caller, at_seconds, message } = change;
+        ConfigRevisionEntry { revision, changed: at_seconds, caller, message }
+    }
+}

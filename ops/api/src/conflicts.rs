@@ -1,0 +1,107 @@
+//! The JSON shapes of conflicts.
+
+use crate::text::hex;
+use ops_config::vpn_of_number;
+use replication_ledger::{Globals, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::net::Ipv4Addr;
+use utoipa::ToSchema;
+
+/// Answer of `GET /v1/conflicts`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Conflicts {
+    /// The newest conflicts, the latest first.
+    pub items: Vec<Conflict>,
+    /// Always null: older ones are not kept.
+    pub next: Option<String>,
+    /// The number of all conflicts since the cluster exists.
+    pub total: u64,
+}
+
+/// An address that was promised to two clients. The committed binding counts, and the other promise
+/// is void.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Conflict {
+    /// The address.
+    #[schema(value_type = String, format = Ipv4)]
+    pub ip: Ipv4Addr,
+    /// Its VPN, as in a lease; null for the global one.
+    pub vpn: Option<String>,
+    /// The time at which it was found, in seconds since 1970.
+    pub found: u64,
+    /// The log entry in which it was found.
+    pub log_index: u64,
+    /// The member that made the void promise.
+    pub member: u64,
+    /// The session of that member in which it made the promise.
+    pub session: u64,
+    /// The number of the record in that member's journal.
+    pub sequence: u64,
+    /// The client identifier of the void promise in hexadecimal; null if the client sent none.
+    pub client_id: Option<String>,
+    /// The hardware address of that client.
+    pub mac: String,
+    /// The end of that promise, in seconds since 1970; null if it never ends.
+    pub expires: Option<u64>,
+    /// client-last-transaction-time of that promise, in seconds since 1970.
+    pub cltt: u64,
+    /// The committed binding; null if there was none.
+    pub standing: Option<CommittedBinding>,
+}
+
+/// The committed binding of an address in conflict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CommittedBinding {
+    /// The client identifier in hexadecimal; null if the client sent none.
+    pub client_id: Option<String>,
+    /// The hardware address.
+    pub mac: String,
+    /// active, expired, released, declined, reset or free.
+    pub state: String,
+    /// The end of the promise, in seconds since 1970; null if it never ends.
+    pub expires: Option<u64>,
+    /// The member that made it.
+    pub member: u64,
+}
+
+impl Conflict {
+    /// Converts a conflict of the ledger.
+    pub fn from_ledger(conflict: &replication_ledger::Conflict, globals: &Globals) -> Conflict {
+        Conflict {
+            ip: conflict.address.ip,
+            vpn: vpn_of_number(globals, conflict.address.vpn),
+            found: globals.log_time.to_wall(conflict.at).seconds(),
+            log_index: conflict.index,
+            member: conflict.member.0,
+            session: conflict.session.0,
+            sequence: conflict.sequence,
+            client_id: conflict.client.identifier().map(hex),
+            mac: conflict.hardware.to_string(),
+            expires: end_of(globals, conflict.until),
+            cltt: globals.log_time.to_wall(conflict.cltt).seconds(),
+            standing: conflict
+                .committed
+                .as_ref()
+                .map(|binding| CommittedBinding::from_ledger(binding, globals)),
+        }
+    }
+}
+
+impl CommittedBinding {
+    fn from_ledger(
+        binding: &replication_ledger::CommittedBinding,
+        globals: &Globals,
+    ) -> CommittedBinding {
+        CommittedBinding {
+            client_id: binding.client.identifier().map(hex),
+            mac: binding.hardware.to_string(),
+            state: binding.state.as_str().to_owned(),
+            expires: end_of(globals, binding.until),
+            member: binding.promised_by.0,
+        }
+    }
+}
+
+fn end_of(globals: &Globals, until: Timestamp) -> Option<u64> {
+    (until != Timestamp::NEVER).then(|| globals.log_time.to_wall(until).seconds())
+}

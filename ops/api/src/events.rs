@@ -1,0 +1,87 @@
+//! The JSON shape of events.
+
+use crate::history::HeldLease;
+use replication_ledger::{Event, EventId, Globals, Holding, LeaseEnd};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// An event of the cluster. Only the fields of its kind are present.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default)]
+pub struct EventEntry {
+    /// The id, with which a listener can continue later and at any member.
+    pub id: String,
+    /// The kind: lease_began, lease_ended, conflict, host_changed, host_removed, config_changed,
+    /// member_lost, member_back, partner_down or gap. A gap means that events before the next one
+    /// are missing, so read all leases once.
+    pub kind: String,
+    /// The time, in seconds since 1970.
+    pub at: u64,
+    /// The lease. Its end is that of the first promise, or the real one if the lease has ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lease: Option<HeldLease>,
+    /// The reason why the lease ended: released, expired, declined, reset (by an operator, a new
+    /// configuration or a partner-down), moved (to another line, or to another client of the same
+    /// host).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The name of the host.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
+    /// The revision of the configuration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revision: Option<u64>,
+    /// The author of the change of the configuration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller: Option<String>,
+    /// The number of the member.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub member: Option<u64>,
+}
+
+impl EventEntry {
+    /// Returns an event which reports that events up to this one are missing.
+    pub fn gap(last: EventId) -> EventEntry {
+        let at = last.at.seconds();
+        EventEntry { id: last.to_string(), kind: "gap".to_owned(), at, ..EventEntry::default() }
+    }
+
+    /// Converts an event of the ledger.
+    pub fn new(id: EventId, event: &Event, globals: &Globals) -> EventEntry {
+        let mut entry = EventEntry {
+            id: id.to_string(),
+            kind: event.kind().as_str().to_owned(),
+            at: globals.wall_clock.wall_of(id.at).seconds(),
+            ..EventEntry::default()
+        };
+        let lease = |holding: &Holding| Some(HeldLease::from_holding(holding, globals));
+        match event {
+            Event::LeaseBegan(holding) | Event::Conflict(holding) => entry.lease = lease(holding),
+            Event::LeaseEnded(holding, why) => {
+                entry.lease = lease(holding);
+                entry.reason = Some(reason(*why).to_owned());
+            }
+            Event::HostChanged(name) | Event::HostRemoved(name) => {
+                entry.host = Some(name.to_string());
+            }
+            Event::ConfigChanged { revision, caller } => {
+                entry.revision = Some(*revision);
+                entry.caller = Some(caller.to_string());
+            }
+            Event::MemberLost(member) | Event::MemberBack(member) | Event::PartnerDown(member) => {
+                entry.member = Some(member.0);
+            }
+        }
+        entry
+    }
+}
+
+fn reason(why: LeaseEnd) -> &'static str {
+    match why {
+        LeaseEnd::Released => "released",
+        LeaseEnd::Expired => "expired",
+        LeaseEnd::Declined => "declined",
+        LeaseEnd::Reset => "reset",
+        LeaseEnd::Moved => "moved",
+    }
+}

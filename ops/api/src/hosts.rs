@@ -1,0 +1,64 @@
+//! The JSON shapes of `/v1/hosts`.
+
+use ops_config::HostEntry;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The most hosts or leases in one change. A member applies them together, and serves no client
+/// meanwhile.
+pub const CHANGES_LEN_MAX: usize = 2_000;
+
+/// One page of hosts in order of their names.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HostPage {
+    /// The hosts.
+    pub items: Vec<HostEntry>,
+    /// The value of `after` for the next page; null on the last page.
+    pub next: Option<String>,
+    /// The number of all hosts.
+    pub total: u64,
+}
+
+/// The result of a change of hosts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HostOutcome {
+    /// The number of hosts that differ now. Those that were as requested do not count.
+    pub changed: u64,
+}
+
+/// One page of changes of a host, the newest first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HostHistory {
+    /// The changes.
+    pub items: Vec<HostRevisionEntry>,
+    /// The value of `after` for the next page; null on the last page.
+    pub next: Option<String>,
+}
+
+/// A change of a host.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct HostRevisionEntry {
+    /// The number of the revision that the change made. The revisions of one host ascend, with
+    /// gaps.
+    pub revision: u64,
+    /// The revision before the change; null if there was no host with this name.
+    pub replaced: Option<u64>,
+    /// The time of the change, in seconds since 1970.
+    pub changed: u64,
+    /// The name of the token and the address of the caller that made it.
+    pub caller: String,
+    /// The reason for the change; empty if there is none.
+    pub message: String,
+    /// The host before the change; null if there was none.
+    pub before: Option<HostEntry>,
+    /// The host after the change; null if it was removed.
+    pub after: Option<HostEntry>,
+}
+
+/// Body of `POST /v1/hosts/{name}/rollback`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HostRollback {
+    /// The revision that is restored.
+    pub revision: u64,
+}

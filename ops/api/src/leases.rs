@@ -1,0 +1,164 @@
+//! The JSON shapes of `/v1/leases`, and of leases in files.
+
+use crate::text::{hex, relay_identifier};
+use ops_config::value::client_text;
+use ops_config::vpn_of_number;
+use replication_ledger::{Binding, BindingState, Globals, Octets, Timestamp};
+use serde::{Deserialize, Serialize};
+use std::net::Ipv4Addr;
+use utoipa::ToSchema;
+
+/// One binding.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Lease {
+    /// The address.
+    #[schema(value_type = String, format = Ipv4)]
+    pub ip: Ipv4Addr,
+    /// The name of its VPN in network.toml; null for the global one. If the name is unknown, `%`
+    /// and the number of the VPN.
+    pub vpn: Option<String>,
+    /// active, expired, released, declined, reset or free.
+    pub state: String,
+    /// The client identifier in hexadecimal; null if the client sent none.
+    pub client_id: Option<String>,
+    /// The hardware address.
+    pub mac: String,
+    /// The name that the client sent; null if it sent none.
+    pub hostname: Option<String>,
+    /// When the lease ends, in seconds since 1970; null if never.
+    pub expires: Option<u64>,
+    /// The start of the state, in seconds since 1970.
+    pub starts: u64,
+    /// client-last-transaction-time (RFC 4388), in seconds since 1970.
+    pub cltt: u64,
+    /// Seconds until the lease ends, 0 if it has ended; null if it never ends.
+    pub remaining: Option<u64>,
+    /// The relay agent; null if the client was on a link of a member.
+    #[schema(value_type = Option<String>, format = Ipv4)]
+    pub giaddr: Option<Ipv4Addr>,
+    /// Option 82 in hexadecimal; null if there was none.
+    pub relay_agent_information: Option<String>,
+    /// Its circuit-id: text, or hexadecimal after `0x`.
+    pub circuit_id: Option<String>,
+    /// Its remote-id, in the same form.
+    pub remote_id: Option<String>,
+    /// Its subscriber-id, in the same form.
+    pub subscriber_id: Option<String>,
+    /// Its relay-id, in the same form.
+    pub relay_id: Option<String>,
+    /// The member that made the last promise.
+    pub member: u64,
+    /// The subnet with the address; null if there is none any more.
+    pub subnet: Option<String>,
+}
+
+impl Lease {
+    /// Converts a binding. `remaining` counts from `now`.
+    pub fn from_binding(binding: &Binding, globals: &Globals, now: Timestamp) -> Lease {
+        let sub_option = |code| binding.relay_sub_option(code).and_then(relay_identifier);
+        let mortal = binding.until != Timestamp::NEVER;
+        // [AV-T4] The ledger has log time, and callers expect the time of day.
+        let shown = |moment| globals.log_time.to_wall(moment).seconds();
+        let expires = match binding.state {
+            BindingState::Active => {
+                let seconds = binding.until.lease_seconds_left(binding.cltt);
+                shown(binding.cltt.plus_seconds(seconds))
+            }
+            _ => shown(binding.until),
+        };
+        let remaining = match binding.state {
+            BindingState::Active | BindingState::Declined => expires.saturating_sub(now.seconds()),
+            _ => 0,
+        };
+        Lease {
+            ip: binding.address.ip,
+            vpn: vpn_of_number(globals, binding.address.vpn),
+            state: binding.state.as_str().to_owned(),
+            client_id: binding.client.identifier().map(hex),
+            mac: binding.hardware.to_string(),
+            hostname: client_text(&binding.host_name),
+            expires: mortal.then_some(expires),
+            starts: shown(binding.state_since),
+            cltt: shown(binding.cltt),
+            remaining: (mortal || remaining == 0).then_some(remaining),
+            giaddr: Some(binding.giaddr).filter(|giaddr| !giaddr.is_unspecified()),
+            relay_agent_information: Some(&binding.relay_agent_information)
+                .filter(|octets| !octets.is_empty())
+                .map(Octets::to_string),
+            circuit_id: sub_option(1),
+            remote_id: sub_option(2),
+            subscriber_id: sub_option(6),
+            relay_id: sub_option(12),
+            member: binding.promised_by.0,
+            subnet: globals.settings.subnet_of(binding.address).map(|s| s.prefix.to_string()),
+        }
+    }
+}
+
+/// One page of bindings in order of address.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeasePage {
+    /// The bindings.
+    pub items: Vec<Lease>,
+    /// The value of `after` for the next page; null on the last page.
+    pub next: Option<String>,
+}
+
+/// A lease in a file: an object on each line, or a line of CSV.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LeaseRecord {
+    /// The address.
+    #[schema(value_type = String, format = Ipv4)]
+    pub ip: Ipv4Addr,
+    /// The name of its VPN in network.toml; null for the global one.
+    #[serde(default)]
+    pub vpn: Option<String>,
+    /// The hardware address. It may be null if the address is declined, or if there is a client
+    /// identifier.
+    #[serde(default)]
+    pub mac: Option<String>,
+    /// The client identifier in hexadecimal; null if the client sent none.
+    #[serde(default)]
+    pub client_id: Option<String>,
+    /// The name that the client sent.
+    #[serde(default)]
+    pub hostname: Option<String>,
+    /// The end of the lease, in seconds since 1970; null if it never ends.
+    #[serde(default)]
+    pub expires: Option<u64>,
+    /// client-last-transaction-time, in seconds since 1970.
+    #[serde(default)]
+    pub cltt: Option<u64>,
+    /// The relay agent; null if the client was on a link of the server.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, format = Ipv4)]
+    pub giaddr: Option<Ipv4Addr>,
+    /// Option 82 in hexadecimal, without code and length.
+    #[serde(default)]
+    pub relay_agent_information: Option<String>,
+    /// `active` or `declined`. The default is `active`.
+    #[serde(default)]
+    pub state: Option<String>,
+}
+
+/// The result of an import.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeaseImport {
+    /// The number of leases that are in the ledger now.
+    pub imported: u64,
+    /// The leases that were not imported.
+    pub left_out: Vec<LeftOut>,
+}
+
+/// A lease that was not imported.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeftOut {
+    /// The address.
+    #[schema(value_type = String, format = Ipv4)]
+    pub ip: Ipv4Addr,
+    /// Its VPN.
+    pub vpn: Option<String>,
+    /// The reason.
+    pub reason: String,
+}

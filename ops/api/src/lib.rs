@@ -1,0 +1,27 @@
+//! # ops-api: the types of the admin API
+//!
+//! The handlers of the daemon and the commands share these types, so both agree on each request and
+//! response. There is one file for each resource.
+//!
+//! Consider before a change:
+//! - Scripts depend on the JSON form. Fields may be added, but never renamed or removed.
+//! - The comments of types and fields are the descriptions in docs/reference/openapi.json.
+//! - No HTTP framework and no database is used here.
+
+pub mod certificates;
+pub mod cluster;
+pub mod config;
+pub mod conflicts;
+pub mod console;
+pub mod dns;
+pub mod events;
+pub mod history;
+pub mod hosts;
+pub mod leases;
+pub mod partner_down;
+pub mod problem;
+pub mod sign_in;
+pub mod subnets;
+mod text;
+pub mod tokens;
+pub mod why;

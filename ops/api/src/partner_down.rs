@@ -1,0 +1,64 @@
+//! The JSON shapes of partner-down.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Answer of `GET` and `POST /v1/cluster/partner-down`: the consequences of a partner-down.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PartnerDownCase {
+    /// The number of the epoch that begins.
+    pub epoch: u64,
+    /// The members that are declared down.
+    pub others: Vec<UnreachableMember>,
+    /// True if the member may lack promises of the others, because the cluster is more than a pair.
+    pub lossy: bool,
+    /// True if the member's own authority has ended.
+    pub authority_over: bool,
+    /// The number of log entries that the others have and the member lacks, as far as it knows.
+    pub entries_behind: u64,
+    /// The seconds for which the addresses of the others, and the leases that they may have
+    /// extended, stay unused.
+    pub wait_seconds: u64,
+}
+
+/// A member that does not answer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UnreachableMember {
+    /// Its id.
+    pub id: u64,
+    /// Seconds since its last message; null if none came since the start.
+    pub heard_seconds_ago: Option<u64>,
+}
+
+impl PartnerDownCase {
+    /// Converts the case of `replication-member`.
+    pub fn from_member(case: &replication_member::PartnerDownCase) -> PartnerDownCase {
+        let others = case.others.iter().map(|(id, heard_ago)| UnreachableMember {
+            id: id.0,
+            heard_seconds_ago: heard_ago.map(|ago| ago.as_secs()),
+        });
+        PartnerDownCase {
+            epoch: case.epoch,
+            others: others.collect(),
+            lossy: case.lossy,
+            authority_over: case.authority_over,
+            entries_behind: case.entries_behind,
+            wait_seconds: case.wait_seconds,
+        }
+    }
+}
+
+/// Body of `POST /v1/cluster/partner-down`: the case that the operator has confirmed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PartnerDown {
+    /// The number of the epoch that begins.
+    pub epoch: u64,
+    /// The value in the case.
+    pub lossy: bool,
+    /// The value in the case.
+    pub entries_behind: u64,
+    /// True to renew known leases although the member's authority has ended; false if absent.
+    #[serde(default)]
+    pub renew_known_leases: bool,
+}

@@ -1,0 +1,37 @@
+//! The JSON shapes of `/sign-in`.
+
+use crate::tokens::Permission;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The user that is signed in with a browser.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SignedInUser {
+    /// The name of the member that answers.
+    pub member: String,
+    /// True if it serves clients.
+    pub serves: bool,
+    /// The name of the token; null if no user is signed in.
+    pub name: Option<String>,
+    /// The role of the token.
+    pub role: Option<Permission>,
+    /// The end of the session, in seconds since 1970.
+    pub until: Option<u64>,
+}
+
+/// A link that signs a browser in once: `/#link?secret=…` at the same port.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SignInLink {
+    /// The secret: 64 hexadecimal digits.
+    pub secret: String,
+    /// The number of seconds for which the link is valid.
+    pub seconds: u64,
+}
+
+/// The link that a browser has opened.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OpenedLink {
+    /// Its secret.
+    pub secret: String,
+}

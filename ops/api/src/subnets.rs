@@ -1,0 +1,41 @@
+//! The JSON shapes of `/v1/subnets`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Answer of `GET /v1/subnets`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SubnetPage {
+    /// The subnets.
+    pub items: Vec<Subnet>,
+    /// Always null: there is one page.
+    pub next: Option<String>,
+}
+
+/// The use of all pools of a subnet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Subnet {
+    /// The VPN in network.toml; null for the global one.
+    pub vpn: Option<String>,
+    /// Its prefix.
+    pub prefix: String,
+    /// The link that it shares with other subnets; null if it has one of its own.
+    pub network: Option<String>,
+    /// The number of addresses that are reserved for known clients.
+    pub reservations: u64,
+    /// Its pools.
+    pub pools: Vec<Pool>,
+}
+
+/// One pool.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Pool {
+    /// First and last address.
+    pub range: String,
+    /// The number of its addresses.
+    pub size: u64,
+    /// The number of bindings in each state.
+    pub states: std::collections::BTreeMap<String, u64>,
+    /// The addresses that each server can give to new clients, by member id.
+    pub free: std::collections::BTreeMap<String, u64>,
+}

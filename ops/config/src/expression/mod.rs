@@ -1,0 +1,320 @@
+//! Parses the expressions with which operators describe clients (docs/reference/classes.md).
+//!
+//! Every member evaluates expressions for every message. So a wrong expression must be refused, and
+//! the operator needs the position of the mistake.
+//!
+//! [`lexer`] splits the text into words and signs. A recursive descent parser makes a tree of them.
+//! The tree becomes a [`Condition`]: a list of comparisons, each with the next step for true and
+//! for false. The list is built from the end, so that all steps lead forward.
+//!
+//! Depth and length come from the operator's text. Both are limited (`limits.rs`), and a tree is
+//! never deeper than its parser was. There are no arithmetic, variables, regular expressions, or
+//! comparisons of two fields, because their cost is unknown or they have no use here.
+
+mod lexer;
+mod literal;
+mod names;
+
+use super::limits::{EXPRESSION_DEPTH_MAX, EXPRESSION_LEN_MAX, EXPRESSION_QUESTIONS_MAX};
+use super::network::definitions::Definitions;
+use lexer::{Lexer, Token};
+use literal::Literal;
+use names::Kind;
+use replication_ledger::{Condition, FAILS, Field, HOLDS, Octets, Part, Question, Step, Test};
+
+/// A problem in an expression, and its position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Fault {
+    /// The position in the text, in octets.
+    pub(super) at: usize,
+    /// The problem, as a text for the operator.
+    pub(super) reason: String,
+}
+
+/// The names that the file defines for expressions.
+#[derive(Clone, Copy)]
+pub(super) struct Names<'n> {
+    pub(super) definitions: &'n Definitions,
+    /// The classes that an expression may use, in their order.
+    pub(super) classes: &'n [String],
+}
+
+/// Parses an expression.
+///
+/// # Errors
+/// The first syntax error.
+pub(super) fn parse(text: &str, names: Names<'_>) -> Result<Condition, Fault> {
+    if text.len() > EXPRESSION_LEN_MAX {
+        let reason =
+            format!("{} octets are too many; {EXPRESSION_LEN_MAX} are allowed", text.len());
+        return Err(Fault { at: 0, reason });
+    }
+    let mut parser = Parser { lexer: Lexer::new(text)?, names, depth: 0, questions: 0 };
+    let tree = parser.any()?;
+    match parser.lexer.token() {
+        Token::End => Ok(compile(&tree)),
+        _ => Err(parser.lexer.fault("expected `and`, `or` or the end")),
+    }
+}
+
+/// Makes a test with some octets.
+type TestOfOctets = fn(Octets) -> Test;
+
+const TESTS_OF_OCTETS: [(&str, TestOfOctets); 3] = [
+    ("starts-with", Test::StartsWith),
+    ("ends-with", Test::EndsWith),
+    ("contains", Test::Contains),
+];
+
+/// An expression as a tree.
+enum Tree {
+    Ask(Question),
+    Not(Box<Tree>),
+    All(Vec<Tree>),
+    Any(Vec<Tree>),
+}
+
+struct Parser<'t, 'n> {
+    lexer: Lexer<'t>,
+    names: Names<'n>,
+    depth: usize,
+    questions: usize,
+}
+
+impl Parser<'_, '_> {
+    fn any(&mut self) -> Result<Tree, Fault> {
+        self.row("or", Self::all, Tree::Any)
+    }
+
+    fn all(&mut self) -> Result<Tree, Fault> {
+        self.row("and", Self::one, Tree::All)
+    }
+
+    /// Parses one expression, or several with this word between them.
+    fn row(
+        &mut self,
+        word: &str,
+        element: fn(&mut Self) -> Result<Tree, Fault>,
+        join: fn(Vec<Tree>) -> Tree,
+    ) -> Result<Tree, Fault> {
+        let first = element(self)?;
+        let mut row = vec![first];
+        while self.lexer.takes_word(word)? {
+            row.push(element(self)?);
+        }
+        // A single expression needs no list.
+        if row.len() > 1 { Ok(join(row)) } else { Ok(row.remove(0)) }
+    }
+
+    fn one(&mut self) -> Result<Tree, Fault> {
+        if self.depth >= EXPRESSION_DEPTH_MAX {
+            let reason = format!("nested too deep; {EXPRESSION_DEPTH_MAX} levels are allowed");
+            return Err(self.lexer.fault(&reason));
+        }
+        self.depth += 1;
+        let tree = self.nested();
+        self.depth -= 1;
+        tree
+    }
+
+    fn nested(&mut self) -> Result<Tree, Fault> {
+        if self.lexer.takes_word("not")? {
+            return Ok(Tree::Not(Box::new(self.one()?)));
+        }
+        if self.lexer.takes_sign("(")? {
+            let inner = self.any()?;
+            self.lexer.need_sign(")", "expected `and`, `or` or `)`")?;
+            return Ok(inner);
+        }
+        if self.lexer.takes_word("member")? {
+            return self.member();
+        }
+        if self.lexer.takes_word("known")? {
+            return self.ask(Question::Known);
+        }
+        if self.lexer.takes_word("exists")? {
+            let field = self.field()?;
+            return self.ask(Question::Value(Part::whole(field), Test::Exists));
+        }
+        let field = self.field()?;
+        let part = self.part(field)?;
+        self.relation(part)
+    }
+
+    fn member(&mut self) -> Result<Tree, Fault> {
+        let Token::Text(name) = self.lexer.token() else {
+            return Err(self.lexer.fault("expected the name of a class in quotes"));
+        };
+        let known = self.names.classes.iter().position(|class| class.as_bytes() == name);
+        let Some(place) = known.and_then(|place| u16::try_from(place).ok()) else {
+            return Err(self
+                .lexer
+                .fault("expected the name of a class that stands before this one"));
+        };
+        self.lexer.step()?;
+        self.ask(Question::Member(place))
+    }
+
+    fn field(&mut self) -> Result<Field, Fault> {
+        let Token::Word(word) = self.lexer.token() else {
+            return Err(self.lexer.fault(
+                "expected a field such as chaddr, option.NAME or relay.NAME, `not`, `exists`, \
+                 `known`, `member` or `(`",
+            ));
+        };
+        let field = names::field(word, self.names.definitions)
+            .map_err(|reason| self.lexer.fault(&reason))?;
+        self.lexer.step()?;
+        Ok(field)
+    }
+
+    /// Parses `[start..end]` after a field. Both numbers are optional.
+    fn part(&mut self, field: Field) -> Result<Part, Fault> {
+        let mut part = Part::whole(field);
+        if !self.lexer.takes_sign("[")? {
+            return Ok(part);
+        }
+        let place = |parser: &mut Self| -> Result<Option<u16>, Fault> {
+            let Token::Word(word) = parser.lexer.token() else { return Ok(None) };
+            let place =
+                word.parse().map_err(|_| parser.lexer.fault("expected a number of octets"))?;
+            parser.lexer.step()?;
+            Ok(Some(place))
+        };
+        part.start = place(self)?.unwrap_or(part.start);
+        self.lexer.need_sign("..", "expected `..` between two numbers of octets")?;
+        part.end = place(self)?.unwrap_or(part.end);
+        self.lexer.need_sign("]", "expected `]`")?;
+        Ok(part)
+    }
+
+    fn relation(&mut self, part: Part) -> Result<Tree, Fault> {
+        let kind = names::kind(part);
+        for (sign, span) in literal::ORDERS {
+            if self.lexer.takes_sign(sign)? {
+                let number = literal::number(&mut self.lexer, kind)?;
+                let spans = span(number).into_iter().collect();
+                return self.ask(Question::Value(part, Test::Within(spans)));
+            }
+        }
+        for (word, test) in TESTS_OF_OCTETS {
+            if self.lexer.takes_word(word)? {
+                let octets = literal::octets(&mut self.lexer, kind)?;
+                return self.ask(Question::Value(part, test(octets.into())));
+            }
+        }
+        if self.lexer.takes_sign("=")? {
+            let literal = literal::read(&mut self.lexer, kind)?;
+            return self.among(part, vec![literal]);
+        }
+        if self.lexer.takes_sign("!=")? {
+            let literal = literal::read(&mut self.lexer, kind)?;
+            return Ok(Tree::Not(Box::new(self.among(part, vec![literal])?)));
+        }
+        if self.lexer.takes_word("in")? {
+            let list = self.list(kind)?;
+            return self.among(part, list);
+        }
+        Err(self.lexer.fault(
+            "expected `=`, `!=`, `<`, `<=`, `>`, `>=`, `in`, `starts-with`, `ends-with` or \
+             `contains`",
+        ))
+    }
+
+    fn list(&mut self, kind: Kind) -> Result<Vec<Literal>, Fault> {
+        if !self.lexer.takes_sign("[")? {
+            return Ok(vec![literal::read(&mut self.lexer, kind)?]);
+        }
+        let mut list = Vec::new();
+        loop {
+            if !list.is_empty() && self.lexer.takes_sign("]")? {
+                return Ok(list);
+            }
+            list.push(literal::read(&mut self.lexer, kind)?);
+            if !self.lexer.takes_sign(",")? {
+                self.lexer.need_sign("]", "expected `,` or `]`")?;
+                return Ok(list);
+            }
+        }
+    }
+
+    /// Returns the test that a value is one of these. Octets and numbers in one list need two
+    /// comparisons.
+    fn among(&mut self, part: Part, list: Vec<Literal>) -> Result<Tree, Fault> {
+        let (mut octets, mut spans) = (Vec::new(), Vec::new());
+        for literal in list {
+            match literal {
+                Literal::Octets(value) => octets.push(value.into()),
+                Literal::Span(first, last) => spans.push((first, last)),
+            }
+        }
+        octets.sort();
+        octets.dedup();
+        let mut questions = Vec::new();
+        if !octets.is_empty() {
+            questions.push(self.ask(Question::Value(part, Test::Among(octets)))?);
+        }
+        if !spans.is_empty() {
+            let spans = literal::joined(spans);
+            questions.push(self.ask(Question::Value(part, Test::Within(spans)))?);
+        }
+        Ok(Tree::Any(questions))
+    }
+
+    fn ask(&mut self, question: Question) -> Result<Tree, Fault> {
+        self.questions += 1;
+        if self.questions > EXPRESSION_QUESTIONS_MAX {
+            let reason = format!("too many questions; {EXPRESSION_QUESTIONS_MAX} are allowed");
+            return Err(self.lexer.fault(&reason));
+        }
+        Ok(Tree::Ask(question))
+    }
+}
+
+/// The step after a comparison: another comparison, counted from the last one, or the result.
+#[derive(Clone, Copy)]
+enum Branch {
+    To(usize),
+    Holds,
+    Fails,
+}
+
+fn compile(tree: &Tree) -> Condition {
+    let mut backwards = Vec::new();
+    lay_out(tree, Branch::Holds, Branch::Fails, &mut backwards);
+    let len = backwards.len();
+    let place = |branch| match branch {
+        // There are at most EXPRESSION_QUESTIONS_MAX, so 16 bits are enough.
+        Branch::To(from_last) => (len - 1 - from_last) as u16,
+        Branch::Holds => HOLDS,
+        Branch::Fails => FAILS,
+    };
+    let steps = backwards.into_iter().rev();
+    let steps = steps.map(|(question, yes, no)| Step { question, yes: place(yes), no: place(no) });
+    Condition { steps: steps.collect() }
+}
+
+/// Puts the comparisons of a tree before the existing ones. Returns the first one.
+fn lay_out(
+    tree: &Tree,
+    yes: Branch,
+    no: Branch,
+    backwards: &mut Vec<(Question, Branch, Branch)>,
+) -> Branch {
+    match tree {
+        Tree::Ask(question) => {
+            backwards.push((question.clone(), yes, no));
+            Branch::To(backwards.len() - 1)
+        }
+        Tree::Not(inner) => lay_out(inner, no, yes, backwards),
+        Tree::All(row) => {
+            row.iter().rev().fold(yes, |next, inner| lay_out(inner, next, no, backwards))
+        }
+        Tree::Any(row) => {
+            row.iter().rev().fold(no, |next, inner| lay_out(inner, yes, next, backwards))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

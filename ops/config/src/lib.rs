@@ -1,0 +1,37 @@
+//! # ops-config: the configuration
+//!
+//! The two configuration files: member.toml for one member, network.toml for the whole cluster.
+//!
+//! All problems of a file are reported together, with line and key. A file with a problem is
+//! refused completely. [`ops_config_file`] handles TOML and positions; the other modules handle the
+//! meaning of the keys. No database and no async runtime is used here.
+
+mod expression;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
+mod host_entry;
+mod hosts;
+pub mod limits;
+mod member;
+mod network;
+mod revision;
+mod secrets;
+pub mod value;
+
+pub use host_entry::{HostBoot, HostEntry};
+pub use hosts::{host, host_entry, host_keys};
+pub use member::{
+    AdminConfig, DhcpConfig, LeasequeryConfig, LogConfig, LogFormat, MemberConfig, PeerConfig,
+    TlsFiles, member,
+};
+pub use network::hooks::event_kind;
+pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
+pub use network::{network, network_with_warnings, reservation_problems};
+pub use ops_config_file::{InvalidFile, Problem};
+pub use revision::{
+    compress, describe_change, revision_heading, revision_tag, split_heading, stored_text,
+};
+pub use secrets::{WrittenSecret, fill_hidden, replace_secrets, restore_hidden, without_secrets};
+
+#[cfg(test)]
+mod tests;

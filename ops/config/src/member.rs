@@ -1,0 +1,435 @@
+//! member.toml: the settings of one member.
+
+use super::network::clients;
+use super::value;
+use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
+use replication_ledger::{MemberId, MessageRates, Role};
+use server_wire::BOOTP_PORT_CLIENT;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::path::{Path, PathBuf};
+
+/// The longest name of an interface in octets (IFNAMSIZ without the final NUL).
+const INTERFACE_NAME_LEN_MAX: usize = 15;
+
+/// The settings of one member.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemberConfig {
+    /// Its id, which is unique in the cluster and never used again.
+    pub id: MemberId,
+    /// Its name in listings.
+    pub name: String,
+    /// The data directory.
+    pub data_dir: PathBuf,
+    /// Server or witness.
+    pub role: Role,
+    /// DHCP. `None` for a witness.
+    pub dhcp: Option<DhcpConfig>,
+    /// Leasequery over TCP.
+    pub leasequery: LeasequeryConfig,
+    /// The connections to the other members.
+    pub peer: PeerConfig,
+    /// The admin port.
+    pub admin: AdminConfig,
+    /// The log.
+    pub log: LogConfig,
+}
+
+impl MemberConfig {
+    /// Returns the URL of the console for browsers on other machines. If the admin port listens on
+    /// all addresses, this is the one that the other members use.
+    pub fn console_url(&self) -> String {
+        let scheme = if self.admin.uses_tls() { "https" } else { "http" };
+        let mut address = self.admin.listen;
+        if address.ip().is_unspecified() {
+            address.set_ip(self.peer.advertise.ip());
+        }
+        format!("{scheme}://{address}")
+    }
+}
+
+/// The addresses and interfaces for DHCP.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DhcpConfig {
+    /// The addresses for relayed and unicast messages.
+    pub listen: Vec<SocketAddrV4>,
+    /// The interfaces with direct clients.
+    pub interfaces: Vec<String>,
+    /// Those interfaces whose switches add option 82 for direct clients.
+    pub trust_option_82: Vec<String>,
+    /// Option 54.
+    pub server_id: Ipv4Addr,
+    /// The highest rates of one sender, if they differ from the defaults.
+    pub rates: MessageRates,
+}
+
+/// The addresses for bulk and active leasequery.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LeasequeryConfig {
+    /// The TCP addresses.
+    pub listen_tcp: Vec<SocketAddrV4>,
+    /// The certificates, if it uses TLS.
+    pub tls: Option<TlsFiles>,
+    /// True if queries without TLS are refused.
+    pub tls_required: bool,
+}
+
+/// The addresses and certificates for the other members.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerConfig {
+    /// The address on which this member listens for the others.
+    pub listen: SocketAddr,
+    /// The address that the others use.
+    pub advertise: SocketAddr,
+    /// The certificates of the operator's own authority. `None`: the cluster has an authority.
+    pub tls: Option<TlsFiles>,
+}
+
+/// The address and the certificates of the admin port.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AdminConfig {
+    /// The address for API, metrics and console.
+    pub listen: SocketAddr,
+    /// The file with the tokens. `None`: tokens.toml in the data directory.
+    pub token_file: Option<PathBuf>,
+    /// The certificate that the operator has made. Its authority is not used.
+    pub tls: Option<TlsFiles>,
+}
+
+impl AdminConfig {
+    /// True if callers must use TLS. Without a certificate of the operator, only loopback does not
+    /// need it.
+    pub fn uses_tls(&self) -> bool {
+        self.tls.is_some() || !self.listen.ip().is_loopback()
+    }
+}
+
+/// The paths of PEM files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TlsFiles {
+    /// The certificate chain of this member.
+    pub certificate: PathBuf,
+    /// Its private key.
+    pub key: PathBuf,
+    /// The authority whose certificates the other side must show.
+    pub authority: Option<PathBuf>,
+}
+
+/// The text log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogConfig {
+    /// JSON objects or plain text.
+    pub format: LogFormat,
+    /// The filter for `EnvFilter` of tracing-subscriber, such as "info".
+    pub level: String,
+    /// True if there is a line for each lease that begins or ends.
+    pub leases: bool,
+}
+
+/// The form of one line of the log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LogFormat {
+    /// Plain text for people.
+    Text,
+    /// JSON for programs.
+    Json,
+}
+
+impl Default for LogConfig {
+    fn default() -> Self {
+        LogConfig { format: LogFormat::Text, level: "info".to_owned(), leases: false }
+    }
+}
+
+/// Parses member.toml. `file` is its name in messages. Relative paths start in its directory.
+///
+/// # Errors
+/// All problems of the file.
+pub fn member(file: &str, text: &str) -> Result<MemberConfig, InvalidFile> {
+    let base = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
+    let problems = Problems::new(text);
+    let table = parse(text, &problems);
+    let config = table.as_ref().and_then(|table| read(Section::root(table, &problems), &base));
+    drop(table);
+    problems.conclude(file, config).map(|(config, _)| config)
+}
+
+fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
+    let identity = match root.section("member") {
+        Some(section) => read_identity(section, base),
+        None => {
+            root.fail("member", "missing section; write [member] with id, name and data_dir");
+            None
+        }
+    };
+    // Without a role, it is unknown which sections are missing.
+    let role = identity.as_ref().map(|identity| identity.role);
+    let dhcp = match (root.take("dhcp"), role) {
+        (Some(item), Some(Role::Witness)) => {
+            item.fail("a witness serves no DHCP; remove the section or write role = \"server\"");
+            None
+        }
+        (Some(item), _) => item.section().and_then(read_dhcp),
+        (None, Some(Role::Server)) => {
+            root.fail("dhcp", "missing section; a server needs [dhcp] with listen and server_id");
+            None
+        }
+        (None, _) => None,
+    };
+    let leasequery = match (root.take("leasequery"), role) {
+        (Some(item), Some(Role::Witness)) => {
+            item.fail("a witness serves no leasequery; remove the section");
+            None
+        }
+        (Some(item), _) => item.section().map(|section| read_leasequery(section, base)),
+        (None, _) => None,
+    };
+    let peer = match root.section("peer") {
+        Some(section) => read_peer(section, base),
+        None => {
+            root.fail("peer", "missing section; write [peer] with listen");
+            None
+        }
+    };
+    let admin = match root.section("admin") {
+        Some(section) => {
+            let peer_tls = peer.as_ref().and_then(|peer| peer.tls.as_ref());
+            read_admin(section, base, peer_tls.is_some())
+        }
+        None => Some(AdminConfig { listen: default_admin(), token_file: None, tls: None }),
+    };
+    let log = root.section("log").map(read_log).unwrap_or_default();
+    root.finish();
+    let identity = identity?;
+    if identity.role == Role::Server && dhcp.is_none() {
+        return None;
+    }
+    Some(MemberConfig {
+        id: identity.id,
+        name: identity.name,
+        data_dir: identity.data_dir,
+        role: identity.role,
+        dhcp,
+        leasequery: leasequery.unwrap_or_default(),
+        peer: peer?,
+        admin: admin?,
+        log,
+    })
+}
+
+/// Returns the default address of the admin API.
+fn default_admin() -> SocketAddr {
+    SocketAddr::from((Ipv4Addr::LOCALHOST, 6780))
+}
+
+struct Identity {
+    id: MemberId,
+    name: String,
+    data_dir: PathBuf,
+    role: Role,
+}
+
+fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
+    let id = section
+        .need("id", "write a number that no member of the cluster has or had")
+        .and_then(|item| item.integer(1..=u64::from(u32::MAX)));
+    let name = section.take("name").and_then(|item| {
+        let name = item.text()?;
+        if name.is_empty() || name.len() > 63 {
+            item.fail("must have 1 to 63 characters");
+        }
+        Some(name.to_owned())
+    });
+    let data_dir = section
+        .need("data_dir", "write for example data_dir = \"/var/lib/leasehold\"")
+        .and_then(|item| path(&item, base));
+    let role = match section.take("role") {
+        Some(item) => item.parse(|text| match text {
+            "server" => Ok(Role::Server),
+            "witness" => Ok(Role::Witness),
+            _ => Err(format!("`{text}` is not a role; write \"server\" or \"witness\"")),
+        }),
+        None => Some(Role::Server),
+    };
+    section.finish();
+    let id = id?;
+    let name = name.unwrap_or_else(|| format!("member-{id}"));
+    Some(Identity { id: MemberId(id), name, data_dir: data_dir?, role: role? })
+}
+
+fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
+    let listen = section
+        .need("listen", "write for example listen = [\"192.0.2.1:67\"]")
+        .map(|item| item.parse_each(dhcp_socket));
+    let interfaces = section.take("interfaces").map(|item| {
+        let names = item.parse_each(interface_name);
+        let twice = names.iter().enumerate().find(|(at, name)| names[..*at].contains(name));
+        if let Some((_, name)) = twice {
+            item.fail(format!("names {name} twice"));
+        }
+        names
+    });
+    let interfaces = interfaces.unwrap_or_default();
+    let trust_option_82 = section.take("trust_option_82").map(|item| {
+        let names = item.parse_each(interface_name);
+        if let Some(name) = names.iter().find(|name| !interfaces.contains(name)) {
+            item.fail(format!(
+                "{name} is not in `interfaces`, so no direct clients are served there"
+            ));
+        }
+        names
+    });
+    let trust_option_82 = trust_option_82.unwrap_or_default();
+    let server_id = section
+        .need("server_id", "write the address that clients use for option 54")
+        .and_then(|item| {
+            let address = item.parse(value::address)?;
+            if address.is_unspecified() || address.is_multicast() || address.is_broadcast() {
+                item.fail(format!("{address} is not an address of one server"));
+            }
+            Some(address)
+        });
+    let rates = section.section("rates").map(clients::rates).unwrap_or_default();
+    section.finish();
+    Some(DhcpConfig { listen: listen?, interfaces, trust_option_82, server_id: server_id?, rates })
+}
+
+/// Checks a name of an interface: the kernel permits no slash, no colon (which starts the label of
+/// an address), and no white space.
+fn interface_name(text: &str) -> Result<String, String> {
+    let is_foreign = |c: char| c == '/' || c == ':' || c.is_whitespace();
+    match text.is_empty() || text.len() > INTERFACE_NAME_LEN_MAX || text.contains(is_foreign) {
+        true => {
+            Err(format!("`{text}` is not the name of an interface; write for example \"eth1\""))
+        }
+        false => Ok(text.to_owned()),
+    }
+}
+
+// [H-11] Parses an address for DHCP. The port of clients is refused, because servers get no
+// messages there.
+fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
+    let socket = value::socket_v4(text)?;
+    match socket.port() {
+        BOOTP_PORT_CLIENT => Err(format!("`{text}` is the port of clients; a server has port 67")),
+        _ => Ok(socket),
+    }
+}
+
+fn read_leasequery(mut section: Section<'_>, base: &Path) -> LeasequeryConfig {
+    let listen_tcp = section.take("listen_tcp").map(|item| item.parse_each(value::socket_v4));
+    let mut tls = section.section("tls");
+    let tls_required = tls.as_mut().and_then(|tls| tls.take("required")?.boolean());
+    let tls = tls.and_then(|tls| read_tls(tls, base, "client_ca", true));
+    section.finish();
+    LeasequeryConfig {
+        listen_tcp: listen_tcp.unwrap_or_default(),
+        tls,
+        tls_required: tls_required.unwrap_or(false),
+    }
+}
+
+fn read_peer(mut section: Section<'_>, base: &Path) -> Option<PeerConfig> {
+    let listen = section
+        .need("listen", "write for example listen = \"198.51.100.1:6747\"")
+        .and_then(|item| item.parse(value::socket));
+    let advertise = section.take("advertise").map(|item| (item.parse(value::socket), item));
+    let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "ca", true));
+    let advertise = match advertise {
+        Some((address, item)) => {
+            if address.is_some_and(|a: SocketAddr| a.ip().is_unspecified() || a.port() == 0) {
+                item.fail("is not an address that other members can connect to");
+            }
+            address
+        }
+        None => {
+            if listen.is_some_and(|listen| listen.ip().is_unspecified()) {
+                section.fail("advertise", "missing; write the address that other members use");
+            }
+            listen
+        }
+    };
+    section.finish();
+    Some(PeerConfig { listen: listen?, advertise: advertise?, tls })
+}
+
+/// Reads the section `admin`. With an operator's own authority for peers, no member can issue the
+/// certificate of this port.
+fn read_admin(
+    mut section: Section<'_>,
+    base: &Path,
+    has_own_authority: bool,
+) -> Option<AdminConfig> {
+    let listen = match section.take("listen") {
+        Some(item) => item.parse(value::socket),
+        None => Some(default_admin()),
+    };
+    let token_file = section.take("token_file").and_then(|item| path(&item, base));
+    let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "", false));
+    let admin = listen.map(|listen| AdminConfig { listen, token_file, tls });
+    if let Some(AdminConfig { listen, tls: None, .. }) = &admin
+        && !listen.ip().is_loopback()
+        && has_own_authority
+    {
+        let problem = format!(
+            "missing; {listen} is not loopback, and with `peer.tls` the cluster has no authority \
+             of its own; write the certificate and key"
+        );
+        section.fail("tls", problem);
+    }
+    section.finish();
+    admin
+}
+
+/// Reads the paths of certificate files. An empty table counts as a missing one. `authority` is the
+/// key's name, or empty if there is none.
+fn read_tls(
+    mut section: Section<'_>,
+    base: &Path,
+    authority: &'static str,
+    authority_needed: bool,
+) -> Option<TlsFiles> {
+    if section.entries().is_empty() {
+        return None;
+    }
+    let mut file = |key, what| section.need(key, what).and_then(|item| path(&item, base));
+    let certificate = file("certificate", "write the PEM file of the certificate chain");
+    let key = file("key", "write the PEM file of the private key");
+    let authority = match authority_needed {
+        true => Some(file(authority, "write the PEM file of the authority")?),
+        false => None,
+    };
+    section.finish();
+    Some(TlsFiles { certificate: certificate?, key: key?, authority })
+}
+
+fn read_log(mut section: Section<'_>) -> LogConfig {
+    let usual = LogConfig::default();
+    let format = section.take("format").and_then(|item| {
+        item.parse(|text| match text {
+            "text" => Ok(LogFormat::Text),
+            "json" => Ok(LogFormat::Json),
+            _ => Err(format!("`{text}` is not a form; write \"text\" or \"json\"")),
+        })
+    });
+    let level = section.take("level").and_then(|item| {
+        item.parse(|text| {
+            let filter: Result<tracing_subscriber::EnvFilter, _> = text.parse();
+            filter.map(|_| text.to_owned()).map_err(|_| {
+                format!("`{text}` is not a level; write error, warn, info, debug or trace")
+            })
+        })
+    });
+    let leases = section.take("leases").and_then(|item| item.boolean()).unwrap_or(usual.leases);
+    section.finish();
+    let (format, level) = (format.unwrap_or(usual.format), level.unwrap_or(usual.level));
+    LogConfig { format, level, leases }
+}
+
+fn path(item: &ConfigValue<'_>, base: &Path) -> Option<PathBuf> {
+    let text = item.text()?;
+    if text.is_empty() {
+        item.fail("must name a file or directory");
+        return None;
+    }
+    Some(base.join(text))
+}

@@ -1,0 +1,284 @@
+//! network.toml: the settings that all members share, from text to [`Settings`].
+
+mod classes;
+pub(crate) mod clients;
+pub(crate) mod definitions;
+mod dns;
+mod draft_numbers;
+pub(crate) mod hooks;
+mod key_secret;
+mod layer;
+mod lease;
+mod leasequery;
+mod names;
+pub(crate) mod options;
+mod pools;
+mod validate;
+pub(crate) mod vpns;
+
+use super::expression::Names;
+use super::value;
+use layer::{Layer, NetworkKeys};
+use ops_config_file::{ConfigValue, InvalidFile, Problem, Problems, Section, parse};
+use pools::Pools;
+use replication_ledger::{
+    Allocation, AutoPartnerDown, Boot, ClientRules, LeaseTimes, MemberId, OptionValue, Prefix,
+    Reservation, ReservationKey, Settings, Subnet, Vpn, VpnAddress, VpnNumber,
+};
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+use std::rc::Rc;
+
+/// A subnet with the positions of values that may conflict with other parts of the file.
+pub(super) struct SubnetDraft<'a> {
+    item: ConfigValue<'a>,
+    prefix: Prefix,
+    network: Option<String>,
+    pools: Pools<'a>,
+    allocation: Allocation,
+    relays: Vec<(Ipv4Addr, ConfigValue<'a>)>,
+    options: Vec<OptionValue>,
+    lease: LeaseTimes,
+    boot: Boot,
+    reservations: Vec<(Reservation, ConfigValue<'a>)>,
+    clients: ClientRules,
+    vpn: Vpn,
+}
+
+impl<'a> SubnetDraft<'a> {
+    fn reservations(&self) -> impl Iterator<Item = (&Reservation, &ConfigValue<'a>, VpnNumber)> {
+        let vpn = self.vpn.number();
+        self.reservations.iter().map(move |(reservation, item)| (reservation, item, vpn))
+    }
+}
+
+/// Parses network.toml. `file` is its name in messages. The settings have no revision and no text
+/// yet.
+///
+/// # Errors
+/// All problems of the file.
+pub fn network(file: &str, text: &str) -> Result<Settings, InvalidFile> {
+    network_with_warnings(file, text).map(|(settings, _)| settings)
+}
+
+/// Does the same as [`network`], and returns warnings about values that are valid, but probably a
+/// mistake.
+///
+/// # Errors
+/// Those of [`network`].
+pub fn network_with_warnings(
+    file: &str,
+    text: &str,
+) -> Result<(Settings, Vec<Problem>), InvalidFile> {
+    let problems = Problems::new(text);
+    let table = parse(text, &problems);
+    let none = BTreeMap::new();
+    let settings = table.as_ref().map(|table| read(Section::root(table, &problems), &none));
+    drop(table);
+    problems.conclude(file, settings)
+}
+
+/// Returns these problems of reservations with their lines. `reasons` has them by the address of
+/// the reservation. `text` is valid except for them.
+pub fn reservation_problems(text: &str, reasons: &BTreeMap<VpnAddress, String>) -> Vec<Problem> {
+    let problems = Problems::new(text);
+    let table = parse(text, &problems);
+    let read = table.as_ref().map(|table| read(Section::root(table, &problems), reasons));
+    drop(table);
+    let invalid = problems.conclude("", read).err();
+    let mut found = invalid.map(|invalid| invalid.problems).unwrap_or_default();
+    // An encrypted secret is a problem, too.
+    found.retain(|problem| reasons.values().any(|reason| *reason == problem.reason));
+    found
+}
+
+/// Reads a file. `refused` has the problems of reservations by their addresses.
+fn read(mut root: Section<'_>, refused: &BTreeMap<VpnAddress, String>) -> Settings {
+    let mut settings = Settings::default();
+    if let Some(cluster) = root.section("cluster") {
+        read_cluster(cluster, &mut settings);
+    }
+    let mut cluster = Layer::read(&mut root, &mut settings);
+    if let Some(section) = root.section("options") {
+        settings.options = options::read(&section, &cluster.definitions);
+    }
+    settings.vendor_classes = layer::vendor_classes(&mut root, &cluster.definitions);
+    settings.classes = classes::read(&mut root, &cluster.definitions);
+    cluster.class_names = Rc::new(settings.classes.iter().map(|c| c.name.clone()).collect());
+    let networks = layer::networks(&mut root, &cluster);
+    let subnets = root.take("subnet").map(|item| item.items()).unwrap_or_default();
+    let mut drafts: Vec<SubnetDraft<'_>> =
+        subnets.into_iter().filter_map(|item| read_subnet(item, &cluster, &networks)).collect();
+    layer::check_used(&networks, &drafts);
+    validate::subnets(&mut drafts);
+    for (reservation, item, vpn) in drafts.iter().flat_map(SubnetDraft::reservations) {
+        if let Some(reason) = refused.get(&VpnAddress { vpn, ip: reservation.address }) {
+            item.fail(reason);
+        }
+    }
+    settings.subnets = drafts.into_iter().map(finish_subnet).collect();
+    // They are sorted by the number of their VPN, and the global one has the lowest.
+    let last = settings.subnets.last();
+    settings.packet_rules.vss = last.is_some_and(|s| s.vpn.number() != VpnNumber::GLOBAL);
+    if let Some(section) = root.section("leasequery") {
+        settings.leasequery = leasequery::read(section, &settings.subnets);
+    }
+    if let Some(mut section) = root.section("history") {
+        if let Some(seconds) = section.take("keep").and_then(|item| item.parse(value::duration)) {
+            settings.history_keep_seconds = seconds;
+        }
+        section.finish();
+    }
+    settings.hooks = hooks::read(root.take("hook"));
+    // Zones do not count as uses. After a VPN's last subnet is removed, its names must still be
+    // deleted from its zone.
+    cluster.vpns.check_used(&settings);
+    settings.dns = root.section("dns").map(|section| Box::new(dns::read(section, &cluster.vpns)));
+    root.finish();
+    settings
+}
+
+/// The shortest `auto_partner_down`, in seconds.
+const AUTO_PARTNER_DOWN_MIN: u32 = 60;
+
+fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
+    if let Some(item) = cluster.take("mclt") {
+        match item.parse(value::duration) {
+            Some(0) => item.fail("must not be 0; the usual value is \"1h\""),
+            Some(seconds) => {
+                settings.mclt_seconds = seconds;
+                settings.mclt_max_seconds = seconds;
+            }
+            None => {}
+        }
+    }
+    if let Some(seconds) = cluster.take("margin").and_then(|item| item.parse(value::duration)) {
+        settings.margin_seconds = seconds;
+    }
+    if let Some(item) = cluster.take("takeover")
+        && let Some(seconds) = item.parse(value::duration)
+    {
+        match u16::try_from(seconds) {
+            Ok(seconds) => settings.takeover_secs = seconds,
+            Err(_) => item.fail("is compared with a field of 16 bits; write at most \"18h\""),
+        }
+    }
+    if let Some(order) = cluster.section("auto_partner_down") {
+        settings.auto_partner_down = read_auto_partner_down(order);
+    }
+    cluster.finish();
+}
+
+fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {
+    let member = order
+        .need("member", "write the id of the one member that may assert by itself")
+        .and_then(|item| item.integer(1..=u64::from(u32::MAX)));
+    let after = order.need("after", "write for example after = \"5m\"").and_then(|item| {
+        let seconds = item.parse(value::duration)?;
+        if seconds < AUTO_PARTNER_DOWN_MIN {
+            item.fail("a restart of the other must not look like its end; write at least \"1m\"");
+        }
+        Some(seconds)
+    });
+    order.finish();
+    Some(AutoPartnerDown { member: MemberId(member?), seconds: after? })
+}
+
+fn read_subnet<'a>(
+    item: ConfigValue<'a>,
+    cluster: &Layer<'a>,
+    networks: &BTreeMap<&str, NetworkKeys<'a>>,
+) -> Option<SubnetDraft<'a>> {
+    let mut section = item.section()?;
+    let prefix = section
+        .need("prefix", "write for example prefix = \"10.20.0.0/16\"")
+        .and_then(|item| item.parse(value::prefix));
+    let network = section.take("network").and_then(|item| item.text().map(str::to_owned));
+    let listed = |item: Option<ConfigValue<'a>>| item.map(|item| item.items()).unwrap_or_default();
+    let relays = listed(section.take("relays"));
+    let named = network.as_deref().and_then(|name| networks.get(name));
+    let layer = named.map_or(cluster, |known| &known.layer).with(&mut section);
+    let pools = Pools::read(&mut section, &layer);
+    let reservations = listed(section.take("reservation"));
+    section.finish();
+    let relays =
+        relays.into_iter().filter_map(|item| Some((item.parse(value::address)?, item))).collect();
+    let names = Names { definitions: &layer.definitions, classes: &layer.class_names };
+    let reservations = reservations.into_iter();
+    let reservations = reservations.filter_map(|item| read_reservation(item, names)).collect();
+    Some(SubnetDraft {
+        item,
+        prefix: prefix?,
+        network,
+        pools,
+        allocation: layer.allocation.unwrap_or_default(),
+        relays,
+        options: layer.options,
+        lease: layer.lease.times(),
+        boot: layer.boot,
+        reservations,
+        clients: layer.clients.rules(layer.lease.quarantine_seconds()),
+        vpn: layer.vpn,
+    })
+}
+
+fn read_reservation<'a>(
+    item: ConfigValue<'a>,
+    names: Names<'_>,
+) -> Option<(Reservation, ConfigValue<'a>)> {
+    let mut section = item.section()?;
+    let address = section
+        .need("address", "write the address that this client gets")
+        .and_then(|item| item.parse(value::address));
+    let host_name = section.take("hostname").and_then(|item| item.text().map(str::to_owned));
+    let options = section.section("options").map(|keys| options::read(&keys, names.definitions));
+    let boot = section.section("boot").map(|section| clients::boot(section, &Boot::default()));
+    let mut keys = Vec::new();
+    let mut key = |name, read: fn(&str) -> Result<ReservationKey, String>| {
+        if let Some(item) = section.take(name) {
+            keys.push(item.parse(read));
+        }
+    };
+    key("mac", |text| value::mac(text).map(ReservationKey::Hardware));
+    key("client-id", |text| value::hex(text).map(ReservationKey::ClientIdentifier));
+    key("circuit-id", |text| value::identifier(text).map(ReservationKey::CircuitId));
+    key("remote-id", |text| value::identifier(text).map(ReservationKey::RemoteId));
+    key("subscriber-id", |text| value::identifier(text).map(ReservationKey::SubscriberId));
+    key("relay-id", |text| value::identifier(text).map(ReservationKey::RelayId));
+    let expression = section.take("match");
+    let condition = expression.as_ref().and_then(|item| classes::condition(item, names));
+    if let Some(item) = &expression {
+        keys.push(item.text().map(|text| ReservationKey::Matching(text.as_bytes().into())));
+    }
+    section.finish();
+    if keys.len() != 1 {
+        item.fail(format!(
+            "names its client {} times; give exactly one of mac, client-id, circuit-id, \
+             remote-id, subscriber-id, relay-id, match",
+            keys.len()
+        ));
+        return None;
+    }
+    let key = keys.pop().flatten()?;
+    let options = options.unwrap_or_default();
+    let boot = boot.unwrap_or_default();
+    let condition = condition.map(Box::new);
+    Some((Reservation { key, address: address?, host_name, options, boot, condition }, item))
+}
+
+fn finish_subnet(draft: SubnetDraft<'_>) -> Subnet {
+    Subnet {
+        prefix: draft.prefix,
+        network: draft.network,
+        pools: draft.pools.left(),
+        pool_rules: draft.pools.rules,
+        allocation: draft.allocation,
+        relays: draft.relays.into_iter().map(|(relay, _)| relay).collect(),
+        options: draft.options,
+        lease: draft.lease,
+        boot: draft.boot,
+        reservations: draft.reservations.into_iter().map(|(reserved, _)| reserved).collect(),
+        clients: draft.clients,
+        vpn: draft.vpn,
+    }
+}

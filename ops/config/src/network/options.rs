@@ -1,0 +1,226 @@
+//! The options in the configuration, by name or by code.
+
+use super::definitions::{Definitions, Space};
+use crate::value;
+use ops_config_file::{ConfigValue, Section, suggestion};
+use replication_ledger::{Octets, OptionValue, Sending};
+use server_wire::options::registry;
+use server_wire::{Format, OptionCode, PART_LEN_MAX, VendorBlocks};
+use std::collections::BTreeMap;
+
+/// Reads a table of options. Wrong ones are reported and left out. The result is sorted by code.
+pub(crate) fn read(section: &Section<'_>, definitions: &Definitions) -> Vec<OptionValue> {
+    let mut found: Vec<(OptionValue, ConfigValue<'_>)> = Vec::new();
+    for (name, item) in section.entries() {
+        let option = match is_long_form(name, &item) {
+            true => in_long_form(name, &item, definitions),
+            false => by_name(name, &item, definitions),
+        };
+        let Some(option) = option else { continue };
+        if let Some((first, place)) = found.iter().find(|(other, _)| other.code == option.code) {
+            item.fail(format!("option {} is already given by {}", first.code, place.path));
+            continue;
+        }
+        found.push((option, item));
+    }
+    found.sort_by_key(|(option, _)| option.code);
+    found.into_iter().map(|(option, _)| option).collect()
+}
+
+const VENDOR: OptionCode = OptionCode::VENDOR_SPECIFIC_INFORMATION;
+const ENTERPRISES: OptionCode = OptionCode::VI_VENDOR_SPECIFIC;
+
+/// Reads the blocks of option 125: for each enterprise number, its sub-options.
+fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u8>> {
+    let mut data = Vec::new();
+    for (number, item) in section.entries() {
+        let Ok(enterprise) = number.parse() else {
+            item.fail(format!("`{number}` is not an enterprise number; write for example 4491"));
+            continue;
+        };
+        let Some(space) = item.section() else { continue };
+        let block = sub_options(&space, Space::Enterprise(enterprise), definitions);
+        if VendorBlocks::encode_block(enterprise, &block, &mut data).is_none() {
+            item.fail(format!("{} octets are too many; an enterprise has 255", block.len()));
+        }
+    }
+    Some(data)
+}
+
+/// Reads sub-options by the names of their definitions, or by number. Their values are text, or
+/// hexadecimal after "0x". The result is sorted by code.
+fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -> Vec<u8> {
+    let mut found: BTreeMap<u8, Vec<u8>> = BTreeMap::new();
+    for (name, item) in section.entries() {
+        let number = name.parse::<u8>().ok().filter(|code| (1..=254).contains(code));
+        let known = definitions
+            .by_name(space, name)
+            .or_else(|| number.and_then(|code| definitions.by_code(space, code)));
+        let (code, value) = match (known, number) {
+            (Some(known), _) => (known.code, encode_as(known.format, name, &item)),
+            (None, Some(code)) => (code, item.parse(value::identifier).map(|v| v.to_vec())),
+            (None, None) => {
+                item.fail(format!(
+                    "unknown here; write its number, or an [[option_definition]] of {name}"
+                ));
+                continue;
+            }
+        };
+        let Some(value) = value else { continue };
+        if value.len() > PART_LEN_MAX {
+            item.fail(format!("{} octets are too many; a sub-option has 255", value.len()));
+        } else if found.insert(code, value).is_some() {
+            item.fail(format!("sub-option {code} is given twice; remove one"));
+        }
+    }
+    // The length is at most 255, so it fits.
+    found
+        .iter()
+        .flat_map(|(code, value)| [&[*code, value.len() as u8], &value[..]].concat())
+        .collect()
+}
+
+/// Returns these options, and those of `outer` with other codes. All lists are sorted by code.
+pub(super) fn within(mut own: Vec<OptionValue>, outer: &[OptionValue]) -> Vec<OptionValue> {
+    let mut inherited = outer.to_vec();
+    inherited.retain(|option| own.iter().all(|given| given.code != option.code));
+    own.append(&mut inherited);
+    own.sort_by_key(|option| option.code);
+    own
+}
+
+/// True for a table with the key `value`. A table without `send` has sub-options if the option can
+/// have them.
+fn is_long_form(name: &str, item: &ConfigValue<'_>) -> bool {
+    let has_sub_options = matches!(OptionCode::by_name(name), Some(VENDOR | ENTERPRISES));
+    let says_send = |section: Section<'_>| section.entries().iter().any(|(key, _)| *key == "send");
+    item.is_table() && (!has_sub_options || item.section().is_some_and(says_send))
+}
+
+/// Reads `{ code = …, value = …, send = … }`.
+fn in_long_form(
+    name: &str,
+    item: &ConfigValue<'_>,
+    definitions: &Definitions,
+) -> Option<OptionValue> {
+    let mut section = item.section()?;
+    let named = definitions.by_name(Space::Options, name).map(|own| OptionCode(own.code));
+    let named = named.or_else(|| OptionCode::by_name(name));
+    let code = match named {
+        Some(_) => section.take("code"),
+        None => section.need("code", "write the number of the option, 1 to 254"),
+    };
+    let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
+    if sending == Sending::Never {
+        section.finish();
+        let given = code.and_then(|item| item.integer(1..=254));
+        // The upper bound is that of an octet.
+        let code = given.map(|code| OptionCode(code as u8)).or(named)?;
+        refuse_set_by_server(code, item)?;
+        return Some(OptionValue { sending, ..OptionValue::new(code.0, Vec::new()) });
+    }
+    let value = section.need("value", "write text, or hexadecimal after \"0x\"");
+    section.finish();
+    let option = match code {
+        Some(code) => {
+            let code = OptionCode(code.integer(1..=254)? as u8);
+            refuse_set_by_server(code, item)?;
+            by_code(code, &value?, definitions)?
+        }
+        None => {
+            named?;
+            by_name(name, &value?, definitions)?
+        }
+    };
+    Some(OptionValue { sending, ..option })
+}
+
+fn sending(text: &str) -> Result<Sending, String> {
+    match text {
+        "usual" => Ok(Sending::Usual),
+        "always" => Ok(Sending::Always),
+        "never" => Ok(Sending::Never),
+        _ => Err(format!("`{text}` is unknown; write \"usual\", \"always\" or \"never\"")),
+    }
+}
+
+fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Option<OptionValue> {
+    if let Some(own) = definitions.by_name(Space::Options, name) {
+        return Some(OptionValue::new(own.code, encode_as(own.format, name, item)?));
+    }
+    let Some(code) = OptionCode::by_name(name) else {
+        let names = registry::definitions().iter().map(|known| known.name);
+        let suggestion = suggestion(name, names);
+        item.fail(format!(
+            "unknown option; {suggestion}write {name} = {{ code = N, value = \"0x…\" }} if you know its code"
+        ));
+        return None;
+    };
+    refuse_set_by_server(code, item)?;
+    let data = match code {
+        VENDOR if item.is_table() => sub_options(&item.section()?, Space::Vendor, definitions),
+        ENTERPRISES if item.is_table() => enterprises(&item.section()?, definitions)?,
+        _ => return Some(OptionValue::new(code.0, encode(code, item)?)),
+    };
+    if data.is_empty() {
+        item.fail("must not be empty");
+        return None;
+    }
+    Some(OptionValue::new(code.0, data))
+}
+
+fn by_code(
+    code: OptionCode,
+    given: &ConfigValue<'_>,
+    definitions: &Definitions,
+) -> Option<OptionValue> {
+    let raw = given.texts().filter(|texts| texts.len() == 1 && texts[0].starts_with("0x"));
+    let data: Octets = match raw {
+        Some(texts) => match value::hex(&texts[0][2..]) {
+            Ok(octets) => octets,
+            Err(reason) => {
+                given.fail(reason);
+                return None;
+            }
+        },
+        None if code.definition().is_some() => encode(code, given)?.into(),
+        None => match definitions.by_code(Space::Options, code.0) {
+            Some(own) => encode_as(own.format, &own.name, given)?.into(),
+            None => given.text()?.as_bytes().into(),
+        },
+    };
+    Some(OptionValue::new(code.0, data))
+}
+
+fn encode(code: OptionCode, item: &ConfigValue<'_>) -> Option<Vec<u8>> {
+    encode_as(code.definition()?.format, &code.to_string(), item)
+}
+
+fn encode_as(format: Format, name: &str, item: &ConfigValue<'_>) -> Option<Vec<u8>> {
+    let texts = item.texts()?;
+    let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
+    // A flag has no value.
+    let values = if format == Format::Flag && texts == ["true"] { &[][..] } else { &texts[..] };
+    match format.parse_text(values) {
+        Ok(octets) => Some(octets),
+        Err(error) => {
+            item.fail(format!("not a value of option {name}: {error}"));
+            None
+        }
+    }
+}
+
+/// Refuses options that the server or the client writes.
+fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> {
+    let instead = match code.0 {
+        51 | 58 | 59 => "use the section lease",
+        54 => "it is server_id of member.toml",
+        12 => "use the key hostname of a reservation",
+        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 151..=157 | 221 => {
+            "it is written by the protocol itself; remove it"
+        }
+        _ => return Some(()),
+    };
+    item.fail(format!("option {code} cannot be configured; {instead}"));
+    None
+}

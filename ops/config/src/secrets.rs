@@ -1,0 +1,128 @@
+//! Finds the secrets in network.toml, to hide them on the screen and to encrypt them in the log.
+
+use ops_config_file::{ConfigValue, Problems, Section, parse};
+use std::collections::BTreeMap;
+
+/// The text that replaces a secret.
+const HIDDEN: &str = "…";
+
+/// Returns a network.toml in which an ellipsis replaces every secret. If the text is not valid
+/// TOML, the result is empty, because its secrets cannot be found.
+pub fn without_secrets(text: &str) -> String {
+    replace_secrets(text, |_| Some(format!("\"{HIDDEN}\""))).unwrap_or_default()
+}
+
+/// Puts the secrets of `earlier` where `text` has the ellipsis of [`without_secrets`]. So a file
+/// that was shown, changed and applied keeps its secrets. Entries are matched by name. If `earlier`
+/// has none with this name, the ellipsis stays, and parsing the text fails.
+pub fn restore_hidden(text: &str, earlier: &str) -> String {
+    let mut known = BTreeMap::new();
+    // The result is not needed, only the entries.
+    let _ = replace_secrets(earlier, |secret| {
+        known.insert(secret.entry.clone(), secret.written.to_owned());
+        Some(String::new())
+    });
+    fill_hidden(text, |entry| known.get(entry).cloned())
+}
+
+/// Replaces each hidden secret by the result of `secret_of`, which gets the name of the entry.
+/// Secrets are written with their quotes.
+pub fn fill_hidden(text: &str, secret_of: impl Fn(&str) -> Option<String>) -> String {
+    if !text.contains(HIDDEN) {
+        return text.to_owned();
+    }
+    let filled = replace_secrets(text, |secret| {
+        let is_hidden = secret.written.trim_matches(['"', '\'']) == HIDDEN;
+        let filled = is_hidden.then(|| secret_of(&secret.entry)).flatten();
+        Some(filled.unwrap_or_else(|| secret.written.to_owned()))
+    });
+    filled.unwrap_or_else(|| text.to_owned())
+}
+
+/// A secret in a text.
+pub struct WrittenSecret<'a> {
+    /// Its number in the text, from 0.
+    pub number: usize,
+    /// The list and the name of its entry, such as `dns.key dhcp-key`.
+    pub entry: String,
+    /// The secret as it is written, with its quotes.
+    pub written: &'a str,
+}
+
+/// Replaces every secret. Returns `None` if the text is not valid TOML, or one has no replacement.
+pub fn replace_secrets(
+    text: &str,
+    mut replacement: impl FnMut(&WrittenSecret<'_>) -> Option<String>,
+) -> Option<String> {
+    let problems = Problems::new(text);
+    let table = parse(text, &problems)?;
+    let mut root = Section::root(&table, &problems);
+    // All lists have the key `secret` in each of their tables.
+    let mut listed = |section: &'static str, list: &'static str| -> Vec<ConfigValue<'_>> {
+        let list = root.section(section).and_then(|mut section| section.take(list));
+        list.map(|list| list.items()).unwrap_or_default()
+    };
+    let mut secrets = Vec::new();
+    let lists = [
+        ("leasequery.secret", listed("leasequery", "secret")),
+        ("dns.key", listed("dns", "key")),
+        ("hook", root.take("hook").map(|list| list.items()).unwrap_or_default()),
+    ];
+    for (list, items) in lists {
+        for mut item in items.iter().filter_map(|item| item.section()) {
+            let Some(secret) = item.take("secret") else { continue };
+            let id = item.take("id").and_then(|id| id.integer(0..=u64::MAX));
+            let name = item.take("name").or_else(|| item.take("url")).and_then(|name| name.text());
+            let name = id.map_or_else(|| name.unwrap_or_default().to_owned(), |id| id.to_string());
+            // Domain names do not depend on case.
+            let entry = format!("{list} {}", name.trim_end_matches('.').to_lowercase());
+            secrets.push((secret.place(), entry));
+        }
+    }
+    secrets.sort_by_key(|(place, _)| place.start);
+    let (mut replaced, mut end) = (String::with_capacity(text.len()), 0);
+    for (number, (place, entry)) in secrets.into_iter().enumerate() {
+        replaced.push_str(&text[end..place.start]);
+        end = place.end;
+        let secret = WrittenSecret { number, entry, written: &text[place] };
+        replaced.push_str(&replacement(&secret)?);
+    }
+    replaced.push_str(&text[end..]);
+    Some(replaced)
+}
+
+/// Refuses the ellipsis of [`without_secrets`]. Otherwise it would become the secret.
+pub(super) fn refuse_hidden(text: &str) -> Result<(), String> {
+    match text == HIDDEN {
+        true => Err("stands for the secret of the entry with this name in the configuration in \
+                     force, and there is none; write the secret"
+            .to_owned()),
+        false => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn file(secrets: [&str; 3], first_id: u32) -> String {
+        let [one, two, key] = secrets;
+        format!(
+            "[[leasequery.secret]]\nid = {first_id}\nprotocol = \"token\"\nsecret = {one}\n\
+             [[dns.key]]\nname = \"k.\"\nsecret = {key} # of DNS\n\
+             [[leasequery.secret]]\nsecret = {two}\nid = 2\nprotocol = \"token\"\n"
+        )
+    }
+
+    #[test]
+    fn hidden_secrets_are_those_of_entries_with_the_same_name() {
+        let earlier = file(["\"one\"", "'two'", "\"a2V5\""], 1);
+        let shown = without_secrets(&earlier);
+        assert_eq!(shown, file(["\"…\""; 3], 1));
+        assert_eq!(restore_hidden(&shown, &earlier), earlier);
+        let changed = file(["\"…\"", "\"new\"", "\"…\""], 3).replace("\"k.\"", "\"K\"");
+        let expected = file(["\"…\"", "\"new\"", "\"a2V5\""], 3).replace("\"k.\"", "\"K\"");
+        assert_eq!(restore_hidden(&changed, &earlier), expected, "there was no 3");
+        assert_eq!(restore_hidden("secret = \"…\"\n", ""), "secret = \"…\"\n");
+    }
+}

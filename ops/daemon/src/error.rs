@@ -1,0 +1,225 @@
+//! The errors that prevent a member from starting. Each text names the key to change and the next
+//! step.
+
+use ops_config::InvalidFile;
+use replication_ledger::MemberId;
+use replication_raft::{ReplicationError, TransportError};
+use server_net::ListenError;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use storage::StorageError;
+use thiserror::Error;
+
+/// The reason why a member does not start, or stopped.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub enum ServeError {
+    /// The file with the keys of this member cannot be read, written or used.
+    #[error("cannot use {}, which has the keys of this member", path.display())]
+    PeerKey {
+        /// The file.
+        path: PathBuf,
+        /// The reason.
+        #[source]
+        source: TransportError,
+    },
+    /// The member cannot issue the certificate of its admin port.
+    #[error("cannot issue a certificate for `admin.listen`: {reason}; `admin.tls` can name one")]
+    AdminCertificate {
+        /// The problem.
+        reason: String,
+    },
+    /// There is no member configuration.
+    #[error("there is no {}; `leasehold setup` writes it, and `--config` names another file", path.display())]
+    NoConfig {
+        /// The file.
+        path: PathBuf,
+    },
+    /// A file that the operator named cannot be read.
+    #[error("cannot read {}; check `{key}` and the rights of the file", path.display())]
+    Unreadable {
+        /// The key or argument that names it.
+        key: &'static str,
+        /// The file.
+        path: PathBuf,
+        /// The error of the system.
+        #[source]
+        source: std::io::Error,
+    },
+    /// A configuration file with problems.
+    #[error(transparent)]
+    Config(#[from] InvalidFile),
+    /// The data directory cannot be used.
+    #[error("cannot use the data directory {}; check `member.data_dir` and its rights", path.display())]
+    DataDirectory {
+        /// The directory.
+        path: PathBuf,
+        /// The error of the system.
+        #[source]
+        source: std::io::Error,
+    },
+    /// Other users have rights to the data directory, and these cannot be removed.
+    #[error(
+        "other users may read the data directory {}, which holds secrets; make it the property of \
+         the user that runs leasehold, with mode 700",
+        path.display()
+    )]
+    OpenToOthers {
+        /// The directory.
+        path: PathBuf,
+        /// The error of the system.
+        #[source]
+        source: std::io::Error,
+    },
+    /// The data directory has files of another program.
+    #[error(
+        "{} is not a data directory of leasehold: it holds {found:?}; set `member.data_dir` to an \
+         empty or new directory",
+        path.display()
+    )]
+    ForeignDirectory {
+        /// The directory.
+        path: PathBuf,
+        /// A file in it that is not from leasehold.
+        found: String,
+    },
+    /// The data directory belongs to another member.
+    #[error(
+        "{} is the data directory of member {found}, but `member.id` is {configured}; correct one \
+         of the two; an id never belongs to another member",
+        path.display()
+    )]
+    OtherMember {
+        /// The directory.
+        path: PathBuf,
+        /// The id of the member that it belongs to.
+        found: MemberId,
+        /// The id in member.toml.
+        configured: MemberId,
+    },
+    /// The data directory has a newer format.
+    #[error(
+        "{} has format {found}, but this program supports only formats up to {known}; run the \
+         version that wrote it or a newer one",
+        path.display()
+    )]
+    NewerFormat {
+        /// The directory.
+        path: PathBuf,
+        /// The format of the directory.
+        found: u64,
+        /// The newest format that this program supports.
+        known: u64,
+    },
+    /// The data directory is not empty, so a backup cannot be restored into it.
+    #[error(
+        "{} is not empty; a backup is restored into an empty or new directory: move what is there \
+         away, or set `member.data_dir` to another one",
+        path.display()
+    )]
+    NotEmpty {
+        /// The directory.
+        path: PathBuf,
+    },
+    /// A witness has no addresses, so it cannot start a restored cluster.
+    #[error("`member.role` is \"witness\"; a backup is restored as a server, witnesses join it")]
+    RestoredWitness,
+    /// Another process uses the data directory.
+    #[error("{} is in use by another process; stop that one first", path.display())]
+    InUse {
+        /// The directory.
+        path: PathBuf,
+    },
+    /// The member cannot listen on an address.
+    #[error("cannot listen on {address} (`{key}`); free the port or change the key")]
+    Listen {
+        /// The key of member.toml.
+        key: &'static str,
+        /// The address.
+        address: SocketAddr,
+        /// The error of the system.
+        #[source]
+        source: std::io::Error,
+    },
+    /// A certificate file cannot be used.
+    #[error("cannot use {} (`{key}`): {reason}", path.display())]
+    Certificate {
+        /// The key of member.toml.
+        key: &'static str,
+        /// The file.
+        path: PathBuf,
+        /// The problem.
+        reason: String,
+    },
+    /// A server or requestor would use the certificate of an authority.
+    #[error(
+        "{} (`{key}`) is the certificate of an authority (CA:TRUE), which the other side of a \
+         connection refuses; make another one, with the names and addresses that callers use: \
+         `openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=dhcp \
+         -addext subjectAltName=DNS:dhcp.example.net,IP:192.0.2.1 \
+         -addext basicConstraints=critical,CA:FALSE -keyout {} -out {}`",
+        certificate.display(), private_key.display(), certificate.display()
+    )]
+    AuthorityCertificate {
+        /// The key or argument that names it.
+        key: &'static str,
+        /// The file.
+        certificate: PathBuf,
+        /// The file with its private key.
+        private_key: PathBuf,
+    },
+    /// A token file that cannot be used.
+    #[error("cannot use the tokens of the admin API: {reason}")]
+    Tokens {
+        /// The problem.
+        reason: String,
+    },
+    /// The file with the secret of the local administrator cannot be used.
+    #[error("cannot use {}; delete it, and the member makes a new one", path.display())]
+    Authorization {
+        /// The file.
+        path: PathBuf,
+        /// The error of the system.
+        #[source]
+        source: std::io::Error,
+    },
+    /// The stores in the data directory cannot be opened.
+    #[error("the data directory cannot be opened; check `member.data_dir` and the disk")]
+    Storage(#[source] StorageError),
+    /// DHCP does not start.
+    #[error("DHCP cannot be served; check `dhcp.listen`")]
+    Dhcp(#[source] ListenError),
+    /// Clients on the links of this machine cannot be served.
+    #[error("direct clients cannot be served; see `dhcp.interfaces`")]
+    Interfaces(#[source] ListenError),
+    /// Leasequery over TCP does not start.
+    #[error("leasequery cannot be served over TCP; check `leasequery.listen_tcp`")]
+    Leasequery(#[source] ListenError),
+    /// The admin API does not start.
+    #[error("the admin API cannot be served; check `admin.listen`")]
+    Admin(#[source] std::io::Error),
+    /// The process cannot receive signals.
+    #[error("no signals can be received")]
+    Signals(#[source] std::io::Error),
+    /// Replication does not start or stopped.
+    #[error("replication failed")]
+    Replication(#[from] ReplicationError),
+    /// The recorder of metrics or the writer of events was installed before.
+    #[error("{what} can be installed only once in a process")]
+    InstalledTwice {
+        /// The recorder or the writer.
+        what: &'static str,
+    },
+}
+
+/// Returns an error with all its causes, on one line.
+pub fn chain(error: &dyn std::error::Error) -> String {
+    let mut text = error.to_string();
+    let mut source = error.source();
+    while let Some(cause) = source {
+        text.push_str(": ");
+        text.push_str(&cause.to_string());
+        source = cause.source();
+    }
+    text
+}

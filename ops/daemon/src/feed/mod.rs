@@ -1,0 +1,7 @@
+//! The consumers of committed events: webhooks, the lease log and the records of the console.
+
+pub(crate) mod console_records;
+pub(crate) mod event_reader;
+pub(crate) mod lease_log;
+mod recent_events;
+pub(crate) mod webhooks;

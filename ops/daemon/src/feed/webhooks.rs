@@ -1,0 +1,243 @@
+//! Webhooks: the leader sends the events of the cluster to URLs.
+//!
+//! While this member leads, each `[[hook]]` of network.toml has a task. It sends the events in
+//! order, several in one request, and continues when the receiver has confirmed them. The newest
+//! confirmed event is in the ledger, so the next leader can continue there. Requests are signed as
+//! in Standard Webhooks.
+//!
+//! Consider before a change:
+//! - Events are sent at least once. After a change of the leader, those of about one second are
+//!   repeated with the same ids.
+//! - The receiver may be slow, down or hostile. It gets one request at a time, no redirect is
+//!   followed, and its answer is not read.
+
+use super::event_reader::EventReader;
+use crate::admin_backend::AdminBackend;
+use crate::process::events;
+use base64::prelude::{BASE64_STANDARD, Engine};
+use hmac::{Hmac, Mac};
+use metrics::{Gauge, gauge};
+use ops_api::events::EventEntry;
+use replication_ledger::{Command, EventId, Hook, LedgerView};
+use serde::Serialize;
+use sha2::Sha256;
+use std::collections::BTreeMap;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::task::AbortHandle;
+use tokio::time::Instant;
+use ureq::http::Uri;
+use ureq::tls::{Certificate, RootCerts, TlsConfig};
+
+/// The interval at which the member checks whether it leads, and which hooks are configured.
+const WATCH_INTERVAL: Duration = Duration::from_millis(500);
+/// The interval at which the tasks check for new events.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// The timeout for the receiver's answer.
+const ANSWER_DEADLINE: Duration = Duration::from_secs(10);
+/// The first pause after a failed request. It doubles with each failure.
+const RETRY_FIRST: Duration = Duration::from_secs(1);
+const RETRY_MAX: Duration = Duration::from_secs(300);
+/// The shortest time between two records of confirmed events.
+const RECORD_INTERVAL: Duration = Duration::from_secs(1);
+/// The same, while all events are of kinds that are not selected.
+const IDLE_RECORD_INTERVAL: Duration = Duration::from_secs(60);
+
+/// The body of a request.
+#[derive(Serialize)]
+struct Delivery {
+    events: Vec<EventEntry>,
+}
+
+/// Sends events as long as the member runs.
+pub(crate) async fn run<R: AdminBackend>(backend: R) {
+    let mut tasks: BTreeMap<String, (Hook, AbortHandle)> = BTreeMap::new();
+    loop {
+        let status = backend.status();
+        let leads = status.leader == Some(status.me);
+        let hooks = match leads {
+            true => backend.read(|view| view.globals().settings.hooks.clone()),
+            false => Vec::new(),
+        };
+        tasks.retain(|_, (hook, task)| {
+            let stays = hooks.contains(hook) && !task.is_finished();
+            if !stays {
+                task.abort();
+            }
+            stays
+        });
+        for hook in hooks {
+            if !tasks.contains_key(&hook.url) {
+                let task = tokio::spawn(serve(backend.clone(), hook.clone())).abort_handle();
+                tasks.insert(hook.url.clone(), (hook, task));
+            }
+        }
+        tokio::time::sleep(WATCH_INTERVAL).await;
+    }
+}
+
+/// Serves one hook until the task is aborted.
+async fn serve<R: AdminBackend>(backend: R, hook: Hook) {
+    let Some(mut recorded) = taken(&backend, &hook) else { return };
+    let Ok(key) = backend.cluster_key() else { return };
+    let key = match key.decrypt_hook(&hook) {
+        Some(key) => key,
+        // The reason was logged. Only another configuration can correct it, so this task waits for
+        // its end.
+        None => std::future::pending().await,
+    };
+    let mut reader = EventReader::new(backend.clone(), hook.events.clone(), Some(recorded));
+    let (mut sent_at, mut recorded_at) = (None, Instant::now());
+    loop {
+        match reader.read().await {
+            Ok(entries) if !entries.is_empty() => {
+                deliver(&hook, &key, entries).await;
+                sent_at = Some(Instant::now());
+            }
+            Ok(_) => tokio::time::sleep(POLL_INTERVAL).await,
+            // The member stops after a failure of its disk.
+            Err(_) => return,
+        }
+        let interval = match sent_at > Some(recorded_at) {
+            true => RECORD_INTERVAL,
+            false => IDLE_RECORD_INTERVAL,
+        };
+        if reader.last() > recorded && recorded_at.elapsed() >= interval {
+            recorded = reader.last();
+            recorded_at = Instant::now();
+            let advance = Command::AdvanceHook { url: hook.url.clone(), taken: recorded };
+            // Without this record, the events are only repeated.
+            let _ = backend.propose(vec![advance]).await;
+        }
+    }
+}
+
+fn taken<R: AdminBackend>(backend: &R, hook: &Hook) -> Option<EventId> {
+    backend.read(|view| view.globals().hooks.get(&hook.url).copied())
+}
+
+/// Sends one request until the receiver has confirmed it.
+async fn deliver(hook: &Hook, key: &[u8], entries: Vec<EventEntry>) {
+    let id = entries.last().map(|entry| entry.id.clone()).unwrap_or_default();
+    let body = serde_json::to_vec(&Delivery { events: entries }).unwrap_or_default();
+    let mut retry = RETRY_FIRST;
+    let mut failed = FailedRequests::new(&hook.url);
+    loop {
+        let (url, id, key, body) = (hook.url.clone(), id.clone(), key.to_vec(), body.clone());
+        let sent = tokio::task::spawn_blocking(move || send(&url, &id, &key, &body));
+        let cause = match sent.await {
+            Ok(Ok(())) => return,
+            Ok(Err(cause)) => cause,
+            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+        };
+        failed.add();
+        let seconds = retry.as_secs();
+        tracing::warn!(event = events::HOOK_FAILED, url = hook.url, cause, retry_seconds = seconds);
+        tokio::time::sleep(retry).await;
+        retry = (retry * 2).min(RETRY_MAX);
+    }
+}
+
+/// The failed requests of one delivery, as a metric. When this value is dropped, they no longer
+/// count, because the events were confirmed, or another member sends them.
+struct FailedRequests {
+    /// Hooks with the same host share it.
+    gauge: Gauge,
+    count: u32,
+}
+
+impl FailedRequests {
+    fn new(url: &str) -> FailedRequests {
+        // The other parts of the URL may be secret.
+        let url: Option<Uri> = url.parse().ok();
+        let host = url.as_ref().and_then(Uri::host).unwrap_or_default().to_owned();
+        let gauge = gauge!("leasehold_hook_failed_requests", "host" => host);
+        // Otherwise the metric would be missing before the first failure.
+        gauge.increment(0.0);
+        FailedRequests { gauge, count: 0 }
+    }
+
+    fn add(&mut self) {
+        self.count += 1;
+        self.gauge.increment(1.0);
+    }
+}
+
+impl Drop for FailedRequests {
+    fn drop(&mut self) {
+        self.gauge.decrement(f64::from(self.count));
+    }
+}
+
+/// Sends one request, and waits for the answer.
+fn send(url: &str, id: &str, key: &[u8], body: &[u8]) -> Result<(), String> {
+    let mut config = ureq::Agent::config_builder()
+        .http_status_as_error(false)
+        .max_redirects(0)
+        .timeout_global(Some(ANSWER_DEADLINE));
+    if url.starts_with("https://") {
+        let known = rustls_native_certs::load_native_certs().certs;
+        let known: Vec<_> = known.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
+        config = config.tls_config(TlsConfig::builder().root_certs(RootCerts::from(known)).build());
+    }
+    let agent: ureq::Agent = config.build().into();
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    let mut request = agent
+        .post(url)
+        .header("content-type", "application/json")
+        .header("webhook-id", id)
+        .header("webhook-timestamp", now.to_string());
+    if !key.is_empty() {
+        request = request.header("webhook-signature", signature(key, id, now, body));
+    }
+    let answer = request.send(body).map_err(|error| error.to_string())?;
+    match answer.status().is_success() {
+        true => Ok(()),
+        false => Err(format!("it answered {}", answer.status())),
+    }
+}
+
+fn signature(key: &[u8], id: &str, seconds: u64, body: &[u8]) -> String {
+    let mut hmac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
+    hmac.update(format!("{id}.{seconds}.").as_bytes());
+    hmac.update(body);
+    format!("v1,{}", BASE64_STANDARD.encode(hmac.finalize().into_bytes()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_requests_count_until_the_events_are_taken() {
+        let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+        let check = |count: u32| {
+            let line = format!("leasehold_hook_failed_requests{{host=\"a.example\"}} {count}\n");
+            let text = recorder.handle().render();
+            assert!(text.contains(&line), "{line}{text}");
+        };
+        metrics::with_local_recorder(&recorder, || {
+            let mut one = FailedRequests::new("https://a.example/secret");
+            let mut other = FailedRequests::new("https://a.example:8443/other");
+            check(0);
+            one.add();
+            one.add();
+            other.add();
+            check(3);
+            drop(one);
+            check(1);
+            drop(other);
+            check(0);
+        });
+    }
+
+    #[test]
+    fn a_request_is_signed_as_the_standard_shows() {
+        // This is the example of the specification.
+        let key = BASE64_STANDARD.decode("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").expect("it is base64");
+        let body = br#"{"test": 2432232314}"#;
+        assert_eq!(
+            signature(&key, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, body),
+            "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
+        );
+    }
+}

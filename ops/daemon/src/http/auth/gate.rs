@@ -1,0 +1,74 @@
+//! Checks the token of a call before its handler runs.
+
+use super::refusals::RefusedCalls;
+use super::sign_in;
+use super::token_store::TokenStore;
+use super::tokens::{CallerName, CallerPermission};
+use crate::http::error::ApiError;
+use crate::http::port::{self, CallerConnection};
+use crate::process::events;
+use axum::Extension;
+use axum::extract::{Request, State};
+use axum::http::header;
+use axum::middleware::Next;
+use axum::response::Response;
+use ops_api::tokens::Permission;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The delay of a refusal because of a missing token. It makes guessing slow.
+pub(crate) const REFUSAL_DELAY: Duration = Duration::from_secs(1);
+/// The longest path in the log about a refused call, in characters.
+const LOGGED_PATH_LEN: usize = 100;
+
+#[derive(Clone)]
+pub(crate) struct Gate {
+    pub(crate) tokens: Arc<TokenStore>,
+    pub(crate) refusals: Arc<Mutex<RefusedCalls>>,
+    pub(crate) permission: Permission,
+}
+
+/// Forwards a call if its token permits it. The body is read only after that.
+pub(crate) async fn admit(
+    State(gate): State<Gate>,
+    Extension(connection): Extension<Arc<CallerConnection>>,
+    request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    let admitted = match request.headers().contains_key(header::AUTHORIZATION) {
+        true => gate.tokens.admit(request.headers(), gate.permission),
+        false => sign_in::admit(&gate.tokens, &request, gate.permission),
+    };
+    let has_valid_token = !matches!(admitted, Err(ApiError::Unauthorized));
+    connection.has_valid_token.store(has_valid_token, Ordering::Relaxed);
+    let (name, permission) = match admitted {
+        Ok(admitted) => admitted,
+        Err(refusal) => {
+            record_refusal(&gate, &connection, &request, &refusal);
+            tokio::time::sleep(REFUSAL_DELAY).await;
+            return Err(refusal);
+        }
+    };
+    let mut request = request.map(port::with_timeout);
+    let caller = CallerName(format!("{name} at {}", connection.address));
+    request.extensions_mut().insert(caller);
+    request.extensions_mut().insert(CallerPermission(permission));
+    Ok(next.run(request).await)
+}
+
+fn record_refusal(
+    gate: &Gate,
+    connection: &CallerConnection,
+    request: &Request,
+    refusal: &ApiError,
+) {
+    metrics::counter!("leasehold_admin_refused_calls_total").increment(1);
+    let caller = connection.address;
+    let mut refusals = gate.refusals.lock().unwrap_or_else(PoisonError::into_inner);
+    let Some(count) = refusals.add(caller.ip(), Instant::now()) else { return };
+    drop(refusals);
+    let path: String = request.uri().path().chars().take(LOGGED_PATH_LEN).collect();
+    let what = format!("{} {path}", request.method());
+    tracing::warn!(event = events::ADMIN_REFUSED, %caller, what, reason = %refusal, count);
+}

@@ -1,0 +1,155 @@
+//! `/sign-in`: a browser exchanges a token for a cookie that scripts cannot read.
+//!
+//! The browser sends the cookie with every call, even if a foreign page causes it. So a change with
+//! a cookie is accepted only from a page of this port. Calls with a token in the header
+//! `Authorization` need no such check.
+
+use super::token_store::TokenStore;
+use crate::admin_backend::AdminBackend;
+use crate::http::error::ApiError;
+use crate::http::port::CallerConnection;
+use crate::http::request::Body;
+use crate::http::state::Api;
+use crate::restore::now;
+use axum::extract::{Request, State};
+use axum::http::{HeaderMap, HeaderName, StatusCode, header};
+use axum::{Extension, Json};
+use ops_api::sign_in::{OpenedLink, SignInLink, SignedInUser};
+use ops_api::tokens::Permission;
+use ops_console::links;
+use ops_console::origin::is_own_page;
+use ops_console::session::LIFETIME_SECONDS;
+use std::sync::Arc;
+
+/// The start of the cookie's name. The id of the member follows, because browsers share cookies
+/// between all ports of a host.
+const COOKIE: &str = "leasehold-";
+/// With this prefix, browsers accept the cookie only over TLS and from this host.
+const HOST_PREFIX: &str = "__Host-";
+const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+/// Returns name and permission of the token with which the browser of this call is signed in.
+pub(crate) fn admit(
+    tokens: &TokenStore,
+    request: &Request,
+    needed: Permission,
+) -> Result<(String, Permission), ApiError> {
+    let headers = request.headers();
+    let (name, held, _) = session(tokens, headers).ok_or(ApiError::Unauthorized)?;
+    let text = |header: HeaderName| headers.get(header).and_then(|value| value.to_str().ok());
+    let is_own = is_own_page(text(SEC_FETCH_SITE), text(header::ORIGIN), text(header::HOST));
+    if !request.method().is_safe() && !is_own {
+        return Err(ApiError::ForeignPage);
+    }
+    match held >= needed {
+        true => Ok((name, held)),
+        false => Err(ApiError::Forbidden { name, held, needed }),
+    }
+}
+
+/// Returns the session in the cookies. Those of other members and other programs on this host are
+/// ignored.
+fn session(tokens: &TokenStore, headers: &HeaderMap) -> Option<(String, Permission, u64)> {
+    let now = now().seconds();
+    let values = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
+    let cookies = values.flat_map(|value| value.split(';')).filter_map(|one| one.split_once('='));
+    let ours = cookies.filter(|(name, _)| {
+        let name = name.trim();
+        name.strip_prefix(HOST_PREFIX).unwrap_or(name).starts_with(COOKIE)
+    });
+    ours.into_iter().find_map(|(_, value)| tokens.open_session(value.trim(), now))
+}
+
+/// Returns the signed-in user. Without a cookie, returns only the name of this member, for the
+/// sign-in page.
+pub(crate) async fn show<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    headers: HeaderMap,
+) -> Json<SignedInUser> {
+    let session = session(&api.tokens, &headers);
+    Json(reader(&api, session))
+}
+
+fn reader<R: AdminBackend>(
+    api: &Api<R>,
+    session: Option<(String, Permission, u64)>,
+) -> SignedInUser {
+    let status = api.backend.status();
+    let me = status.members.into_iter().find(|member| member.id == status.me);
+    let member = me.map_or_else(|| format!("member {}", status.me), |me| me.name);
+    let serves = status.mode.serves();
+    let (name, role, until) = match session {
+        Some((name, role, until)) => (Some(name), Some(role), Some(until)),
+        None => (None, None, None),
+    };
+    SignedInUser { member, serves, name, role, until }
+}
+
+type SignedIn = ([(HeaderName, String); 1], Json<SignedInUser>);
+
+/// Sets the cookie for the token of this call.
+pub(crate) async fn begin<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(connection): Extension<Arc<CallerConnection>>,
+    headers: HeaderMap,
+) -> Result<SignedIn, ApiError> {
+    // A cookie is not enough. Otherwise a stolen one could be renewed for ever.
+    let (name, role) = api.tokens.admit(&headers, Permission::Read)?;
+    sign_in(&api, &connection, name, role)
+}
+
+/// Makes a link with which a browser gets the cookie for the token of this call.
+pub(crate) async fn make_link<R>(
+    State(api): State<Api<R>>,
+    headers: HeaderMap,
+) -> Result<Json<SignInLink>, ApiError> {
+    let (name, _) = api.tokens.admit(&headers, Permission::Read)?;
+    let secret = api.tokens.make_link(name, now().seconds())?;
+    Ok(Json(SignInLink { secret, seconds: links::LIFETIME_SECONDS }))
+}
+
+/// Sets the cookie for a link. No foreign page can make this call: browsers would ask this port for
+/// its permission first.
+pub(crate) async fn open_link<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(connection): Extension<Arc<CallerConnection>>,
+    Body(link): Body<OpenedLink>,
+) -> Result<SignedIn, ApiError> {
+    let token = api.tokens.take_link(&link.secret, now().seconds());
+    let (name, role) = token.ok_or(ApiError::Unauthorized)?;
+    sign_in(&api, &connection, name, role)
+}
+
+fn sign_in<R: AdminBackend>(
+    api: &Api<R>,
+    connection: &CallerConnection,
+    name: String,
+    role: Permission,
+) -> Result<SignedIn, ApiError> {
+    let until = now().seconds() + LIFETIME_SECONDS;
+    let value = api.tokens.seal_session(&name, until)?;
+    let cookie = cookie(api, connection, &value, LIFETIME_SECONDS);
+    Ok((cookie, Json(reader(api, Some((name, role, until))))))
+}
+
+/// Deletes the cookie.
+pub(crate) async fn end<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(connection): Extension<Arc<CallerConnection>>,
+) -> (StatusCode, [(HeaderName, String); 1]) {
+    (StatusCode::NO_CONTENT, cookie(&api, &connection, "", 0))
+}
+
+fn cookie<R: AdminBackend>(
+    api: &Api<R>,
+    connection: &CallerConnection,
+    value: &str,
+    seconds: u64,
+) -> [(HeaderName, String); 1] {
+    let member = api.backend.status().me;
+    // Browsers refuse `Secure` from a port without TLS. Such a port is only on loopback.
+    let (prefix, secure) = if connection.uses_tls { (HOST_PREFIX, "; Secure") } else { ("", "") };
+    let rules = "Path=/; HttpOnly; SameSite=Strict";
+    let text = format!("{prefix}{COOKIE}{member}={value}; Max-Age={seconds}; {rules}{secure}");
+    [(header::SET_COOKIE, text)]
+}

@@ -1,0 +1,199 @@
+//! Errors of the API as problem documents (RFC 9457).
+//!
+//! If the member itself fails, only its log has the cause. The caller gets a general text.
+
+use crate::error::chain;
+use crate::process::events;
+use axum::Json;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use ops_api::problem::{ProblemDocument, ProblemLine};
+use ops_api::tokens::Permission;
+use ops_config::InvalidFile;
+use replication_ledger::Refusal;
+use replication_raft::{ErrorClass, ProposeError, ReplicationError};
+use thiserror::Error;
+
+/// The reason why a call was refused or failed.
+#[derive(Debug, Error)]
+#[non_exhaustive]
+pub(crate) enum ApiError {
+    /// There is no token, or an unknown one.
+    #[error("a valid token is required")]
+    Unauthorized,
+    /// The token has no permission for this.
+    #[error("the token `{name}` may {held}, and this call needs {needed}")]
+    Forbidden {
+        /// The name of the token.
+        name: String,
+        /// The permission of the token.
+        held: Permission,
+        /// The permission that the call needs.
+        needed: Permission,
+    },
+    /// A page of another origin made the call with the cookie of a signed-in user.
+    #[error("a page of another host or port sent this change; make it in the console itself")]
+    ForeignPage,
+    /// The call is malformed.
+    #[error("{reason}")]
+    BadRequest {
+        /// The problem, and how to correct the call.
+        reason: String,
+    },
+    /// The requested item does not exist.
+    #[error("there is no {what}")]
+    NotFound {
+        /// The missing item.
+        what: String,
+    },
+    /// The path does not have this method.
+    #[error("there is no {what}; the header `Allow` has the methods of this path")]
+    NoMethod {
+        /// The method and the path.
+        what: String,
+    },
+    /// The configuration has problems. Nothing was changed.
+    #[error("the configuration is refused, and the present one stays in force: {0}")]
+    Invalid(InvalidFile),
+    /// The caller does not name the revision of the configuration that it replaces.
+    #[error(
+        "the call must name the revision that this change replaces: send the ETag of GET \
+         /v1/config as If-Match, or * to replace any. In force is revision {in_force}"
+    )]
+    NoBase {
+        /// The revision in force, and its origin.
+        in_force: String,
+    },
+    /// Another caller has changed the configuration meanwhile.
+    #[error(
+        "another administrator has changed the configuration meanwhile, so this change was \
+         refused: read the configuration again and repeat your change. In force is revision \
+         {in_force}"
+    )]
+    OtherBase {
+        /// The revision in force, and its origin.
+        in_force: String,
+    },
+    /// The file with the tokens cannot be changed.
+    #[error("cannot change the tokens in {file}: {cause}; the old ones remain in force")]
+    TokensNotWritten {
+        /// The file.
+        file: String,
+        /// The error of the system.
+        cause: String,
+    },
+    /// The ledger refused the change.
+    #[error("refused: {0}")]
+    Refused(Refusal),
+    /// The change of a host was refused.
+    #[error("refused: host {host}: {reason}")]
+    HostRefused {
+        /// The host.
+        host: String,
+        /// The kind of the refusal.
+        refusal: Refusal,
+        /// The conflict, and the next step.
+        reason: String,
+    },
+    /// The change may or may not have been committed.
+    #[error(transparent)]
+    Propose(#[from] ProposeError),
+    /// The cluster refused or failed.
+    #[error(transparent)]
+    Replication(#[from] ReplicationError),
+}
+
+impl ApiError {
+    /// Returns the status and the last part of the type.
+    fn kind(&self) -> (StatusCode, &'static str) {
+        match self {
+            ApiError::Unauthorized => (StatusCode::UNAUTHORIZED, "unauthorized"),
+            ApiError::Forbidden { .. } => (StatusCode::FORBIDDEN, "forbidden"),
+            ApiError::ForeignPage => (StatusCode::FORBIDDEN, "foreign-page"),
+            ApiError::BadRequest { .. } => (StatusCode::BAD_REQUEST, "bad-request"),
+            ApiError::NotFound { .. } => (StatusCode::NOT_FOUND, "not-found"),
+            ApiError::NoMethod { .. } => (StatusCode::METHOD_NOT_ALLOWED, "no-method"),
+            ApiError::Invalid(_) => (StatusCode::UNPROCESSABLE_ENTITY, "invalid-configuration"),
+            ApiError::NoBase { .. } => (StatusCode::PRECONDITION_REQUIRED, "no-base"),
+            ApiError::OtherBase { .. } => (StatusCode::PRECONDITION_FAILED, "changed-meanwhile"),
+            ApiError::TokensNotWritten { .. } => (StatusCode::CONFLICT, "tokens-not-written"),
+            ApiError::Refused(Refusal::HostChanged | Refusal::HostExists)
+            | ApiError::HostRefused {
+                refusal: Refusal::HostChanged | Refusal::HostExists, ..
+            } => (StatusCode::PRECONDITION_FAILED, "changed-meanwhile"),
+            ApiError::Refused(_) | ApiError::HostRefused { .. } => {
+                (StatusCode::CONFLICT, "refused")
+            }
+            ApiError::Propose(ProposeError::Witness) => (StatusCode::CONFLICT, "refused"),
+            ApiError::Propose(_) => (StatusCode::SERVICE_UNAVAILABLE, "not-committed"),
+            ApiError::Replication(error) => match error.class() {
+                ErrorClass::Retry => (StatusCode::SERVICE_UNAVAILABLE, "try-again"),
+                ErrorClass::Redirect(_) => (StatusCode::MISDIRECTED_REQUEST, "not-leader"),
+                ErrorClass::Refuse => (StatusCode::CONFLICT, "refused"),
+                ErrorClass::Fatal => (StatusCode::INTERNAL_SERVER_ERROR, "failed"),
+            },
+        }
+    }
+
+    /// Returns the document for the caller.
+    pub(crate) fn document(&self) -> ProblemDocument {
+        let (status, kind) = self.kind();
+        let detail = match self {
+            _ if status == StatusCode::INTERNAL_SERVER_ERROR => {
+                "the member failed; its log has the cause".to_owned()
+            }
+            ApiError::Propose(error @ (ProposeError::Overloaded | ProposeError::Stopping)) => {
+                format!("{error}; nothing was changed, try again or ask another member")
+            }
+            ApiError::Propose(error @ ProposeError::Witness) => error.to_string(),
+            ApiError::Propose(error) => {
+                format!(
+                    "{error}; the change may still happen; check the result before you repeat \
+                         it"
+                )
+            }
+            other => chain(other),
+        };
+        let leader = match self {
+            ApiError::Replication(ReplicationError::NotLeader { leader }) => leader.map(|id| id.0),
+            _ => None,
+        };
+        let problems = match self {
+            ApiError::Invalid(file) => file
+                .problems
+                .iter()
+                .map(|problem| ProblemLine {
+                    file: problem.file.clone(),
+                    line: problem.line,
+                    key: problem.key.clone(),
+                    reason: problem.reason.clone(),
+                })
+                .collect(),
+            _ => Vec::new(),
+        };
+        ProblemDocument {
+            kind: format!("urn:leasehold:problem:{kind}"),
+            title: kind.replace('-', " "),
+            status: status.as_u16(),
+            detail,
+            leader,
+            problems,
+        }
+    }
+}
+
+impl IntoResponse for ApiError {
+    fn into_response(self) -> Response {
+        let (status, _) = self.kind();
+        if status == StatusCode::INTERNAL_SERVER_ERROR {
+            tracing::error!(event = events::ADMIN_FAILED, cause = chain(&self));
+        }
+        let mut response = (status, Json(self.document())).into_response();
+        let headers = response.headers_mut();
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
+        if status == StatusCode::UNAUTHORIZED {
+            headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        response
+    }
+}

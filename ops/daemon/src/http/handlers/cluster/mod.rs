@@ -1,0 +1,157 @@
+//! `/v1/cluster`: shows and changes the members.
+
+pub(crate) mod backup;
+pub(crate) mod partner_down;
+mod status;
+
+use crate::admin_backend::AdminBackend;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::request::Body;
+use crate::http::state::Api;
+use crate::process::events;
+use axum::extract::State;
+use axum::{Extension, Json};
+use ops_api::cluster::{
+    Cluster, HandedOver, Join, JoinToken, Joined, NewAddress, TargetMember, Transferred,
+};
+use replication_ledger::{LedgerView, MemberId};
+use replication_raft::ReplicationError;
+use status::{all_certificates, from_status};
+
+pub(crate) async fn show<R: AdminBackend>(State(api): State<Api<R>>) -> Json<Cluster> {
+    let status = api.backend.status();
+    let cluster = api.backend.read(|view| {
+        let globals = view.globals();
+        let free = |member| {
+            let pools = globals.settings.pools();
+            pools.map(|pool| view.free_count(MemberId(member), pool)).sum::<u64>()
+        };
+        let certificates = all_certificates(globals, status.me, api.certificates.list());
+        Cluster { certificates, ..from_status(&status, globals, free) }
+    });
+    Json(cluster)
+}
+
+/// Sends the authority that callers of this port must trust, as a PEM text.
+pub(crate) async fn authority<R>(State(api): State<Api<R>>) -> Result<String, ApiError> {
+    let what = "authority: `admin.tls` names the certificate of this port, or it needs none";
+    api.certificates.authority().ok_or_else(|| ApiError::NotFound { what: what.to_owned() })
+}
+
+pub(crate) async fn address<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(NewAddress { member, address }): Body<NewAddress>,
+) -> Result<Json<Cluster>, ApiError> {
+    if api.backend.status().me == MemberId(member) {
+        let reason = format!(
+            "member {member} is the one that answers; `peer.advertise` in its member.toml is its \
+             address, and `cluster address` says where another member is"
+        );
+        return Err(ApiError::BadRequest { reason });
+    }
+    api.backend.redirect(MemberId(member), address.clone()).await?;
+    let what = "cluster address";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, member, address);
+    Ok(show(State(api)).await)
+}
+
+pub(crate) async fn init<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+) -> Result<Json<Cluster>, ApiError> {
+    api.backend.init().await?;
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster init");
+    Ok(show(State(api)).await)
+}
+
+pub(crate) async fn token<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+) -> Result<Json<JoinToken>, ApiError> {
+    let token = api.backend.token().await?;
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster token");
+    Ok(Json(JoinToken { token }))
+}
+
+pub(crate) async fn join<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(join): Body<Join>,
+) -> Result<Json<Joined>, ApiError> {
+    let handed_over = api.backend.join(join.peer.clone(), join.token).await?;
+    let peer = join.peer;
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster join", peer);
+    let Json(cluster) = show(State(api)).await;
+    let handed_over = handed_over
+        .map(|handed| HandedOver { records: handed.records, conflicts: handed.conflicts });
+    Ok(Json(Joined { cluster, handed_over }))
+}
+
+pub(crate) async fn transfer<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(target): Body<TargetMember>,
+) -> Result<Json<Transferred>, ApiError> {
+    let status = api.backend.status();
+    let has_others = status.members.iter().any(|member| member.voter && member.id != status.me);
+    if target.member.is_none() && status.cluster.is_some() && !has_others {
+        let reason = "this member is the only voter, and no other one can lead; add a member first";
+        return Err(ApiError::BadRequest { reason: reason.to_owned() });
+    }
+    let leader = api.backend.transfer(target.member.map(MemberId)).await?;
+    let what = "cluster transfer";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %leader);
+    Ok(Json(Transferred { leader: leader.0 }))
+}
+
+pub(crate) async fn drain<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(target): Body<TargetMember>,
+) -> Result<Json<Cluster>, ApiError> {
+    let member = target_or_me(&api, &target)?;
+    api.backend.drain(member).await?;
+    let what = "cluster drain";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %member);
+    Ok(show(State(api)).await)
+}
+
+pub(crate) async fn undrain<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(target): Body<TargetMember>,
+) -> Result<Json<Cluster>, ApiError> {
+    let member = target_or_me(&api, &target)?;
+    api.backend.undrain(member).await?;
+    let what = "cluster undrain";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %member);
+    Ok(show(State(api)).await)
+}
+
+/// Returns the member that the body names, or this member if it names none.
+fn target_or_me<R: AdminBackend>(
+    api: &Api<R>,
+    target: &TargetMember,
+) -> Result<MemberId, ApiError> {
+    let status = api.backend.status();
+    if status.cluster.is_none() {
+        return Err(ApiError::Replication(ReplicationError::NotInitialized));
+    }
+    Ok(target.member.map_or(status.me, MemberId))
+}
+
+pub(crate) async fn remove<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(target): Body<TargetMember>,
+) -> Result<Json<Cluster>, ApiError> {
+    let member = target.member.map(MemberId).ok_or_else(|| ApiError::BadRequest {
+        reason: "member: missing; name the member to remove".to_owned(),
+    })?;
+    api.backend.remove(member).await?;
+    let what = "cluster remove";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %member);
+    Ok(show(State(api)).await)
+}

@@ -1,0 +1,32 @@
+//! `/v1/cluster/partner-down`: shows the consequences of a partner-down, and carries it out.
+
+use crate::admin_backend::AdminBackend;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::request::Body;
+use crate::http::state::Api;
+use crate::process::events;
+use axum::extract::State;
+use axum::{Extension, Json};
+use ops_api::partner_down::{PartnerDown, PartnerDownCase};
+
+pub(crate) async fn show<R: AdminBackend>(
+    State(api): State<Api<R>>,
+) -> Result<Json<PartnerDownCase>, ApiError> {
+    Ok(Json(PartnerDownCase::from_member(&api.backend.partner_down_case()?)))
+}
+
+/// Carries out a partner-down. The body repeats the case that the operator has confirmed. If the
+/// case has changed since, the call is refused.
+pub(crate) async fn assert<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(confirmed): Body<PartnerDown>,
+) -> Result<Json<PartnerDownCase>, ApiError> {
+    let case = api.backend.partner_down_case()?;
+    let PartnerDown { epoch, lossy, entries_behind, renew_known_leases } = confirmed;
+    api.backend.assert_partner_down(epoch, lossy, entries_behind, renew_known_leases).await?;
+    let what = "cluster partner-down";
+    tracing::warn!(event = events::ADMIN_CHANGE, caller = caller.0, what, epoch, lossy);
+    Ok(Json(PartnerDownCase::from_member(&case)))
+}

@@ -1,0 +1,53 @@
+//! Conflicts between hosts and the reservations of network.toml.
+
+use super::FILE;
+use crate::admin_backend::AdminBackend;
+use crate::http::error::ApiError;
+use crate::http::state::Api;
+use ops_config::InvalidFile;
+use replication_ledger::{LedgerView, Octets, Reservation, Settings, Subnet, VpnAddress};
+use std::collections::BTreeMap;
+
+/// The most reservations that are compared with the hosts under one lock.
+const PORTION_LEN: usize = 4096;
+
+/// Refuses a configuration that has a reservation for the key or the address of a host.
+pub(crate) fn check_reservations<R: AdminBackend>(
+    api: &Api<R>,
+    text: &str,
+    settings: &Settings,
+) -> Result<(), ApiError> {
+    let subnets = settings.subnets.iter();
+    let all = subnets.flat_map(|subnet| subnet.reservations.iter().map(move |r| (subnet, r)));
+    let all: Vec<(&Subnet, &Reservation)> = all.collect();
+    let mut reasons = BTreeMap::new();
+    for portion in all.chunks(PORTION_LEN) {
+        api.backend.read(|view| {
+            for (subnet, reservation) in portion {
+                let address = subnet.at(reservation.address);
+                let same_key = reservation.rival(subnet, view.hosts()).map(|host| (host, "key"));
+                let same_address = || Some((view.hosts().with_address(address)?, "address"));
+                if let Some((host, what)) = same_key.or_else(same_address) {
+                    let advice = "remove the reservation, or change the host first";
+                    let reason = format!("host {} has the same {what}; {advice}", host.name);
+                    reasons.insert(address, reason);
+                }
+            }
+        });
+    }
+    if reasons.is_empty() {
+        return Ok(());
+    }
+    let problems = ops_config::reservation_problems(text, &reasons);
+    Err(ApiError::Invalid(InvalidFile { file: FILE.to_owned(), problems }))
+}
+
+/// Returns the file and the line of the reservation for this address in a stored text.
+pub(crate) fn place_of_reservation(source: &Octets, address: VpnAddress) -> String {
+    let text = ops_config::stored_text(source).unwrap_or_default();
+    let reasons = BTreeMap::from([(address, "is looked for".to_owned())]);
+    match ops_config::reservation_problems(&text, &reasons).first() {
+        Some(found) => format!("{}:{}", found.file.as_deref().unwrap_or(FILE), found.line),
+        None => FILE.to_owned(),
+    }
+}

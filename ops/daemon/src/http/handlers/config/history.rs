@@ -1,0 +1,70 @@
+//! `/v1/config/history` and `/v1/config/rollback`: earlier revisions of the configuration.
+
+use super::{NewConfig, Tagged, change, earlier, if_match, readable_text};
+use crate::admin_backend::AdminBackend;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::request::{Body, Query};
+use crate::http::state::{Api, blocking};
+use axum::extract::State;
+use axum::http::HeaderMap;
+use axum::{Extension, Json};
+use ops_api::config::{ConfigHistory, ConfigOutcome, ConfigRevisionEntry, ConfigRollback};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+/// The default number of revisions on one page.
+const PAGE_LEN: usize = 100;
+/// The most revisions on one page.
+const PAGE_LEN_MAX: usize = 10_000;
+
+/// The parameters of a listing.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct HistoryQuery {
+    /// `next` of the page before.
+    after: Option<u64>,
+    /// The most revisions on the page: 100 if absent, at most 10 000.
+    limit: Option<usize>,
+}
+
+/// The parameters of a rollback.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct RollbackQuery {
+    /// Only check it.
+    dry_run: bool,
+}
+
+pub(crate) async fn list<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Query(query): Query<HistoryQuery>,
+) -> Result<Json<ConfigHistory>, ApiError> {
+    let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
+    let before = query.after.unwrap_or(u64::MAX);
+    let changes = blocking(move || api.backend.config_changes(before, limit + 1)).await?;
+    let next = (changes.len() > limit).then(|| changes[limit - 1].0.to_string());
+    let shown = changes.into_iter().take(limit);
+    let items = shown.map(|(number, change)| ConfigRevisionEntry::new(number, change)).collect();
+    Ok(Json(ConfigHistory { items, next }))
+}
+
+/// Puts the text of an earlier revision in force again, as a new revision. The text is parsed with
+/// the present rules.
+pub(crate) async fn rollback<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Query(query): Query<RollbackQuery>,
+    headers: HeaderMap,
+    Body(body): Body<ConfigRollback>,
+) -> Result<Tagged<ConfigOutcome>, ApiError> {
+    let revision = earlier(&api, body.revision).await?;
+    let text = readable_text(&api, &revision.source)?;
+    let message = match body.message.is_empty() {
+        true => format!("as in revision {}", body.revision),
+        false => body.message,
+    };
+    let (replaces, caller) = (if_match(&headers), caller.0);
+    let (dry_run, what) = (query.dry_run, "config rollback");
+    change(&api, NewConfig { text, replaces, dry_run, message, caller, what }).await
+}

@@ -1,0 +1,261 @@
+//! `/v1/config`: the configuration that all members share.
+//!
+//! A change names the revision that it replaces. So no change is lost: if another caller was
+//! faster, the second one gets an error.
+
+pub(crate) mod clashes;
+mod effect;
+pub(crate) mod history;
+
+use crate::admin_backend::AdminBackend;
+use crate::http::auth::tokens::{CallerName, CallerPermission};
+use crate::http::error::ApiError;
+use crate::http::request::Query;
+use crate::http::state::{Api, blocking, commit};
+use crate::process::events;
+use crate::secrets::{encrypt_secrets, with_secrets};
+use axum::extract::State;
+use axum::extract::rejection::StringRejection;
+use axum::http::{HeaderMap, header};
+use axum::{Extension, Json};
+use clashes::check_reservations;
+use effect::effect;
+use ops_api::config::{Config, ConfigEffect, ConfigOutcome, ConfigRevisionEntry};
+use ops_api::tokens::Permission;
+use replication_ledger::{
+    Command, ConfigChange, ConfigRevision, LedgerView, Octets, Outcome, Refusal,
+};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+/// The file name in problem texts. The API gets the text only, not the name of the caller's file.
+pub(crate) const FILE: &str = "network.toml";
+/// The longest message, in characters.
+const MESSAGE_LEN_MAX: usize = 1000;
+
+/// The parameters of a request with a new configuration.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct PutQuery {
+    /// Only check the text.
+    dry_run: bool,
+    /// The reason for the change, for the history.
+    message: String,
+}
+
+/// The parameters of a request for the configuration.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct ShowQuery {
+    /// Includes its secrets, for callers that may change it.
+    secrets: bool,
+    /// An earlier revision. The default is the one in force.
+    revision: Option<u64>,
+}
+
+/// A new configuration with the parameters of its call.
+pub(crate) struct NewConfig {
+    pub(crate) text: String,
+    /// The header `If-Match`.
+    pub(crate) replaces: Option<String>,
+    /// Only check it.
+    pub(crate) dry_run: bool,
+    pub(crate) message: String,
+    pub(crate) caller: String,
+    /// The kind of the change, for the log.
+    pub(crate) what: &'static str,
+}
+
+/// A response with the tag of a revision as `ETag`.
+pub(crate) type Tagged<T> = ([(header::HeaderName, String); 1], Json<T>);
+
+pub(crate) fn tagged<T>(tag: &str, body: T) -> Tagged<T> {
+    ([(header::ETAG, format!("\"{tag}\""))], Json(body))
+}
+
+pub(crate) async fn show<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(CallerPermission(held)): Extension<CallerPermission>,
+    Extension(caller): Extension<CallerName>,
+    Query(query): Query<ShowQuery>,
+) -> Result<Tagged<Config>, ApiError> {
+    let needed = Permission::Admin;
+    if query.secrets && held < needed {
+        return Err(ApiError::Forbidden { name: caller.0, held, needed });
+    }
+    let revision = match query.revision {
+        None => in_force(&api),
+        Some(number) => earlier(&api, number).await?,
+    };
+    let source = match query.secrets {
+        false => ops_config::without_secrets(&stored_text(&revision.source)?),
+        true => readable_text(&api, &revision.source)?,
+    };
+    let tag = ops_config::revision_tag(&revision);
+    let entry = ConfigRevisionEntry::new(revision.number, revision.change);
+    Ok(tagged(&tag, Config { entry, tag: tag.clone(), source }))
+}
+
+pub(crate) async fn put<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Query(query): Query<PutQuery>,
+    headers: HeaderMap,
+    body: Result<String, StringRejection>,
+) -> Result<Tagged<ConfigOutcome>, ApiError> {
+    let media_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let media_type = media_type.and_then(|value| value.split(';').next()).map(str::trim);
+    if !matches!(media_type, Some("text/toml" | "application/toml")) {
+        let reason = "send network.toml as the body with Content-Type: text/toml".to_owned();
+        return Err(ApiError::BadRequest { reason });
+    }
+    let text = body.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
+    let PutQuery { dry_run, message } = query;
+    let (replaces, caller) = (if_match(&headers), caller.0);
+    let new = NewConfig { text, replaces, dry_run, message, caller, what: "config apply" };
+    change(&api, new).await
+}
+
+/// Checks a configuration and puts it in force, unless it is only to be checked.
+pub(crate) async fn change<R: AdminBackend>(
+    api: &Api<R>,
+    new: NewConfig,
+) -> Result<Tagged<ConfigOutcome>, ApiError> {
+    if new.message.chars().count() > MESSAGE_LEN_MAX || new.message.contains(char::is_control) {
+        let reason = format!("message: must be one line of at most {MESSAGE_LEN_MAX} characters");
+        return Err(ApiError::BadRequest { reason });
+    }
+    let before = in_force(api);
+    let text = match new.text.contains('…') {
+        true => ops_config::restore_hidden(&new.text, &readable_text(api, &before.source)?),
+        false => new.text,
+    };
+    let mut settings = ops_config::network(FILE, &text).map_err(ApiError::Invalid)?;
+    check_reservations(api, &text, &settings)?;
+    let tag = ops_config::revision_tag(&before);
+    if new.dry_run {
+        check_base(&before, &tag, new.replaces.as_deref().or(Some("*")))?;
+        let backend = api.backend.clone();
+        let effect = blocking(move || effect(&backend, &settings)).await;
+        let outcome = ConfigOutcome { revision: before.number, applied: false, effect };
+        return Ok(tagged(&tag, outcome));
+    }
+    // The first line names the revision, and does not belong to the text.
+    let (_, text) = ops_config::split_heading(&text);
+    encrypt_secrets(&mut settings, text, &api.backend.cluster_key()?);
+    // A caller that repeats a request after a timeout does not know its result.
+    let is_in_force = api.backend.read(|view| {
+        let known = &view.globals().settings;
+        settings.revision = known.revision;
+        settings.mclt_max_seconds = known.mclt_max_seconds;
+        settings.change = known.change.clone();
+        settings == *known
+    });
+    if is_in_force {
+        let (revision, effect) = (settings.revision, ConfigEffect::default());
+        return Ok(tagged(&tag, ConfigOutcome { revision, applied: true, effect }));
+    }
+    check_base(&before, &tag, new.replaces.as_deref())?;
+    let backend = api.backend.clone();
+    let (mut settings, effect) = blocking(move || {
+        let effect = effect(&backend, &settings);
+        (settings, effect)
+    })
+    .await;
+    let (caller, at_seconds) = (new.caller, api.now().seconds());
+    settings.change = ConfigChange { caller: caller.clone(), at_seconds, message: new.message };
+    let after = ConfigRevision { number: before.number + 1, ..settings.as_revision() };
+    let settings = Box::new(settings);
+    let command = Command::Configure { replaces_revision: before.number, settings };
+    match commit(api, command).await? {
+        Outcome::Refused(Refusal::RevisionChanged) => {
+            let now = in_force(api);
+            // An earlier request of the same caller may have been committed meanwhile.
+            if now.source != after.source {
+                return Err(other_base(&now));
+            }
+            let outcome = ConfigOutcome { revision: now.number, applied: true, effect };
+            Ok(tagged(&ops_config::revision_tag(&now), outcome))
+        }
+        Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
+        Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
+            let (what, revision) = (new.what, after.number);
+            tracing::info!(event = events::ADMIN_CHANGE, caller, what, revision);
+            let tag = ops_config::revision_tag(&after);
+            Ok(tagged(&tag, ConfigOutcome { revision, applied: true, effect }))
+        }
+    }
+}
+
+/// Refuses a change unless `replaces`, a value of `If-Match`, names the revision in force. Without
+/// a configuration, nothing can be lost.
+fn check_base(
+    in_force: &ConfigRevision,
+    tag: &str,
+    replaces: Option<&str>,
+) -> Result<(), ApiError> {
+    let Some(replaces) = replaces else {
+        let in_force_text = described(in_force);
+        return match in_force.number {
+            0 => Ok(()),
+            _ => Err(ApiError::NoBase { in_force: in_force_text }),
+        };
+    };
+    let names = |named: &str| named == "*" || named.trim_matches('"') == tag;
+    match replaces.split(',').map(str::trim).any(names) {
+        true => Ok(()),
+        false => Err(other_base(in_force)),
+    }
+}
+
+fn other_base(in_force: &ConfigRevision) -> ApiError {
+    ApiError::OtherBase { in_force: described(in_force) }
+}
+
+fn described(revision: &ConfigRevision) -> String {
+    format!(
+        "{}, {}",
+        ops_config::revision_tag(revision),
+        ops_config::describe_change(&revision.change)
+    )
+}
+
+pub(crate) fn if_match(headers: &HeaderMap) -> Option<String> {
+    headers.get(header::IF_MATCH).and_then(|value| value.to_str().ok()).map(str::to_owned)
+}
+
+fn in_force<R: AdminBackend>(api: &Api<R>) -> ConfigRevision {
+    api.backend.read(|view| view.globals().settings.as_revision())
+}
+
+/// Reads a revision of the history.
+pub(crate) async fn earlier<R: AdminBackend>(
+    api: &Api<R>,
+    number: u64,
+) -> Result<ConfigRevision, ApiError> {
+    let backend = api.backend.clone();
+    let found = blocking(move || backend.config_revision(number)).await?;
+    let what = || format!("revision {number} of the configuration, or it is not kept any more");
+    found.ok_or_else(|| ApiError::NotFound { what: what() })
+}
+
+/// Returns the text of a revision with encrypted secrets.
+fn stored_text(source: &Octets) -> Result<String, ApiError> {
+    ops_config::stored_text(source).ok_or_else(|| {
+        let reason = "the text of this revision is damaged; apply network.toml again".to_owned();
+        ApiError::BadRequest { reason }
+    })
+}
+
+/// Returns the text of a revision as the operator wrote it.
+pub(crate) fn readable_text<R: AdminBackend>(
+    api: &Api<R>,
+    source: &Octets,
+) -> Result<String, ApiError> {
+    let text = stored_text(source)?;
+    with_secrets(&text, &api.backend.cluster_key()?).ok_or_else(|| {
+        let reason = "the secrets cannot be decrypted: the cluster was restored from a backup \
+                      without its keys; apply network.toml again";
+        ApiError::BadRequest { reason: reason.to_owned() }
+    })
+}

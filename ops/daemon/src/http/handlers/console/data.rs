@@ -1,0 +1,115 @@
+//! `/v1/series`, `/v1/pools` and `/v1/cluster/events`: the member's records for the console.
+
+use crate::admin_backend::AdminBackend;
+use crate::feed::console_records::{ConsoleRecords, free_addresses};
+use crate::http::request::Query;
+use crate::http::state::{Api, blocking};
+use axum::Json;
+use axum::extract::State;
+use ops_api::console::{
+    ClusterEventPage, Console, ConsolePage, PoolTrend, PoolTrendPage, ReplyInterval, ReplySeries,
+    ReplySeriesPage,
+};
+use ops_config::vpn_text;
+use ops_console::day::Interval;
+use replication_ledger::LedgerView;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use utoipa::IntoParams;
+
+/// The default number of pools in one answer.
+const POOLS: usize = 100;
+/// The most pools in one answer.
+const POOLS_MAX: usize = 10_000;
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct PoolQuery {
+    /// Only pools with this text in their addresses, subnet, network or VPN.
+    search: String,
+    /// The most pools in the answer: 100 if absent, at most 10 000.
+    limit: Option<usize>,
+}
+
+pub(crate) async fn series<R: AdminBackend>(State(api): State<Api<R>>) -> Json<ReplySeriesPage> {
+    let answers = api.backend.replies_of_servers().await.into_iter();
+    let items = answers.map(|(member, answer)| ReplySeries {
+        member: member.0,
+        intervals: answer.ok().and_then(|answer| serde_json::from_slice(&answer).ok()),
+    });
+    Json(ReplySeriesPage { items: items.collect(), next: None })
+}
+
+/// Answers another member with the replies of this one.
+pub(crate) fn answer(records: &ConsoleRecords) -> Vec<u8> {
+    let intervals = records.intervals().into_iter().map(reply_interval);
+    // Numbers always have a JSON form.
+    serde_json::to_vec(&intervals.collect::<Vec<_>>()).unwrap_or_default()
+}
+
+pub(crate) async fn consoles<R: AdminBackend>(State(api): State<Api<R>>) -> Json<ConsolePage> {
+    let answers = api.backend.consoles_of_servers().await.into_iter();
+    let items = answers.map(|(member, url)| Console {
+        member: member.0,
+        // A server that does not know the question answers nothing.
+        url: url.ok().and_then(|url| String::from_utf8(url).ok()).filter(|url| !url.is_empty()),
+    });
+    Json(ConsolePage { items: items.collect(), next: None })
+}
+
+pub(crate) async fn events<R>(State(api): State<Api<R>>) -> Json<ClusterEventPage> {
+    Json(ClusterEventPage { items: api.records.events(), next: None })
+}
+
+pub(crate) async fn pools<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Query(query): Query<PoolQuery>,
+) -> Json<PoolTrendPage> {
+    // With thousands of pools this takes some milliseconds.
+    Json(blocking(move || find(&api, &query)).await)
+}
+
+fn find<R: AdminBackend>(api: &Api<R>, query: &PoolQuery) -> PoolTrendPage {
+    let free: BTreeMap<_, _> = free_addresses(&api.backend).into_iter().collect();
+    let search = query.search.to_lowercase();
+    let mut items: Vec<PoolTrend> = api.backend.read(|view| {
+        let subnets = view.globals().settings.subnets.iter();
+        let pools = subnets.flat_map(|subnet| subnet.pool_ranges().map(move |pool| (subnet, pool)));
+        let known = pools.filter_map(|(subnet, pool)| {
+            let free = *free.get(&pool)?;
+            let trend = api.records.trend(&pool, free);
+            Some(PoolTrend {
+                vpn: vpn_text(&subnet.vpn),
+                subnet: subnet.prefix.to_string(),
+                network: subnet.network.clone(),
+                range: pool.addresses().to_string(),
+                size: pool.size(),
+                free,
+                growth: trend.growth,
+                full_at: trend.full_at,
+                day: trend.free,
+            })
+        });
+        known.filter(|pool| search.is_empty() || has_text(pool, &search)).collect()
+    });
+    let total = items.len() as u64;
+    // Full pools come first, then those that will be full soonest, then those with the smallest
+    // free part.
+    items.sort_by_key(|pool| {
+        let full_at = if pool.free == 0 { 0 } else { pool.full_at.unwrap_or(u64::MAX) };
+        (full_at, pool.free.saturating_mul(10_000) / pool.size.max(1))
+    });
+    items.truncate(query.limit.unwrap_or(POOLS).clamp(1, POOLS_MAX));
+    PoolTrendPage { items, next: None, total }
+}
+
+fn has_text(pool: &PoolTrend, search: &str) -> bool {
+    let texts = [Some(&pool.range), Some(&pool.subnet), pool.network.as_ref(), pool.vpn.as_ref()];
+    texts.into_iter().flatten().any(|text| text.to_lowercase().contains(search))
+}
+
+fn reply_interval(interval: Interval) -> ReplyInterval {
+    let Interval { at, seconds, served, offered, refused, unserved, reply_seconds } = interval;
+    ReplyInterval { at, seconds, served, offered, refused, unserved, reply_seconds }
+}

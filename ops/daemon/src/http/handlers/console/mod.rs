@@ -1,0 +1,43 @@
+//! `/` and `/console/{file}`: the pages of the console.
+//!
+//! They have no data and need no token. Their scripts get the data from the API.
+
+pub(crate) mod data;
+
+use crate::http::error::ApiError;
+use crate::http::request::Path;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use ops_console::files::{self, CONTENT_POLICY, File, PAGE};
+
+pub(crate) async fn show(headers: HeaderMap) -> Result<Response, ApiError> {
+    send(PAGE, &headers)
+}
+
+pub(crate) async fn file(
+    Path(name): Path<String>,
+    headers: HeaderMap,
+) -> Result<Response, ApiError> {
+    send(&name, &headers)
+}
+
+/// Sends a file, unless the browser has it already.
+fn send(name: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
+    let not_found = || ApiError::NotFound { what: format!("file `{name}` of the console") };
+    let File { content_type, text, tag } = files::find(name).ok_or_else(not_found)?;
+    let known = headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
+    let is_known = known.is_some_and(|known| known.split(',').any(|one| one.trim() == tag));
+    let fixed = [
+        (header::CONTENT_TYPE, *content_type),
+        (header::ETAG, tag),
+        // The browser asks each time, so that it uses the new files immediately after an upgrade.
+        (header::CACHE_CONTROL, "no-cache"),
+        (header::CONTENT_SECURITY_POLICY, CONTENT_POLICY),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+        (header::REFERRER_POLICY, "same-origin"),
+    ];
+    Ok(match is_known {
+        true => (StatusCode::NOT_MODIFIED, fixed).into_response(),
+        false => (fixed, *text).into_response(),
+    })
+}

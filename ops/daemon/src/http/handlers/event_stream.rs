@@ -1,0 +1,70 @@
+//! `/v1/events`: the events of the cluster, as server-sent events.
+
+use crate::admin_backend::AdminBackend;
+use crate::feed::event_reader::EventReader;
+use crate::http::error::ApiError;
+use crate::http::state::Api;
+use axum::body::Body;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, HeaderName, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::stream;
+use serde::Deserialize;
+use std::io;
+use std::time::Duration;
+use utoipa::IntoParams;
+
+const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
+/// The interval of comments while there are no events. Without them, neither side would notice a
+/// lost connection.
+const KEEP_ALIVE: Duration = Duration::from_secs(15);
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct EventsQuery {
+    /// The id of the last event that the caller has. The header `Last-Event-ID` counts before it.
+    after: Option<String>,
+    /// The selected kinds, separated by commas. The default is all.
+    kind: Option<String>,
+}
+
+pub(crate) async fn show<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    headers: HeaderMap,
+    query: Result<Query<EventsQuery>, QueryRejection>,
+) -> Result<Response, ApiError> {
+    let bad_request = |reason| ApiError::BadRequest { reason };
+    let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
+    let header = headers.get(LAST_EVENT_ID).and_then(|id| id.to_str().ok()).map(str::to_owned);
+    let after = header.or(query.after).filter(|id| !id.is_empty());
+    let after = after.map(|id| id.parse()).transpose().map_err(bad_request)?;
+    let kinds = query.kind.iter().flat_map(|kinds| kinds.split(','));
+    let kinds = kinds.map(ops_config::event_kind).collect::<Result<_, _>>().map_err(bad_request)?;
+    let reader = EventReader::new(api.backend, kinds, after);
+    let chunks = stream::unfold((reader, api.stopping), |(mut reader, mut stopping)| async move {
+        let chunk = tokio::select! {
+            // The sender is dropped only if the member stops.
+            _ = stopping.wait_for(|stopping| *stopping) => return None,
+            chunk = chunk(&mut reader) => chunk,
+        };
+        Some((chunk, (reader, stopping)))
+    });
+    let headers =
+        [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];
+    Ok((headers, Body::from_stream(chunks)).into_response())
+}
+
+/// Returns the next octets of the answer.
+async fn chunk<R: AdminBackend>(reader: &mut EventReader<R>) -> Result<String, io::Error> {
+    let Ok(entries) = tokio::time::timeout(KEEP_ALIVE, reader.next()).await else {
+        return Ok(":\n\n".to_owned());
+    };
+    let mut text = String::new();
+    for entry in entries.map_err(io::Error::other)? {
+        let data = serde_json::to_string(&entry).map_err(io::Error::other)?;
+        text.push_str(&format!("id: {}\ndata: {data}\n\n", entry.id));
+    }
+    Ok(text)
+}

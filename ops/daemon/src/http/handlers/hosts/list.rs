@@ -1,0 +1,186 @@
+//! `GET /v1/hosts`: lists hosts, also those with a text or of a kind.
+
+use crate::admin_backend::AdminBackend;
+use crate::http::error::ApiError;
+use crate::http::request::Query;
+use crate::http::state::{Api, blocking};
+use axum::Json;
+use axum::extract::State;
+use ops_api::hosts::HostPage;
+use ops_config::{HostEntry, value};
+use replication_ledger::{Host, HostKey, LedgerView, Octets, ReservationKey};
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::{IntoParams, ToSchema};
+
+/// The default number of hosts on one page.
+const PAGE_LEN: usize = 100;
+/// The most hosts on one page.
+const PAGE_LEN_MAX: usize = 10_000;
+/// The most hosts that are read under one lock. A search reads all of them.
+const PORTION_LEN: usize = 1_000;
+
+/// The parameters of a listing. With a key, only its hosts are listed.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct HostQuery {
+    /// `next` of the page before.
+    after: Option<String>,
+    /// The most hosts on the page: 100 if absent, at most 10 000.
+    limit: Option<usize>,
+    /// The name, or its start.
+    name: Option<String>,
+    /// The hardware address, in any usual spelling.
+    mac: Option<String>,
+    /// The client identifier in hexadecimal.
+    client_id: Option<String>,
+    /// The circuit-id: text, or hexadecimal after `0x`.
+    circuit_id: Option<String>,
+    /// The remote-id, in the same form.
+    remote_id: Option<String>,
+    /// The subscriber-id, in the same form.
+    subscriber_id: Option<String>,
+    /// The relay-id, in the same form.
+    relay_id: Option<String>,
+    /// Only hosts with this text in their name, keys, addresses, host name, boot file, classes or
+    /// note, in upper or lower case.
+    search: String,
+    /// Only hosts of this kind.
+    #[param(inline)]
+    kind: Option<HostKind>,
+}
+
+/// A kind of hosts.
+#[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+enum HostKind {
+    /// An address is reserved for it.
+    Address,
+    /// It has a boot file of its own.
+    BootFile,
+    /// It gets no address.
+    Blocked,
+}
+
+pub(crate) async fn list<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Query(query): Query<HostQuery>,
+) -> Result<Json<HostPage>, ApiError> {
+    let key = key(&query)?;
+    let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
+    let backend = api.backend.clone();
+    let mut hosts = blocking(move || find(&backend, &query, key.as_ref(), limit + 1)).await;
+    let next = (hosts.len() > limit).then(|| hosts[limit - 1].name.to_string());
+    hosts.truncate(limit);
+    Ok(Json(api.backend.read(|view| {
+        let items = hosts.iter().map(|host| ops_config::host_entry(host, view.globals()));
+        HostPage { items: items.collect(), next, total: view.hosts().len() as u64 }
+    })))
+}
+
+/// Returns the key in the query, if it has one.
+fn key(query: &HostQuery) -> Result<Option<ReservationKey>, ApiError> {
+    let bad_request = |reason| ApiError::BadRequest { reason };
+    let list = |text: &Option<String>| text.clone().into_iter().collect();
+    let entry = HostEntry {
+        mac: list(&query.mac),
+        client_id: list(&query.client_id),
+        circuit_id: list(&query.circuit_id),
+        remote_id: list(&query.remote_id),
+        subscriber_id: list(&query.subscriber_id),
+        relay_id: list(&query.relay_id),
+        ..HostEntry::default()
+    };
+    let mut keys = ops_config::host_keys(&entry).map_err(bad_request)?;
+    match keys.len() {
+        0 | 1 => Ok(keys.pop()),
+        _ => Err(bad_request("name one key of the hosts, not several".to_owned())),
+    }
+}
+
+/// Returns the first hosts of a query, by name.
+fn find<R: AdminBackend>(
+    backend: &R,
+    query: &HostQuery,
+    key: Option<&ReservationKey>,
+    limit: usize,
+) -> Vec<Arc<Host>> {
+    let texts = spellings(&query.search);
+    let is_wanted = |host: &Arc<Host>| {
+        query.kind.is_none_or(|kind| kind.has(host)) && (texts.is_empty() || has_text(host, &texts))
+    };
+    let mut after = query.after.clone();
+    let mut found = Vec::new();
+    if let Some(key) = key.and_then(HostKey::of) {
+        found = backend.read(|view| view.hosts().with_key(key).cloned().collect());
+        found.retain(|host| after.as_ref().is_none_or(|after| *host.name > **after));
+        found.retain(is_wanted);
+        found.sort_by(|one, other| one.name.cmp(&other.name));
+    } else {
+        let start = query.name.as_deref().unwrap_or_default();
+        while found.len() < limit {
+            let portion = named(backend, start, after.as_deref());
+            let Some(last) = portion.last() else { break };
+            after = Some(last.name.to_string());
+            found.extend(portion.into_iter().filter(is_wanted));
+        }
+    }
+    found.truncate(limit);
+    found
+}
+
+/// Returns the next hosts whose names begin with `start`, by name.
+fn named<R: AdminBackend>(backend: &R, start: &str, after: Option<&str>) -> Vec<Arc<Host>> {
+    backend.read(|view| {
+        let table = view.hosts();
+        // `after` excludes the host with exactly this name.
+        let exact = table.get(start).filter(|_| after.is_none_or(|after| after < start));
+        let longer = table.after(Some(after.unwrap_or_default().max(start)));
+        let all = exact.into_iter().chain(longer);
+        all.take_while(|host| host.name.starts_with(start)).take(PORTION_LEN).cloned().collect()
+    })
+}
+
+impl HostKind {
+    fn has(self, host: &Host) -> bool {
+        match self {
+            HostKind::Address => !host.addresses.is_empty(),
+            HostKind::BootFile => !host.boot.file.is_empty(),
+            HostKind::Blocked => host.is_blocked,
+        }
+    }
+}
+
+/// Returns the texts to search for. A hardware address is found in any usual spelling, also if it
+/// is the remote-id of a modem. The result is empty if all hosts match.
+fn spellings(search: &str) -> Vec<String> {
+    let typed = search.trim().to_lowercase();
+    let hardware = value::mac(&typed).ok();
+    let hardware = hardware
+        .iter()
+        .flat_map(|hardware| [hardware.to_string(), Octets::from(hardware.octets()).to_string()]);
+    let texts = hardware.chain([typed.clone()]);
+    texts.filter(|text| !text.is_empty()).collect()
+}
+
+fn has_text(host: &Host, texts: &[String]) -> bool {
+    let has = |part: &str| {
+        let part = part.to_lowercase();
+        texts.iter().any(|text| part.contains(text))
+    };
+    let identifier = |octets: &Octets| has(&value::identifier_text(octets));
+    let has_key = |key: &ReservationKey| match key {
+        ReservationKey::Hardware(hardware) => has(&hardware.to_string()),
+        ReservationKey::ClientIdentifier(octets) => has(&octets.to_string()),
+        ReservationKey::CircuitId(octets)
+        | ReservationKey::RemoteId(octets)
+        | ReservationKey::SubscriberId(octets)
+        | ReservationKey::RelayId(octets) => identifier(octets),
+        ReservationKey::Matching(_) => false,
+    };
+    let own = [&*host.name, host.host_name.as_deref().unwrap_or_default()];
+    own.into_iter().chain([&*host.boot.file, &*host.note]).any(has)
+        || host.classes.iter().any(|class| has(class))
+        || host.addresses.iter().any(|address| has(&address.to_string()))
+        || host.keys.iter().any(has_key)
+}

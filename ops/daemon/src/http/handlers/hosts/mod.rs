@@ -1,0 +1,351 @@
+//! `/v1/hosts`: the clients that the operator knows.
+
+pub(crate) mod history;
+pub(crate) mod list;
+
+use super::config::clashes::place_of_reservation;
+use crate::admin_backend::AdminBackend;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::state::{Api, commit};
+use crate::process::events;
+use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
+use axum::extract::{Path, Query, State};
+use axum::{Extension, Json};
+use history::earlier;
+use ops_api::hosts::{CHANGES_LEN_MAX, HostOutcome};
+use ops_config::HostEntry;
+use replication_ledger::{
+    Command, ConfigChange, Host, HostChange, HostTable, LedgerView, Outcome, Refusal, ReplacedHost,
+    VpnAddress, rival_of_hosts,
+};
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+/// The parameters of a change of several hosts.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct PostQuery {
+    /// Replaces hosts that exist already.
+    replace: bool,
+    /// Removes these hosts instead. Only their names and versions count.
+    remove: bool,
+}
+
+/// The parameters of a request for one host.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct ShowQuery {
+    /// An earlier revision. The default is the present one.
+    revision: Option<u64>,
+}
+
+/// The parameters of a removal.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct RemoveQuery {
+    /// Removes only this version.
+    version: Option<String>,
+}
+
+fn bad_request(reason: impl ToString) -> ApiError {
+    ApiError::BadRequest { reason: reason.to_string() }
+}
+
+pub(crate) async fn show<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    name: Result<Path<String>, PathRejection>,
+    query: Result<Query<ShowQuery>, QueryRejection>,
+) -> Result<Json<HostEntry>, ApiError> {
+    let Path(name) = name.map_err(|error| bad_request(error.body_text()))?;
+    let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
+    if let Some(revision) = query.revision {
+        return earlier(&api, &name, revision).await.map(Json);
+    }
+    let entry = api.backend.read(|view| {
+        view.hosts().get(&name).map(|host| ops_config::host_entry(host, view.globals()))
+    });
+    entry.map(Json).ok_or_else(|| ApiError::NotFound { what: format!("host {name}") })
+}
+
+pub(crate) async fn put<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    name: Result<Path<String>, PathRejection>,
+    entry: Result<Json<HostEntry>, JsonRejection>,
+) -> Result<Json<HostOutcome>, ApiError> {
+    let Path(name) = name.map_err(|error| bad_request(error.body_text()))?;
+    let Json(mut entry) = entry.map_err(|error| bad_request(error.body_text()))?;
+    if entry.name.is_empty() {
+        entry.name.clone_from(&name);
+    }
+    if entry.name != name {
+        return Err(bad_request(format!(
+            "the URL names {name}, and the host is {}; a host keeps its name",
+            entry.name
+        )));
+    }
+    let outcome = change(&api, origin(&api, &caller, ""), vec![entry], true).await?;
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "host set", name);
+    Ok(outcome)
+}
+
+pub(crate) async fn post<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    query: Result<Query<PostQuery>, QueryRejection>,
+    entries: Result<Json<Vec<HostEntry>>, JsonRejection>,
+) -> Result<Json<HostOutcome>, ApiError> {
+    let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
+    let Json(entries) = entries.map_err(|error| bad_request(error.body_text()))?;
+    let count = entries.len();
+    let origin = origin(&api, &caller, "");
+    let (outcome, what) = match query.remove {
+        true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
+        false => (change(&api, origin, entries, query.replace).await?, "host import"),
+    };
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, count);
+    Ok(outcome)
+}
+
+pub(crate) async fn remove<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    name: Result<Path<String>, PathRejection>,
+    query: Result<Query<RemoveQuery>, QueryRejection>,
+) -> Result<Json<HostOutcome>, ApiError> {
+    let Path(name) = name.map_err(|error| bad_request(error.body_text()))?;
+    let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
+    let (epoch, is_known) =
+        api.backend.read(|view| (view.globals().epoch, view.hosts().get(&name).is_some()));
+    if !is_known {
+        return Err(ApiError::NotFound { what: format!("host {name}") });
+    }
+    let replaces = replaced(query.version.as_deref(), epoch).unwrap_or(Ok(ReplacedHost::Any))?;
+    let removal = HostChange { name: name.as_str().into(), replaces, host: None };
+    let outcome = commit_changes(&api, origin(&api, &caller, ""), vec![removal]).await?;
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "host remove", name);
+    Ok(outcome)
+}
+
+/// Returns the origin of a change that starts now.
+pub(crate) fn origin<R>(api: &Api<R>, caller: &CallerName, message: &str) -> Box<ConfigChange> {
+    let (caller, at_seconds) = (caller.0.clone(), api.now().seconds());
+    Box::new(ConfigChange { caller, at_seconds, message: message.to_owned() })
+}
+
+/// Makes either all of these changes or none.
+pub(crate) async fn change<R: AdminBackend>(
+    api: &Api<R>,
+    origin: Box<ConfigChange>,
+    entries: Vec<HostEntry>,
+    replace: bool,
+) -> Result<Json<HostOutcome>, ApiError> {
+    check_count(&entries)?;
+    let changes: Result<Vec<HostChange>, ApiError> = api.backend.read(|view| {
+        let globals = view.globals();
+        let read = |(position, entry): (usize, &HostEntry)| {
+            let host = ops_config::host(entry, globals).map_err(|reason| {
+                bad_request(format!("host {} `{}`: {reason}", position + 1, entry.name))
+            })?;
+            let usual = if replace { ReplacedHost::Any } else { ReplacedHost::None };
+            let replaces =
+                replaced(entry.version.as_deref(), globals.epoch).unwrap_or(Ok(usual))?;
+            Ok(HostChange { name: host.name.clone(), replaces, host: Some(Box::new(host)) })
+        };
+        entries.iter().enumerate().map(read).collect()
+    });
+    commit_changes(api, origin, changes?).await
+}
+
+/// Removes either all of these hosts or none. Those that are gone already do not count.
+async fn remove_all<R: AdminBackend>(
+    api: &Api<R>,
+    origin: Box<ConfigChange>,
+    entries: &[HostEntry],
+) -> Result<Json<HostOutcome>, ApiError> {
+    check_count(entries)?;
+    let epoch = api.backend.read(|view| view.globals().epoch);
+    let removal = |entry: &HostEntry| {
+        let usual = Ok(ReplacedHost::Any);
+        let replaces = replaced(entry.version.as_deref(), epoch).unwrap_or(usual)?;
+        Ok(HostChange { name: entry.name.as_str().into(), replaces, host: None })
+    };
+    let removals: Result<Vec<HostChange>, ApiError> = entries.iter().map(removal).collect();
+    commit_changes(api, origin, removals?).await
+}
+
+fn check_count(entries: &[HostEntry]) -> Result<(), ApiError> {
+    match entries.len() {
+        0..=CHANGES_LEN_MAX => Ok(()),
+        count => Err(bad_request(format!(
+            "{count} hosts are too many for one request; send at most {CHANGES_LEN_MAX}"
+        ))),
+    }
+}
+
+/// Returns the version that a change replaces, if its caller has read one.
+fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, ApiError>> {
+    let version = version?;
+    let parts = version
+        .split_once('-')
+        .and_then(|(epoch, index)| Some((epoch.parse::<u64>().ok()?, index.parse::<u64>().ok()?)));
+    Some(match parts {
+        Some((of, index)) if of == epoch => Ok(ReplacedHost::Version(index)),
+        Some(_) => Err(ApiError::Refused(Refusal::HostChanged)),
+        None => {
+            Err(bad_request(format!("`{version}` is not a version; send the one that was read")))
+        }
+    })
+}
+
+async fn commit_changes<R: AdminBackend>(
+    api: &Api<R>,
+    change: Box<ConfigChange>,
+    hosts: Vec<HostChange>,
+) -> Result<Json<HostOutcome>, ApiError> {
+    let asked = hosts.clone();
+    match commit(api, Command::ChangeHosts { change, hosts }).await? {
+        Outcome::Refused(refusal) => Err(explained(api, &asked, refusal)),
+        Outcome::Done { count } => Ok(Json(HostOutcome { changed: count })),
+        // Changes of hosts have no other outcome.
+        Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome { changed: 0 })),
+    }
+}
+
+/// The conflict that prevents a change.
+#[derive(Debug, PartialEq, Eq)]
+enum Obstacle {
+    /// A text for the operator.
+    Said(String),
+    /// The reservation for an address. The text has more about it.
+    Reservation(VpnAddress, String),
+}
+
+fn explained<R: AdminBackend>(api: &Api<R>, asked: &[HostChange], refusal: Refusal) -> ApiError {
+    let found = api.backend.read(|view| explain(asked, refusal, view));
+    let Some((host, obstacle)) = found else { return ApiError::Refused(refusal) };
+    let reason = match obstacle {
+        Obstacle::Said(reason) => reason,
+        Obstacle::Reservation(address, reason) => {
+            let source = api.backend.read(|view| view.globals().settings.source.clone());
+            let place = place_of_reservation(&source, address);
+            format!("{reason}; remove that reservation first: {place}")
+        }
+    };
+    ApiError::HostRefused { host: host.to_owned(), refusal, reason }
+}
+
+/// Returns the first change that is refused for this reason, and its conflict. `None` if the hosts
+/// have changed meanwhile.
+fn explain<'a>(
+    asked: &'a [HostChange],
+    refusal: Refusal,
+    view: &impl LedgerView,
+) -> Option<(&'a str, Obstacle)> {
+    let names: BTreeSet<&str> = asked.iter().map(|change| &*change.name).collect();
+    // Two hosts of one request may be in conflict.
+    let mut earlier = HostTable::default();
+    asked.iter().find_map(|change| {
+        let reason = reason(change, refusal, &earlier, &names, view);
+        earlier.set(&change.name, change.host.clone().map(Arc::from));
+        Some((&*change.name, reason?))
+    })
+}
+
+/// Returns the conflict of a change, if it is refused for this reason. `earlier` has the hosts
+/// before it in the same request, and `names` those that the request changes.
+fn reason(
+    change: &HostChange,
+    refusal: Refusal,
+    earlier: &HostTable,
+    names: &BTreeSet<&str>,
+    view: &impl LedgerView,
+) -> Option<Obstacle> {
+    let (hosts, settings) = (view.hosts(), &view.globals().settings);
+    let said = |text: &str| Some(Obstacle::Said(text.to_owned()));
+    let stays = |host: &&Arc<Host>| !names.contains(&*host.name);
+    match refusal {
+        Refusal::HostKeyTaken => {
+            let host = change.host.as_deref()?;
+            if let Some(rival) = earlier.rival(host).or_else(|| hosts.rival(host).filter(stays)) {
+                return said(&format!(
+                    "host {} has one of its keys; change that one first",
+                    rival.name
+                ));
+            }
+            let mut alone = HostTable::default();
+            alone.set(&host.name, Some(Arc::new(host.clone())));
+            let (address, reservation) = rival_of_hosts(settings, &alone)?;
+            let reason = format!("network.toml reserves {address} for its {}", reservation.key);
+            Some(Obstacle::Reservation(address, reason))
+        }
+        Refusal::HostAddressTaken => change.host.as_deref()?.vpn_addresses().find_map(|address| {
+            let other = earlier.with_address(address);
+            let other = other.or_else(|| hosts.with_address(address).filter(stays));
+            if let Some(other) = other.filter(|other| other.name != change.name) {
+                return said(&format!("{address} is reserved for host {}", other.name));
+            }
+            let key = &settings.reservation_of(address)?.key;
+            let reason = format!("network.toml reserves {address} for {key}");
+            Some(Obstacle::Reservation(address, reason))
+        }),
+        Refusal::HostExists if change.replaces == ReplacedHost::None => {
+            let is_other = |known: &Host| {
+                let version = known.changed_index;
+                let asked = change.host.as_deref().cloned();
+                asked.is_some_and(|asked| Host { changed_index: version, ..asked } != *known)
+            };
+            if earlier.get(&change.name).is_some_and(|known| is_other(known)) {
+                return said("the request has it twice with different contents; remove one");
+            }
+            hosts.get(&change.name).filter(|known| is_other(known))?;
+            said(
+                "there is one with this name already; `host set` changes it, and `host import \
+                  --replace` replaces it",
+            )
+        }
+        Refusal::HostChanged => {
+            let ReplacedHost::Version(version) = change.replaces else { return None };
+            let is_same = hosts.get(&change.name).is_some_and(|h| h.changed_index == version);
+            let reason = "another administrator has changed or removed it meanwhile; read it again";
+            said(reason).filter(|_| !is_same)
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use replication_ledger::{HardwareAddress, ReferenceTable, ReservationKey};
+
+    #[test]
+    fn what_is_in_the_way_is_named_also_within_one_request() {
+        let host = |name: &str, card: u8, address: u8| {
+            let key = ReservationKey::Hardware(HardwareAddress::new(1, &[2, 0, 0, 0, 0, card]));
+            let addresses = Box::new([[10, 0, 0, address].into()]);
+            let host = Some(Box::new(Host { addresses, ..Host::new(name, [key]) }));
+            HostChange { name: name.into(), replaces: ReplacedHost::None, host }
+        };
+        let check = |second: HostChange, refusal, expected: &str| {
+            let asked = [host("a", 1, 1), second];
+            let explained = explain(&asked, refusal, &ReferenceTable::default());
+            let expected = Obstacle::Said(expected.to_owned());
+            assert_eq!(explained, Some((&*asked[1].name, expected)));
+        };
+        check(
+            host("b", 1, 2),
+            Refusal::HostKeyTaken,
+            "host a has one of its keys; change that one first",
+        );
+        check(host("b", 2, 1), Refusal::HostAddressTaken, "10.0.0.1 is reserved for host a");
+        check(
+            host("a", 2, 2),
+            Refusal::HostExists,
+            "the request has it twice with different contents; remove one",
+        );
+    }
+}

@@ -1,0 +1,148 @@
+//! `POST /v1/leases`: imports leases of other DHCP servers.
+
+use crate::admin_backend::AdminBackend;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::request::Body;
+use crate::http::state::{Api, commit};
+use crate::process::events;
+use axum::extract::State;
+use axum::{Extension, Json};
+use ops_api::hosts::CHANGES_LEN_MAX;
+use ops_api::leases::{LeaseImport, LeaseRecord, LeftOut};
+use ops_config::{number_of_vpn, value, vpn_of_number};
+use replication_ledger::{
+    Bind, ClientKey, Command, ImportedLease, LedgerView, Octets, Outcome, RequestedNames, Reserved,
+    Timestamp, VpnAddress,
+};
+use std::net::Ipv4Addr;
+
+/// A lease without end (RFC 2131 section 3.3).
+const INFINITE_SECONDS: u32 = u32::MAX;
+
+pub(crate) async fn post<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(records): Body<Vec<LeaseRecord>>,
+) -> Result<Json<LeaseImport>, ApiError> {
+    let bad_request = |reason| ApiError::BadRequest { reason };
+    if records.len() > CHANGES_LEN_MAX {
+        return Err(bad_request(format!(
+            "{} leases are too many for one request; send at most {CHANGES_LEN_MAX}",
+            records.len()
+        )));
+    }
+    let now = api.now();
+    let mut left_out = Vec::new();
+    let mut leases = Vec::new();
+    for (position, record) in records.iter().enumerate() {
+        let read = api.backend.read(|view| lease(record, view, now));
+        let read = read.map_err(|reason| {
+            bad_request(format!("lease {} `{}`: {reason}", position + 1, record.ip))
+        })?;
+        match read {
+            Some(lease) => leases.push(lease),
+            None => left_out.push(left(record.ip, record.vpn.clone(), "it is over")),
+        }
+    }
+    let asked: Vec<(VpnAddress, ClientKey)> =
+        leases.iter().map(|lease| (lease.bind.address, lease.bind.client.clone())).collect();
+    let count = match commit(&api, Command::ImportLeases(leases)).await? {
+        Outcome::Refused(refusal) => return Err(ApiError::Refused(refusal)),
+        Outcome::Done { count } => count,
+        // An import has no other outcome.
+        Outcome::Bound { .. } | Outcome::Merged(_) => 0,
+    };
+    if count < asked.len() as u64 {
+        let explained = api.backend.read(|view| {
+            let missing = asked.iter().filter_map(|(address, client)| {
+                let vpn = vpn_of_number(view.globals(), address.vpn);
+                Some(left(address.ip, vpn, why_left_out(view, *address, client)?))
+            });
+            missing.collect::<Vec<LeftOut>>()
+        });
+        left_out.extend(explained);
+    }
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "lease import", count);
+    Ok(Json(LeaseImport { imported: count, left_out }))
+}
+
+fn left(ip: Ipv4Addr, vpn: Option<String>, reason: &str) -> LeftOut {
+    LeftOut { ip, vpn, reason: reason.to_owned() }
+}
+
+/// Returns the lease for the ledger. `None` if it has ended.
+fn lease(
+    record: &LeaseRecord,
+    view: &impl LedgerView,
+    now: Timestamp,
+) -> Result<Option<ImportedLease>, String> {
+    let mac = record.mac.as_deref().filter(|text| !text.is_empty());
+    let hardware = mac.map(value::mac).transpose().map_err(|reason| format!("mac: {reason}"))?;
+    let hardware = hardware.unwrap_or_default();
+    let client_id = record.client_id.as_deref().filter(|text| !text.is_empty());
+    let client = match client_id {
+        None => ClientKey::from_hardware(&hardware),
+        Some(text) => {
+            let octets = value::hex(text).map_err(|reason| format!("client_id: {reason}"))?;
+            ClientKey::from_identifier(&octets)
+        }
+    };
+    let option_82 = record.relay_agent_information.as_deref().filter(|text| !text.is_empty());
+    let option_82 = option_82.map(value::hex).transpose();
+    let relay_agent_information =
+        option_82.map_err(|reason| format!("relay_agent_information: {reason}"))?;
+    let vpn = number_of_vpn(view.globals(), record.vpn.as_deref().unwrap_or_default());
+    let vpn = vpn.map_err(|error| format!("vpn: {error}"))?;
+    let is_declined = match record.state.as_deref() {
+        None | Some("" | "active") => false,
+        Some("declined") => true,
+        Some(other) => return Err(format!("state: `{other}` is not `active` or `declined`")),
+    };
+    // Both dhcpd and Kea forget the client that declined an address.
+    if mac.is_none() && client_id.is_none() && !is_declined {
+        return Err("an active lease needs `mac` or `client_id`; with the state `declined` the \
+                    address is kept from all clients"
+            .to_owned());
+    }
+    let left = record.expires.map(|expires| expires.saturating_sub(now.seconds()));
+    if left == Some(0) {
+        return Ok(None);
+    }
+    let longest = INFINITE_SECONDS - 1;
+    let lease_seconds =
+        left.map_or(INFINITE_SECONDS, |left| u32::try_from(left).unwrap_or(longest).min(longest));
+    let ago = now.seconds().saturating_sub(record.cltt.unwrap_or(now.seconds()));
+    let bind = Bind {
+        address: VpnAddress { vpn, ip: record.ip },
+        client,
+        hardware,
+        lease_seconds,
+        reservation: None,
+        giaddr: record.giaddr.unwrap_or(Ipv4Addr::UNSPECIFIED),
+        relay_agent_information: relay_agent_information.unwrap_or_default(),
+        host_name: value::client_octets(record.hostname.as_deref().unwrap_or_default()),
+        vendor_class_identifier: Octets::default(),
+        classes: Default::default(),
+        names: RequestedNames::Unsaid,
+    };
+    let seen_seconds_ago = u32::try_from(ago).unwrap_or(longest);
+    Ok(Some(ImportedLease { bind, seen_seconds_ago, is_declined }))
+}
+
+/// Returns the reason why a lease is not in the ledger. `None` if it is there.
+fn why_left_out(
+    view: &impl LedgerView,
+    address: VpnAddress,
+    client: &ClientKey,
+) -> Option<&'static str> {
+    let binding = view.binding(address);
+    if binding.is_some_and(|binding| binding.client == *client && binding.is_held()) {
+        return None;
+    }
+    Some(match (Reserved::of(view, address), view.globals().settings.in_pool(address)) {
+        (Some(_), _) => "the address is reserved for another client",
+        (None, true) => "another client has the address, or had it until now",
+        (None, false) => "the address is in no pool of network.toml",
+    })
+}

@@ -1,0 +1,45 @@
+//! `/v1/subnets`: the use of every pool.
+
+use crate::admin_backend::AdminBackend;
+use crate::http::state::Api;
+use crate::usage::{PoolUsage, usage};
+use axum::Json;
+use axum::extract::State;
+use ops_api::subnets::{Pool, Subnet, SubnetPage};
+use ops_config::vpn_text;
+use replication_ledger::{BindingState, LedgerView};
+
+pub(crate) async fn list<R: AdminBackend>(State(api): State<Api<R>>) -> Json<SubnetPage> {
+    let backend = api.backend.clone();
+    let counted = tokio::task::spawn_blocking(move || usage(&backend)).await;
+    let pools = match counted {
+        Ok(pools) => pools,
+        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    };
+    let items = api.backend.read(|view| {
+        let subnets = view.globals().settings.subnets.iter();
+        let shown = subnets.map(|subnet| Subnet {
+            vpn: vpn_text(&subnet.vpn),
+            prefix: subnet.prefix.to_string(),
+            network: subnet.network.clone(),
+            reservations: subnet.reservations.len() as u64,
+            pools: pools
+                .iter()
+                .filter(|pool| subnet.range().contains(pool.pool.first_address()))
+                .map(show)
+                .collect(),
+        });
+        shown.collect()
+    });
+    Json(SubnetPage { items, next: None })
+}
+
+fn show(usage: &PoolUsage) -> Pool {
+    let states = BindingState::ALL.iter().zip(usage.states);
+    Pool {
+        range: usage.pool.addresses().to_string(),
+        size: usage.pool.size(),
+        states: states.map(|(state, count)| (state.as_str().to_owned(), count)).collect(),
+        free: usage.free.iter().map(|(id, count)| (id.to_string(), *count)).collect(),
+    }
+}

@@ -1,0 +1,51 @@
+//! `/v1/tokens`: makes, lists and removes tokens of this member.
+
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::request::{Body, Path};
+use crate::http::state::Api;
+use crate::process::events;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::{Extension, Json};
+use ops_api::tokens::{NewToken, TokenEntry, TokenPage, TokenSecret};
+
+pub(crate) async fn make<R>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Body(NewToken { name, role }): Body<NewToken>,
+) -> Result<Json<TokenSecret>, ApiError> {
+    let token = name.clone();
+    let secret = blocking(move || api.tokens.make(name, role)).await?;
+    let what = "token new";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, token, %role);
+    Ok(Json(TokenSecret { secret }))
+}
+
+pub(crate) async fn list<R>(State(api): State<Api<R>>) -> Json<TokenPage> {
+    let tokens = api.tokens.list().into_iter();
+    let items = tokens.map(|(name, role)| TokenEntry { name, role }).collect();
+    Json(TokenPage { items, next: None })
+}
+
+pub(crate) async fn remove<R>(
+    State(api): State<Api<R>>,
+    Extension(caller): Extension<CallerName>,
+    Path(name): Path<String>,
+) -> Result<StatusCode, ApiError> {
+    let token = name.clone();
+    blocking(move || api.tokens.remove(&name)).await?;
+    let what = "token remove";
+    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, token);
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Changes files on a thread where that delays no other call.
+async fn blocking<T: Send + 'static>(
+    change: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
+) -> Result<T, ApiError> {
+    match tokio::task::spawn_blocking(change).await {
+        Ok(changed) => changed,
+        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    }
+}

@@ -1,0 +1,197 @@
+//! `/v1/why`: the recent messages of a client, and the reasons for the replies.
+//!
+//! Each server remembers the messages that it received. The member that is called asks all servers,
+//! and each one answers with [`answer`].
+
+use crate::admin_backend::AdminBackend;
+use crate::http::error::ApiError;
+use crate::http::request::Query;
+use crate::http::state::Api;
+use axum::Json;
+use axum::extract::State;
+use ops_api::why::{AskedServer, ClientExchange, Why};
+use ops_config::{value, vpn_of_number};
+use ops_console::replies::UNSERVED;
+use replication_ledger::{
+    BindingState, Globals, LedgerView, MemberId, Octets, VpnAddress, VpnNumber,
+};
+use serde::{Deserialize, Serialize};
+use server_net::RecentClientTable;
+use server_rules::{ClientSearch, Exchange, IdentifierKind, KeptIdentifier, RecentClient, advice};
+use std::net::Ipv4Addr;
+use utoipa::IntoParams;
+
+/// The most clients that one server returns. Many clients may share a circuit.
+const CLIENTS_MAX: usize = 50;
+const MILLIS_PER_SECOND: f64 = 1e3;
+/// The end of an identifier that was too long to be stored.
+const CUT: &str = "…";
+
+/// The query of the URL: one key of the client, or `unserved`. It is also the question to the
+/// servers.
+#[derive(Debug, Default, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WhyQuery {
+    /// The hardware address, in any usual spelling.
+    mac: Option<String>,
+    /// The client identifier in hexadecimal.
+    client_id: Option<String>,
+    /// The circuit-id: text, or hexadecimal after `0x`.
+    circuit_id: Option<String>,
+    /// The remote-id, in the same form.
+    remote_id: Option<String>,
+    /// The subscriber-id, in the same form.
+    subscriber_id: Option<String>,
+    /// The address that the client has or requested.
+    ip: Option<String>,
+    /// `true`: all clients that got no address for their newest message.
+    unserved: Option<bool>,
+}
+
+/// The answer of one server.
+#[derive(Debug, Serialize, Deserialize)]
+struct ServerAnswer {
+    started_seconds_ago: u64,
+    exchanges: Vec<ClientExchange>,
+}
+
+pub(crate) async fn show<R: AdminBackend>(
+    State(api): State<Api<R>>,
+    Query(query): Query<WhyQuery>,
+) -> Result<Json<Why>, ApiError> {
+    let bad_request = |reason| ApiError::BadRequest { reason };
+    api.backend.read(|view| search(&query, view)).map_err(bad_request)?;
+    let question = serde_json::to_vec(&query).map_err(|error| bad_request(error.to_string()))?;
+    let names = api.backend.status().members.into_iter();
+    let names: Vec<(MemberId, String)> = names.map(|member| (member.id, member.name)).collect();
+    let mut why = Why { items: Vec::new(), next: None, servers: Vec::new() };
+    for (id, answer) in api.backend.ask_servers(question).await {
+        let answer = answer.and_then(|answer| {
+            let read: Result<ServerAnswer, String> =
+                serde_json::from_slice(&answer).map_err(|_| "its answer cannot be read")?;
+            read
+        });
+        let name = names.iter().find(|(known, _)| *known == id);
+        let (started_seconds_ago, problem) = match answer {
+            Ok(answer) => {
+                why.items.extend(answer.exchanges);
+                (Some(answer.started_seconds_ago), None)
+            }
+            Err(problem) => (None, Some(problem)),
+        };
+        let name = name.map_or_else(|| id.to_string(), |(_, name)| name.clone());
+        why.servers.push(AskedServer { member: id.0, name, started_seconds_ago, problem });
+    }
+    why.items.sort_by(|one, other| one.seconds_ago.total_cmp(&other.seconds_ago));
+    Ok(Json(why))
+}
+
+/// Answers the question of a member with the data of this one, `member`.
+pub(crate) fn answer<R: AdminBackend>(
+    question: &[u8],
+    member: MemberId,
+    recent: &RecentClientTable,
+    backend: &R,
+) -> Vec<u8> {
+    let query = serde_json::from_slice::<WhyQuery>(question).map_err(|error| error.to_string());
+    let search = query.and_then(|query| backend.read(|view| search(&query, view)));
+    let answer = search.map(|search| {
+        let found = recent.search(&search, CLIENTS_MAX);
+        let exchanges = backend.read(|view| {
+            let clients = found.clients.iter();
+            let shown = clients.flat_map(|client| {
+                let of_client = client.exchanges.iter();
+                of_client.map(|exchange| {
+                    client_exchange(client, exchange, found.now_millis, member, view.globals())
+                })
+            });
+            shown.collect()
+        });
+        ServerAnswer { started_seconds_ago: found.now_millis / 1000, exchanges }
+    });
+    // These values always have a JSON form.
+    serde_json::to_vec(&answer).unwrap_or_default()
+}
+
+/// Returns the search for the clients in the query.
+fn search(query: &WhyQuery, view: &impl LedgerView) -> Result<ClientSearch, String> {
+    let by = |kind, parse: fn(&str) -> Result<Octets, String>| {
+        move |text: &str| match text.strip_suffix(CUT) {
+            Some(beginning) => parse(beginning).map(|o| ClientSearch::LongIdentifier(kind, o)),
+            None => parse(text).map(|octets| ClientSearch::Identifier(kind, octets)),
+        }
+    };
+    let mut found = Vec::new();
+    let mut add =
+        |key: &str, text: &Option<String>, parse: &dyn Fn(&str) -> Result<ClientSearch, String>| {
+            if let Some(text) = text {
+                found.push(parse(text).map_err(|reason| format!("{key}: {reason}"))?);
+            }
+            Ok::<(), String>(())
+        };
+    add("mac", &query.mac, &|text| value::mac(text).map(ClientSearch::Hardware))?;
+    add("client_id", &query.client_id, &by(IdentifierKind::ClientId, value::hex))?;
+    add("circuit_id", &query.circuit_id, &by(IdentifierKind::CircuitId, value::identifier))?;
+    add("remote_id", &query.remote_id, &by(IdentifierKind::RemoteId, value::identifier))?;
+    add(
+        "subscriber_id",
+        &query.subscriber_id,
+        &by(IdentifierKind::SubscriberId, value::identifier),
+    )?;
+    add("ip", &query.ip, &|text| value::address(text).map(|ip| by_address(ip, view)))?;
+    if query.unserved == Some(true) {
+        found.push(ClientSearch::Reasons(UNSERVED));
+    }
+    match (found.pop(), found.is_empty()) {
+        (Some(search), true) => Ok(search),
+        _ => Err("name the client by one of mac, client_id, circuit_id, remote_id, subscriber_id \
+                  and ip, or ask for all that are unserved"
+            .to_owned()),
+    }
+}
+
+/// Returns the search for the clients that requested this address, and for the one with its lease.
+fn by_address(ip: Ipv4Addr, view: &impl LedgerView) -> ClientSearch {
+    let vpns = [VpnNumber::GLOBAL].into_iter().chain(view.globals().vpns.keys().copied());
+    let mut bindings = vpns.filter_map(|vpn| view.binding(VpnAddress { vpn, ip }));
+    let holder = bindings.find(|binding| binding.state == BindingState::Active);
+    let has_hardware = holder.filter(|binding| !binding.hardware.octets().is_empty());
+    ClientSearch::Address(ip, has_hardware.map(|binding| binding.hardware))
+}
+
+fn client_exchange(
+    client: &RecentClient,
+    exchange: &Exchange,
+    now_millis: u64,
+    member: MemberId,
+    globals: &Globals,
+) -> ClientExchange {
+    let facts = &client.facts;
+    let identifier = |kind, text: fn(&[u8]) -> String| {
+        let KeptIdentifier { octets, is_whole } = facts.identifier(kind)?;
+        Some(text(octets) + if is_whole { "" } else { CUT })
+    };
+    let hex = |octets: &[u8]| Octets::from(octets).to_string();
+    let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    let address = |address: Ipv4Addr| Some(address).filter(|a| !a.is_unspecified());
+    let classes = facts.classes(&globals.settings);
+    ClientExchange {
+        seconds_ago: now_millis.saturating_sub(exchange.at_millis) as f64 / MILLIS_PER_SECOND,
+        count: exchange.count,
+        member: member.0,
+        mac: (!facts.hardware.octets().is_empty()).then(|| facts.hardware.to_string()),
+        client_id: identifier(IdentifierKind::ClientId, hex),
+        circuit_id: identifier(IdentifierKind::CircuitId, value::identifier_text),
+        remote_id: identifier(IdentifierKind::RemoteId, value::identifier_text),
+        subscriber_id: identifier(IdentifierKind::SubscriberId, value::identifier_text),
+        vpn: facts.subnet().and_then(|(vpn, _)| vpn_of_number(globals, vpn)),
+        subnet: facts.subnet().map(|(_, prefix)| prefix.to_string()),
+        classes: classes.map(|classes| classes.map(|class| class.name.to_string()).collect()),
+        message: exchange.message.to_owned(),
+        relay: address(exchange.relay),
+        address: address(exchange.address),
+        reply: text(exchange.reply),
+        reason: text(exchange.reason),
+        advice: text(advice(exchange.reason)),
+    }
+}

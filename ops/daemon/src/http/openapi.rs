@@ -1,0 +1,257 @@
+//! `/openapi.json`: the description of the API in OpenAPI 3.1, for programs.
+//!
+//! Paths and permissions come from the routes, parameters and bodies from the types that the
+//! handlers use, the rest from `operations.rs`.
+
+use super::operations::operations;
+use super::routes::Routes;
+use axum::Extension;
+use axum::http::header;
+use axum::response::IntoResponse;
+use ops_api::problem::ProblemDocument;
+use ops_api::tokens::Permission;
+use std::sync::Arc;
+use utoipa::openapi::path::{OperationBuilder, Parameter, ParameterBuilder, ParameterIn};
+use utoipa::openapi::request_body::RequestBodyBuilder;
+use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, Schema, Type};
+use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
+use utoipa::openapi::{
+    ComponentsBuilder, Content, HeaderBuilder, HttpMethod, InfoBuilder, OpenApi, OpenApiBuilder,
+    Paths, Ref, RefOr, Required, ResponseBuilder, SecurityRequirement,
+};
+use utoipa::{IntoParams, PartialSchema, ToSchema};
+
+/// The name of the security scheme.
+const TOKEN: &str = "token";
+const JSON: &str = "application/json";
+const ABOUT: &str = "The admin port of a member. Each member answers all calls. A refused call is \
+    answered with a problem document (RFC 9457), whose `detail` says what to do. Lists have the \
+    entries in `items`, and in `next` the value of `after` for the next page; it is null on the \
+    last page. Times are in seconds since 1970 if nothing else is said.";
+
+/// The status, the name and the meaning of each kind of refusal.
+const REFUSALS: &[(u16, &str, &str)] = &[
+    (400, "BadRequest", "A parameter or the body is wrong"),
+    (401, "Unauthorized", "A valid token is required"),
+    (403, "Forbidden", "The role of the token does not suffice"),
+    (404, "NotFound", "There is no such thing"),
+    (409, "Refused", "The state of the cluster or of this member does not permit it"),
+    (412, "ChangedMeanwhile", "Another caller made a change first; read again, then repeat yours"),
+    (421, "NotLeader", "Only the leader can do it; `leader` names that member"),
+    (422, "InvalidConfiguration", "The configuration has the problems that are listed"),
+    (428, "NoBase", "The header `If-Match` is missing"),
+    (503, "NotCommitted", "There is no quorum, or the members are busy; try again"),
+];
+
+/// The text that `/openapi.json` sends.
+#[derive(Clone)]
+pub(super) struct Description(pub(super) Arc<str>);
+
+/// The description of one method of a path.
+pub(super) struct Operation {
+    pub(super) method: HttpMethod,
+    pub(super) path: &'static str,
+    builder: OperationBuilder,
+    /// The types that it uses.
+    schemas: Vec<(String, RefOr<Schema>)>,
+}
+
+impl Operation {
+    pub(super) fn new(method: HttpMethod, path: &'static str, summary: &str) -> Operation {
+        let names = path.split(['{', '}']).skip(1).step_by(2);
+        let parameters: Vec<Parameter> = names.map(path_parameter).collect();
+        let has_parameters = !parameters.is_empty();
+        let builder = OperationBuilder::new().summary(Some(summary));
+        let builder = match has_parameters {
+            true => builder.parameters(Some(parameters)),
+            false => builder,
+        };
+        let operation = Operation { method, path, builder, schemas: Vec::new() };
+        if has_parameters { operation.refuses(&[400]) } else { operation }
+    }
+
+    /// Adds parameters in the query of the URL.
+    pub(super) fn query<T: IntoParams>(mut self) -> Operation {
+        for parameter in T::into_params(|| Some(ParameterIn::Query)) {
+            self.builder = self.builder.parameter(parameter);
+        }
+        self.refuses(&[400])
+    }
+
+    /// Adds the header `If-Match` with the version that is replaced.
+    pub(super) fn if_match(mut self) -> Operation {
+        let parameter = ParameterBuilder::new()
+            .name("If-Match")
+            .parameter_in(ParameterIn::Header)
+            .required(Required::False)
+            .description(Some("The `ETag` of the revision that this one replaces, or `*` for any"))
+            .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
+            .build();
+        self.builder = self.builder.parameter(parameter);
+        self.refuses(&[412, 428])
+    }
+
+    /// Adds a JSON body.
+    pub(super) fn body<T: ToSchema>(mut self) -> Operation {
+        let content = Content::new(Some(self.schema::<T>()));
+        self.needs_body(JSON, content)
+    }
+
+    /// Adds a JSON body with a list.
+    pub(super) fn body_list<T: ToSchema>(mut self) -> Operation {
+        let list = ArrayBuilder::new().items(self.schema::<T>());
+        self.needs_body(JSON, Content::new(Some(list)))
+    }
+
+    /// Adds a body with text.
+    pub(super) fn body_text(self, media_type: &str) -> Operation {
+        let text = ObjectBuilder::new().schema_type(Type::String);
+        self.needs_body(media_type, Content::new(Some(text)))
+    }
+
+    fn needs_body(mut self, media_type: &str, content: Content) -> Operation {
+        let body = RequestBodyBuilder::new().content(media_type, content);
+        self.builder = self.builder.request_body(Some(body.required(Some(Required::True)).build()));
+        self.refuses(&[400])
+    }
+
+    /// Sets the JSON document of the answer.
+    pub(super) fn returns<T: ToSchema>(mut self) -> Operation {
+        let content = Content::new(Some(self.schema::<T>()));
+        self.responds(200, ResponseBuilder::new().description("Done").content(JSON, content))
+    }
+
+    /// Sets the JSON document of the answer, whose version is in the header `ETag`.
+    pub(super) fn returns_tagged<T: ToSchema>(mut self) -> Operation {
+        let content = Content::new(Some(self.schema::<T>()));
+        let text = ObjectBuilder::new().schema_type(Type::String);
+        let tag = HeaderBuilder::new().schema(Some(text)).description(Some("The revision"));
+        let response = ResponseBuilder::new().description("Done").content(JSON, content);
+        self.responds(200, response.header("ETag", tag.build()))
+    }
+
+    /// Sets an answer with text or octets.
+    pub(super) fn returns_text(self, status: u16, media_type: &str, meaning: &str) -> Operation {
+        let text = ObjectBuilder::new().schema_type(Type::String);
+        let response = ResponseBuilder::new().description(meaning);
+        self.responds(status, response.content(media_type, Content::new(Some(text))))
+    }
+
+    /// Sets an answer without a body.
+    pub(super) fn returns_nothing(self) -> Operation {
+        self.responds(204, ResponseBuilder::new().description("Done"))
+    }
+
+    /// Adds the statuses of refusals, beside those that follow from its permission and parameters.
+    pub(super) fn refuses(mut self, statuses: &[u16]) -> Operation {
+        for (status, name, _) in REFUSALS.iter().filter(|(status, ..)| statuses.contains(status)) {
+            let response = Ref::from_response_name(*name);
+            self.builder = self.builder.response(status.to_string(), response);
+        }
+        self
+    }
+
+    fn responds(mut self, status: u16, response: ResponseBuilder) -> Operation {
+        self.builder = self.builder.response(status.to_string(), response.build());
+        self
+    }
+
+    fn schema<T: ToSchema>(&mut self) -> Ref {
+        T::schemas(&mut self.schemas);
+        self.schemas.push((T::name().into_owned(), T::schema()));
+        Ref::from_schema_name(T::name())
+    }
+
+    /// Returns the name for generated programs, such as `get_leases_ip`.
+    fn id(&self) -> String {
+        let parts = self.path.split(['/', '{', '}', '.', '-']).filter(|part| !part.is_empty());
+        std::iter::once(method_name(&self.method))
+            .chain(parts.filter(|part| *part != "v1"))
+            .collect::<Vec<_>>()
+            .join("_")
+    }
+}
+
+pub(super) fn method_name(method: &HttpMethod) -> &'static str {
+    match method {
+        HttpMethod::Get => "get",
+        HttpMethod::Put => "put",
+        HttpMethod::Delete => "delete",
+        _ => "post",
+    }
+}
+
+fn path_parameter(name: &str) -> Parameter {
+    ParameterBuilder::new()
+        .name(name)
+        .parameter_in(ParameterIn::Path)
+        .required(Required::True)
+        .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
+        .build()
+}
+
+/// Returns the description of the routes in `operations.rs`.
+pub(super) fn document<R>(routes: &Routes<R>) -> OpenApi {
+    let mut paths = Paths::new();
+    let mut components = ComponentsBuilder::new()
+        .security_scheme(
+            TOKEN,
+            SecurityScheme::Http(
+                HttpBuilder::new()
+                    .scheme(HttpAuthScheme::Bearer)
+                    .description(Some("A secret of `leasehold token new`"))
+                    .build(),
+            ),
+        )
+        .schema(ProblemDocument::name(), ProblemDocument::schema());
+    let mut schemas = Vec::new();
+    ProblemDocument::schemas(&mut schemas);
+    for (_, name, meaning) in REFUSALS {
+        let content = Content::new(Some(Ref::from_schema_name(ProblemDocument::name())));
+        let response = ResponseBuilder::new().description(*meaning);
+        let response = response.content("application/problem+json", content).build();
+        components = components.response(*name, response);
+    }
+    for mut operation in operations() {
+        let is_route = |(path, endpoint): &&(&str, super::routes::Endpoint<R>)| {
+            (*path, &endpoint.method) == (operation.path, &operation.method)
+        };
+        let Some((path, endpoint)) = routes.0.iter().find(is_route) else { continue };
+        if let Some(permission) = endpoint.permission {
+            let statuses: &[u16] =
+                if permission == Permission::Read { &[401] } else { &[401, 403] };
+            operation = operation.refuses(statuses);
+            let requirement = SecurityRequirement::new(TOKEN, [permission.to_string()]);
+            let role = format!("Needs a token with the role `{permission}`.");
+            operation.builder = operation.builder.security(requirement).description(Some(role));
+        }
+        schemas.append(&mut operation.schemas);
+        let id = operation.id();
+        let noun = path.split('/').nth(2).filter(|noun| !noun.starts_with('{'));
+        let noun = noun.unwrap_or("member");
+        let described = operation.builder.operation_id(Some(id)).tag(noun).build();
+        paths.add_path_operation(path, vec![endpoint.method.clone()], described);
+    }
+    components = components.schemas_from_iter(schemas);
+    let info = InfoBuilder::new()
+        .title("Leasehold")
+        .version(env!("CARGO_PKG_VERSION"))
+        .description(Some(ABOUT));
+    OpenApiBuilder::new()
+        .info(info.build())
+        .paths(paths)
+        .components(Some(components.build()))
+        .build()
+}
+
+/// Returns the description as JSON.
+pub(super) fn text<R>(routes: &Routes<R>) -> String {
+    // These values always have a JSON form.
+    document(routes).to_pretty_json().unwrap_or_default() + "\n"
+}
+
+pub(super) async fn show(
+    Extension(Description(text)): Extension<Description>,
+) -> impl IntoResponse {
+    ([(header::CONTENT_TYPE, JSON)], text.to_string())
+}

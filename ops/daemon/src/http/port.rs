@@ -1,0 +1,172 @@
+//! Serves the admin port, with TLS if it is configured.
+//!
+//! Every step of a caller has a timeout. `connections.rs` decides which connections are closed if
+//! there are too many.
+
+use super::connections::{AdminConnection, AdminConnections, Admission};
+use axum::Router;
+use axum::body::Body;
+use futures_util::{StreamExt, stream};
+use hyper::body::Incoming;
+use hyper::server::conn::http1;
+use hyper::service::{Service, service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::server::graceful::{GracefulShutdown, Watcher};
+use hyper_util::service::TowerToHyperService;
+use rustls::ServerConfig;
+use std::future::Future;
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::watch;
+use tokio::task::AbortHandle;
+use tokio::time::{Instant, timeout, timeout_at};
+use tokio_rustls::TlsAcceptor;
+
+/// The timeout of a TLS handshake.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The timeout for a complete header, also between two calls.
+const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
+/// The longest header in bytes.
+const HEADER_LEN_MAX: usize = 16 << 10;
+/// The most bytes that are buffered for a connection in each direction.
+const BUFFER_LEN_MAX: usize = 64 << 10;
+/// The lowest rate of a body, in bytes per second, after the first [`BODY_GRACE`].
+const BODY_RATE_MIN: u64 = 64 << 10;
+const BODY_GRACE: Duration = Duration::from_secs(5);
+/// The time until the next attempt if the system has no file descriptor for a new connection.
+const ACCEPT_RETRY: Duration = Duration::from_millis(50);
+
+/// The certificate and key for new connections. `None`: they do not use TLS.
+pub type TlsInForce = watch::Receiver<Option<Arc<ServerConfig>>>;
+
+/// The connection of a call.
+#[derive(Debug)]
+pub(crate) struct CallerConnection {
+    pub(crate) address: SocketAddr,
+    pub(crate) uses_tls: bool,
+    /// True if its last call had a valid token.
+    pub(crate) has_valid_token: AtomicBool,
+}
+
+struct ServedConnection {
+    caller: Arc<CallerConnection>,
+    task: AbortHandle,
+}
+
+impl AdminConnection for ServedConnection {
+    fn address(&self) -> IpAddr {
+        self.caller.address.ip()
+    }
+
+    fn has_valid_token(&self) -> bool {
+        self.caller.has_valid_token.load(Ordering::Relaxed)
+    }
+
+    fn is_over(&self) -> bool {
+        self.task.is_finished()
+    }
+}
+
+/// Serves until `stop` is done and the calls of callers with valid tokens are answered.
+/// `network_places` is the most connections from other machines.
+pub async fn serve(
+    socket: TcpListener,
+    tls: TlsInForce,
+    network_places: usize,
+    router: Router,
+    stop: impl Future<Output = ()> + Send,
+) {
+    let service = TowerToHyperService::new(router);
+    let mut connections = AdminConnections::new(network_places);
+    let shutdown = GracefulShutdown::new();
+    let mut stop = pin!(stop);
+    loop {
+        let accepted = tokio::select! {
+            accepted = socket.accept() => accepted,
+            () = &mut stop => break,
+        };
+        let Ok((stream, address)) = accepted else {
+            tokio::time::sleep(ACCEPT_RETRY).await;
+            continue;
+        };
+        match connections.admit(address.ip()) {
+            Admission::Free => {}
+            Admission::InPlaceOf(ServedConnection { task, .. }) => {
+                metrics::counter!("leasehold_admin_connections_closed_total").increment(1);
+                task.abort();
+            }
+            Admission::Refused => continue,
+        }
+        let tls = tls.borrow().clone();
+        let (uses_tls, has_valid_token) = (tls.is_some(), false.into());
+        let caller = Arc::new(CallerConnection { address, uses_tls, has_valid_token });
+        let served = secure(stream, tls, service.clone(), caller.clone(), shutdown.watcher());
+        let task = tokio::spawn(served).abort_handle();
+        connections.add(ServedConnection { caller, task });
+        // The new connection runs before the next one is accepted. Otherwise a flood could close it
+        // before its call is read.
+        tokio::task::yield_now().await;
+    }
+    drop(socket);
+    connections.without_valid_token().for_each(|connection| connection.task.abort());
+    shutdown.shutdown().await;
+}
+
+async fn secure(
+    stream: TcpStream,
+    tls: Option<Arc<ServerConfig>>,
+    service: TowerToHyperService<Router>,
+    caller: Arc<CallerConnection>,
+    watcher: Watcher,
+) {
+    let Some(tls) = tls else { return answer_calls(stream, service, caller, watcher).await };
+    let handshake = TlsAcceptor::from(tls).accept(stream);
+    if let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, handshake).await {
+        answer_calls(stream, service, caller, watcher).await;
+    }
+}
+
+async fn answer_calls(
+    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    service: TowerToHyperService<Router>,
+    caller: Arc<CallerConnection>,
+    watcher: Watcher,
+) {
+    let service = service_fn(move |mut request: hyper::Request<Incoming>| {
+        request.extensions_mut().insert(caller.clone());
+        service.call(request)
+    });
+    let connection = http1::Builder::new()
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEADER_TIMEOUT)
+        .max_header_size(HEADER_LEN_MAX)
+        .max_buf_size(BUFFER_LEN_MAX)
+        .serve_connection(TokioIo::new(stream), service);
+    // An error ends only this connection, and its caller notices that.
+    let _ = watcher.watch(connection).await;
+}
+
+/// Returns the same body, which fails if it arrives too slowly.
+pub(crate) fn with_timeout(body: Body) -> Body {
+    let started = Instant::now();
+    let chunks = stream::unfold(Some((body.into_data_stream(), 0)), move |state| async move {
+        let (mut chunks, received): (_, u64) = state?;
+        let deadline = started + BODY_GRACE + Duration::from_secs(received / BODY_RATE_MIN);
+        match timeout_at(deadline, chunks.next()).await {
+            Ok(Some(Ok(chunk))) => {
+                let received = received + chunk.len() as u64;
+                Some((Ok(chunk), Some((chunks, received))))
+            }
+            Ok(Some(Err(error))) => Some((Err(io::Error::other(error)), None)),
+            Ok(None) => None,
+            Err(_) => Some((Err(io::ErrorKind::TimedOut.into()), None)),
+        }
+    });
+    Body::from_stream(chunks)
+}

@@ -1,0 +1,64 @@
+//! The state that all handlers share.
+
+use super::auth::token_store::TokenStore;
+use super::error::ApiError;
+use crate::admin_backend::AdminBackend;
+use crate::feed::console_records::ConsoleRecords;
+use crate::metrics::pool_gauges::PoolGauges;
+use crate::tls::certificates::Certificates;
+use metrics_exporter_prometheus::PrometheusHandle;
+use replication_ledger::{Command, Outcome, Timestamp};
+use replication_raft::{ProposeError, ReplicationError};
+use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
+use tokio::sync::watch;
+
+/// The state that all handlers share.
+#[derive(Clone)]
+pub(crate) struct Api<R> {
+    /// The member.
+    pub(crate) backend: R,
+    /// The recorded metrics.
+    pub(crate) metrics: PrometheusHandle,
+    /// The records that the member keeps for the console.
+    pub(crate) records: Arc<ConsoleRecords>,
+    /// The gauges of the pools.
+    pub(crate) pools: PoolGauges,
+    /// The tokens with their permissions.
+    pub(crate) tokens: Arc<TokenStore>,
+    /// The certificates of this member.
+    pub(crate) certificates: Certificates,
+    /// True when the member stops. Then answers without an end are ended, too.
+    pub(crate) stopping: watch::Receiver<bool>,
+}
+
+impl<R> Api<R> {
+    /// Returns the time of day, for remaining times.
+    pub(crate) fn now(&self) -> Timestamp {
+        let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        // 64 bits of milliseconds are enough for 500 million years.
+        Timestamp(since_1970.as_millis() as u64)
+    }
+}
+
+/// Runs work that waits for the disk or reads many bindings on a thread of its own, so that it does
+/// not delay other calls.
+pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    match tokio::task::spawn_blocking(work).await {
+        Ok(done) => done,
+        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    }
+}
+
+/// Commits one command.
+pub(crate) async fn commit<R: AdminBackend>(
+    api: &Api<R>,
+    command: Command,
+) -> Result<Outcome, ApiError> {
+    if api.backend.status().cluster.is_none() {
+        return Err(ApiError::Replication(ReplicationError::NotInitialized));
+    }
+    let mut outcomes = api.backend.propose(vec![command]).await?;
+    // `propose` returns one outcome for each command.
+    outcomes.pop().ok_or(ApiError::Propose(ProposeError::Stopping))
+}

@@ -1,0 +1,56 @@
+//! The history over HTTP: page by page, and by each key as it is shown.
+
+use super::*;
+use ops_api::history::History;
+use replication_ledger::{Event, Holding, LeaseEnd, LedgerTable};
+
+const DAY: u64 = 86_400;
+
+#[test]
+fn holders_are_listed_page_by_page_and_found_by_what_is_shown() {
+    let called = Called::configured();
+    called.backend.bind(3);
+    // Client 1 had its address five times before: twice on one day, three times on the next.
+    {
+        let mut table = called.backend.table.lock().expect("nobody panicked");
+        let address = VpnAddress { vpn: VpnNumber::GLOBAL, ip: Ipv4Addr::new(10, 0, 0, 11) };
+        let binding = table.1.binding(address).expect("it was bound").clone();
+        let clock = table.1.globals().wall_clock.clone();
+        let ends = [DAY, DAY + 5, 2 * DAY, 2 * DAY + 1, 3 * DAY - 1];
+        for end in ends {
+            let holding = Holding::of(&binding, Timestamp::from_seconds(end), &clock);
+            table.1.record_event(Event::LeaseEnded(holding, LeaseEnd::Expired));
+        }
+    }
+    let page = |query: &str| -> History {
+        let (status, body) = called.get(&format!("/v1/history?{query}"));
+        assert_eq!(status, 200, "{query}: {body}");
+        serde_json::from_str(&body).expect("a page")
+    };
+    let all = page("remote_id=r1");
+    assert_eq!((all.items.len(), &all.next), (8, &None));
+    for limit in 1..=8 {
+        let (mut found, mut after) = (Vec::new(), String::new());
+        loop {
+            let page = page(&format!("remote_id=r1&limit={limit}{after}"));
+            assert!(page.items.len() <= limit);
+            found.extend(page.items);
+            let Some(next) = page.next else { break };
+            after = format!("&after={next}");
+        }
+        assert_eq!(found, all.items, "{limit} on a page");
+    }
+    let first = &all.items[0];
+    let text = |shown: &Option<String>| shown.clone().expect("it is shown").replace('\\', "%5C");
+    for (query, expected) in [
+        (format!("ip={}", first.ip), 6),
+        (format!("mac={}", first.mac), 6),
+        (format!("client_id={}", text(&first.client_id)), 6),
+        (format!("circuit_id={}", text(&first.circuit_id)), 6),
+        (format!("hostname={}", text(&first.hostname)), 5),
+    ] {
+        assert_eq!(page(&query).items.len(), expected, "{query}");
+    }
+    let (status, body) = called.get("/v1/history?remote_id=r1&after=x");
+    assert_eq!(status, 400, "{body}");
+}

@@ -1,0 +1,58 @@
+//! The description of the API is complete, and `docs/reference/openapi.json` is the same.
+
+use super::*;
+use crate::http::{openapi, operations};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+fn document() -> Value {
+    serde_json::to_value(openapi::document(&routes::<TestBackend>())).expect("it is JSON")
+}
+
+#[test]
+fn each_route_is_described_once_and_nothing_else_is() {
+    let name = |path: &str, method| format!("{path} {}", openapi::method_name(method));
+    let routes = routes::<TestBackend>().0;
+    let routed: Vec<_> = routes.iter().map(|(path, e)| name(path, &e.method)).collect();
+    let described = operations::operations();
+    let described: Vec<_> = described.iter().map(|o| name(o.path, &o.method)).collect();
+    assert_eq!(described, routed, "operations.rs has the routes of mod.rs in the same order");
+    let document = document();
+    let paths = document["paths"].as_object().expect("paths").values();
+    let operations = paths.flat_map(|path| path.as_object().expect("methods").values());
+    let ids: BTreeSet<_> = operations.map(|o| o["operationId"].as_str()).collect();
+    assert_eq!(ids.len(), routed.len(), "two operations have the same name: {ids:?}");
+}
+
+#[test]
+fn docs_have_the_description() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/openapi.json");
+    let text = openapi::text(&routes::<TestBackend>());
+    if std::env::var_os("UPDATE_DOCS").is_some() {
+        std::fs::write(&path, &text).expect("docs can be written");
+    }
+    let kept = std::fs::read_to_string(&path).unwrap_or_default();
+    assert!(kept == text, "{} is out of date; run this test with UPDATE_DOCS=1", path.display());
+    let called = Called::new();
+    assert_eq!(called.call_with("", "GET", "/openapi.json", "text/plain", ""), (200, text));
+}
+
+#[test]
+fn all_lists_have_one_shape() {
+    let document = document();
+    let schemas = document["components"]["schemas"].as_object().expect("schemas");
+    for (path, methods) in document["paths"].as_object().expect("paths") {
+        let content = &methods["get"]["responses"]["200"]["content"]["application/json"];
+        let Some(name) = content["schema"]["$ref"].as_str() else { continue };
+        let name = name.rsplit('/').next().expect("a name");
+        let properties = &schemas[name]["properties"];
+        let is_list = |key: &str| properties[key]["type"] == "array";
+        let is_page = is_list("items") && properties.get("next").is_some();
+        let lists = properties.as_object().into_iter().flatten().filter(|(key, _)| is_list(key));
+        // A document about a single item may have lists, too.
+        let is_thing = ["cluster", "ip", "name", "epoch", "source", "tag"];
+        let is_thing = is_thing.iter().any(|key| properties.get(key).is_some());
+        assert!(is_page || is_thing || lists.count() == 0, "{path}: {properties}");
+    }
+}

@@ -1,0 +1,27 @@
+//! # ops-daemon: the process of a running member
+//!
+//! [`serve`] starts and stops everything. [`http`] is the admin port. `feed` has the consumers of
+//! committed events, [`tls`] the certificates, [`metrics`] the recorder, and [`process`] the log,
+//! signals and systemd.
+//!
+//! Consider before a change:
+//! - Decisions of the DHCP protocol belong into `server-rules`. RocksDB and openraft are not used
+//!   directly.
+
+mod admin_backend;
+mod answers;
+pub mod data_directory;
+pub mod error;
+mod feed;
+mod history_copy;
+pub mod http;
+pub mod metrics;
+pub mod private_file;
+pub mod process;
+mod questions;
+pub mod restore;
+mod running_member;
+pub mod secrets;
+pub mod serve;
+pub mod tls;
+mod usage;

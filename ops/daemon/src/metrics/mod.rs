@@ -1,0 +1,194 @@
+//! The recorder of metrics, and the gauges that are computed for each request of `/metrics`.
+//!
+//! The other crates declare their own metrics. The gauges here need the whole member.
+
+pub(crate) mod pool_gauges;
+
+use crate::admin_backend::{AdminBackend, Measurements, own_settled_index};
+use crate::error::ServeError;
+use crate::usage::usage;
+use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
+use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
+use ops_console::replies::{ReplyCounters, ReplyRecorder};
+use pool_gauges::PoolGauges;
+use replication_ledger::LedgerView;
+use rustix::fs::statvfs;
+use std::os::unix::ffi::OsStrExt;
+use std::path::Path;
+use std::sync::Arc;
+
+/// Upper bounds of the buckets for durations, in seconds: from a memory access to the timeout of a
+/// client.
+const SECONDS_BUCKETS: [f64; 18] = [
+    0.000_05, 0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
+    1.0, 2.0, 4.0, 8.0, 16.0,
+];
+/// Upper bounds of the buckets for counts.
+const SIZE_BUCKETS: [f64; 13] =
+    [1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 2048.0, 4096.0];
+
+/// The recorded values.
+#[derive(Clone)]
+pub struct Counted {
+    /// All metrics, for Prometheus.
+    pub metrics: PrometheusHandle,
+    /// The replies to clients, for the console.
+    pub replies: Arc<ReplyCounters>,
+}
+
+/// Installs the recorder. Earlier counts are lost.
+///
+/// # Errors
+/// One was installed before in this process.
+pub fn install() -> Result<Counted, ServeError> {
+    let twice = ServeError::InstalledTwice { what: "the recorder of metrics" };
+    let builder = PrometheusBuilder::new()
+        .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &SECONDS_BUCKETS)
+        .and_then(|builder| {
+            builder.set_buckets_for_metric(Matcher::Suffix("_size".to_owned()), &SIZE_BUCKETS)
+        })
+        .and_then(|builder| {
+            builder.set_buckets_for_metric(Matcher::Suffix("_commands".to_owned()), &SIZE_BUCKETS)
+        });
+    // The only possible error is an empty list of buckets, and no list is empty.
+    let Ok(builder) = builder else { return Err(twice) };
+    let recorder = builder.build_recorder();
+    let metrics = recorder.handle();
+    let recorder = ReplyRecorder::new(recorder);
+    let replies = recorder.counters();
+    ::metrics::set_global_recorder(recorder).map_err(|_| twice)?;
+    describe();
+    start_counters_of_alerts();
+    Ok(Counted { metrics, replies })
+}
+
+/// Prometheus does not see the first increment of a counter that it has not read before. So the
+/// counters in `ops/deploy/alerts.yml` are shown before they count anything. `server_dns` and
+/// `server_net` do this for their own.
+fn start_counters_of_alerts() {
+    counter!("leasehold_admin_refused_calls_total").absolute(0);
+}
+
+fn describe() {
+    let gauge = |name: &'static str, text: &'static str| describe_gauge!(name, Unit::Count, text);
+    gauge("leasehold_build_info", "1, with the version as label.");
+    gauge("leasehold_member_info", "1, with the id, name and role of this member as labels.");
+    gauge("leasehold_mode", "1 for the mode that the member is in, 0 for the others.");
+    gauge("leasehold_leader", "1 if this member leads.");
+    gauge("leasehold_raft_term", "The leader's term, as far as this member knows.");
+    gauge("leasehold_raft_last_log_index", "The newest entry of this member's log.");
+    gauge("leasehold_raft_committed_index", "The newest entry known to be committed.");
+    gauge("leasehold_raft_applied_index", "The newest entry applied here.");
+    gauge("leasehold_raft_settled_index", "How far the durable log matches the leader's.");
+    gauge("leasehold_peer_contact", "1 if the member answers.");
+    gauge(
+        "leasehold_peer_one_way_contact",
+        "1 if only one of the two members can connect to the other.",
+    );
+    gauge("leasehold_peer_lag_entries", "Entries that the member lacks, on the leader only.");
+    describe_gauge!(
+        "leasehold_peer_round_trip_seconds",
+        Unit::Seconds,
+        "The time of a message to the member and back."
+    );
+    describe_gauge!(
+        "leasehold_peer_clock_skew_seconds",
+        Unit::Seconds,
+        "The member's clock minus this one's."
+    );
+    describe_counter!(
+        "leasehold_lease_conflicts_total",
+        Unit::Count,
+        "Addresses found promised to two clients, ever, by all members."
+    );
+    describe_gauge!(
+        "leasehold_certificate_end_seconds",
+        Unit::Seconds,
+        "When the certificate of a port ends, in seconds since 1970."
+    );
+    describe_counter!(
+        "leasehold_admin_refused_calls_total",
+        Unit::Count,
+        "Calls of the admin API without a token that permits them."
+    );
+    describe_counter!(
+        "leasehold_admin_connections_closed_total",
+        Unit::Count,
+        "Connections to the admin port without a valid token, closed because a newer one needed \
+         the place."
+    );
+    describe_gauge!(
+        "leasehold_disk_free_bytes",
+        Unit::Bytes,
+        "Free space on the disk of the data directory."
+    );
+    gauge(
+        "leasehold_hook_failed_requests",
+        "Requests of webhooks that failed one after the other, by the host of the URL; 0 as soon as \
+         one is taken.",
+    );
+    gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
+    gauge("leasehold_addresses", "Bindings of a pool by state.");
+    gauge("leasehold_free_addresses", "Addresses of a pool that a server can give out.");
+}
+
+/// Sets the gauges. With many bindings this takes long, so tasks that serve callers must not run it
+/// themselves.
+pub fn refresh<R: AdminBackend>(backend: &R, pools: &PoolGauges) {
+    gauge!("leasehold_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
+    let status = backend.status();
+    for mode in ["quorum", "isolated", "silent", "sole"] {
+        gauge!("leasehold_mode", "mode" => mode).set(one_if(status.mode.as_str() == mode));
+    }
+    gauge!("leasehold_leader").set(one_if(status.leader == Some(status.me)));
+    gauge!("leasehold_raft_term").set(status.term as f64);
+    gauge!("leasehold_raft_last_log_index").set(status.last_log_index as f64);
+    gauge!("leasehold_raft_committed_index").set(status.committed_index as f64);
+    let (applied_index, conflicts) = backend.read(|view| {
+        let globals = view.globals();
+        (globals.applied_index, globals.conflicts)
+    });
+    gauge!("leasehold_raft_applied_index").set(applied_index as f64);
+    gauge!("leasehold_raft_settled_index").set(own_settled_index(&status) as f64);
+    for member in &status.members {
+        let drained = one_if(member.drain.is_some());
+        gauge!("leasehold_member_drained", "member" => member.id.to_string()).set(drained);
+    }
+    for me in status.members.iter().filter(|member| member.id == status.me) {
+        let (id, name, role) = (me.id.to_string(), me.name.clone(), me.role.as_str());
+        gauge!("leasehold_member_info", "member" => id, "name" => name, "role" => role).set(1.0);
+    }
+    for member in status.members.iter().filter(|member| member.id != status.me) {
+        let peer = member.id.to_string();
+        gauge!("leasehold_peer_contact", "peer" => peer.clone()).set(one_if(member.in_contact));
+        let (there, back) =
+            (status.reaches(status.me, member.id), status.reaches(member.id, status.me));
+        gauge!("leasehold_peer_one_way_contact", "peer" => peer.clone())
+            .set(one_if(member.in_contact && there != back));
+        let measurements = Measurements::from_status(&status, member);
+        let lag_entries = measurements.lag_entries.map(|entries| entries as f64);
+        let measured = [
+            ("leasehold_peer_lag_entries", lag_entries),
+            ("leasehold_peer_round_trip_seconds", measurements.round_trip_seconds),
+            ("leasehold_peer_clock_skew_seconds", measurements.clock_skew_seconds),
+        ];
+        for (name, value) in measured {
+            // Otherwise a gauge would keep its last value when it is no longer measured.
+            gauge!(name, "peer" => peer.clone()).set(value.unwrap_or(f64::NAN));
+        }
+    }
+    // The count is committed. So it is the same on every member, even after a restart.
+    counter!("leasehold_lease_conflicts_total").absolute(conflicts);
+    pools.show(usage(backend));
+}
+
+/// Shows the free space on the disk of the data directory. If the disk hangs, this call waits.
+pub(crate) fn show_free_space(data_dir: &Path) {
+    let free = statvfs(data_dir.as_os_str().as_bytes())
+        .map_or(f64::NAN, |disk| disk.f_bavail as f64 * disk.f_frsize as f64);
+    gauge!("leasehold_disk_free_bytes").set(free);
+}
+
+fn one_if(holds: bool) -> f64 {
+    f64::from(u8::from(holds))
+}

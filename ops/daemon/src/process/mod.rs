@@ -1,0 +1,8 @@
+//! The process and its environment: the log, panics, signals, systemd and file descriptors.
+
+pub mod descriptors;
+pub mod events;
+pub mod logging;
+pub mod panics;
+pub(crate) mod reload;
+pub mod service_manager;

@@ -1,0 +1,18 @@
+//! The questions between the servers of a cluster that are not in the log.
+
+use crate::history_copy::HistoryQuestion;
+use serde::{Deserialize, Serialize};
+
+/// A question.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) enum ServerQuestion {
+    /// The question about what a client sent. The format is that of
+    /// [`crate::http::handlers::why::answer`].
+    Why(Vec<u8>),
+    /// A question about the history that a snapshot leaves out.
+    History(HistoryQuestion),
+    /// The replies of the last day.
+    Replies,
+    /// The URL of the admin port, for the browsers of operators.
+    ConsoleUrl,
+}

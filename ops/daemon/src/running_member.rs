@@ -1,0 +1,283 @@
+//! The running member of a cluster as backend of the admin API.
+
+use crate::admin_backend::{AdminBackend, RelaySubOption};
+use crate::questions::ServerQuestion;
+use crate::restore;
+use crate::tls::admin_certificate::AdminCertificateRenewal;
+use replication_ledger::{
+    Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, MemberId, Outcome, Role,
+    Timestamp, VpnAddress,
+};
+use replication_member::{MemberView, Mode, PartnerDownCase};
+use replication_raft::{
+    ClusterKey, ClusterStatus, HandedOver, ProductionMember, ProposeError, ReplicationError,
+};
+use storage::{BackupOrigin, EventPage, HistoryKey, IndexKey, encoding};
+use tokio::runtime::Handle;
+
+/// A member of a cluster in production.
+#[derive(Clone)]
+pub(crate) struct RunningMember {
+    pub(crate) member: ProductionMember,
+    runtime: Handle,
+    certificate: AdminCertificateRenewal,
+}
+
+impl RunningMember {
+    /// Must be called on the runtime of the member.
+    pub(crate) fn new(
+        member: ProductionMember,
+        certificate: AdminCertificateRenewal,
+    ) -> RunningMember {
+        RunningMember { member, runtime: Handle::current(), certificate }
+    }
+
+    /// Renews the certificate after the member has joined a cluster, because it has another
+    /// authority now, and operators request that next. If this fails, the next regular renewal
+    /// reports it.
+    fn renew_certificate(&self) {
+        let _ = self.certificate.renew(restore::now().seconds());
+    }
+
+    /// Runs a call on the runtime of the member. The admin port has another one, and connections to
+    /// other members stay on the runtime that opened them.
+    async fn call<T, F>(&self, call: impl FnOnce(ProductionMember) -> F) -> T
+    where
+        T: Send + 'static,
+        F: Future<Output = T> + Send + 'static,
+    {
+        match self.runtime.spawn(call(self.member.clone())).await {
+            Ok(answer) => answer,
+            Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+        }
+    }
+
+    /// Sends a question to all servers, including this one.
+    pub(crate) async fn ask_all(
+        &self,
+        question: &ServerQuestion,
+    ) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+        let question = encoding::encode(question).into();
+        let ask = |this: ProductionMember| async move { this.ask_servers(question).await };
+        let answers = self.call(ask).await.into_iter();
+        answers.map(|(id, answer)| (id, answer.map(|octets| octets.to_vec()))).collect()
+    }
+
+    /// Sends a question to one server.
+    pub(crate) async fn ask_one(
+        &self,
+        server: MemberId,
+        question: &ServerQuestion,
+    ) -> Result<Vec<u8>, String> {
+        let question = encoding::encode(question).into();
+        let ask =
+            move |this: ProductionMember| async move { this.ask_server(server, question).await };
+        Ok(self.call(ask).await?.to_vec())
+    }
+
+    /// Returns the time with which this member counts leases.
+    pub(crate) fn lease_time(&self) -> Timestamp {
+        self.member.lease_time()
+    }
+
+    /// Returns the member that should lead next: a voter in contact that is not drained. Servers
+    /// come before witnesses, then the member that lacks the fewest log entries.
+    pub(crate) fn heir(&self) -> Option<MemberId> {
+        let status = self.member.status();
+        let others = status.members.iter().filter(|member| Some(member.id) != status.leader);
+        others
+            .filter(|member| member.voter && member.in_contact && member.drain.is_none())
+            .min_by_key(|member| (member.role == Role::Witness, member.lag_entries, member.id))
+            .map(|member| member.id)
+    }
+}
+
+impl AdminBackend for RunningMember {
+    type View<'a> = MemberView<'a, storage::Table>;
+
+    fn read<R>(&self, read: impl for<'a> FnOnce(&MemberView<'a, storage::Table>) -> R) -> R {
+        self.member.with_view(read)
+    }
+
+    fn addresses_by(
+        &self,
+        sub_option: RelaySubOption,
+        value: &[u8],
+    ) -> Result<Vec<VpnAddress>, ReplicationError> {
+        let ledger = self.member.ledger();
+        let index = match sub_option {
+            RelaySubOption::RemoteId => IndexKey::RemoteId,
+            RelaySubOption::CircuitId => IndexKey::CircuitId,
+            RelaySubOption::SubscriberId => IndexKey::SubscriberId,
+            RelaySubOption::RelayId => IndexKey::RelayId,
+        };
+        Ok(ledger.addresses_by(index, value)?)
+    }
+
+    fn holdings(
+        &self,
+        key: &HistoryKey,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<(Vec<Holding>, Timestamp), ReplicationError> {
+        let history = self.member.ledger().store().history()?;
+        let since = history.complete_since()?.unwrap_or_default();
+        Ok((history.find(key, from, limit)?, since))
+    }
+
+    fn events_after(
+        &self,
+        id: EventId,
+        limit: usize,
+        leases: bool,
+    ) -> Result<EventPage, ReplicationError> {
+        Ok(self.member.ledger().store().events_after(id, limit, leases)?)
+    }
+
+    fn config_changes(
+        &self,
+        number: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, ConfigChange)>, ReplicationError> {
+        Ok(self.member.ledger().config_changes(number, limit)?)
+    }
+
+    fn config_revision(&self, number: u64) -> Result<Option<ConfigRevision>, ReplicationError> {
+        Ok(self.member.ledger().config_revision(number)?)
+    }
+
+    fn host_revisions(
+        &self,
+        name: &str,
+        through: u64,
+        limit: usize,
+    ) -> Result<Vec<HostRevision>, ReplicationError> {
+        Ok(self.member.ledger().store().host_revisions(name, through, limit)?)
+    }
+
+    fn host_revision_after(
+        &self,
+        name: &str,
+        index: u64,
+    ) -> Result<Option<HostRevision>, ReplicationError> {
+        Ok(self.member.ledger().store().host_revision_after(name, index)?)
+    }
+
+    fn mode(&self) -> Mode {
+        self.member.mode()
+    }
+
+    fn status(&self) -> ClusterStatus {
+        self.member.status()
+    }
+
+    fn cluster_key(&self) -> Result<ClusterKey, ReplicationError> {
+        self.member.cluster_key()
+    }
+
+    async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Outcome>, ProposeError> {
+        let (done, received) = tokio::sync::oneshot::channel();
+        self.member.propose_many(
+            commands,
+            Box::new(move |outcomes| {
+                // The caller may have stopped waiting. Its commands are proposed all the same.
+                let _ = done.send(outcomes);
+            }),
+        );
+        match received.await {
+            Ok(outcomes) => outcomes.into_iter().collect(),
+            Err(_) => Err(ProposeError::Stopping),
+        }
+    }
+
+    async fn init(&self) -> Result<(), ReplicationError> {
+        self.call(|member| async move { member.init().await.map(drop) }).await?;
+        self.renew_certificate();
+        Ok(())
+    }
+
+    async fn token(&self) -> Result<String, ReplicationError> {
+        self.member.mint_join_token()
+    }
+
+    async fn join(
+        &self,
+        peer: String,
+        token: String,
+    ) -> Result<Option<HandedOver>, ReplicationError> {
+        let join = |member: ProductionMember| async move {
+            if member.is_replaced() {
+                return member.hand_over(&peer, &token).await.map(Some);
+            }
+            member.join(&peer, &token).await.map(|_| None)
+        };
+        let joined = self.call(join).await?;
+        self.renew_certificate();
+        Ok(joined)
+    }
+
+    fn partner_down_case(&self) -> Result<PartnerDownCase, ReplicationError> {
+        self.member.partner_down_case()
+    }
+
+    async fn assert_partner_down(
+        &self,
+        epoch: u64,
+        lossy: bool,
+        entries_behind: u64,
+        renew_known: bool,
+    ) -> Result<(), ReplicationError> {
+        let assert = move |member: ProductionMember| async move {
+            member.assert_partner_down(epoch, lossy, entries_behind, renew_known).await
+        };
+        self.call(assert).await
+    }
+
+    async fn transfer(&self, to: Option<MemberId>) -> Result<MemberId, ReplicationError> {
+        let heir = to.or_else(|| self.heir());
+        let heir = heir.ok_or(ReplicationError::NoQuorum { what: "finding another leader" })?;
+        self.call(move |member| async move { member.transfer_leader(heir).await })
+            .await
+            .map(|()| self.member.leader().unwrap_or(heir))
+    }
+
+    async fn drain(&self, member: MemberId) -> Result<(), ReplicationError> {
+        self.call(move |this| async move { this.drain(member).await }).await
+    }
+
+    async fn undrain(&self, member: MemberId) -> Result<(), ReplicationError> {
+        self.call(move |this| async move { this.undrain(member).await }).await
+    }
+
+    async fn redirect(&self, member: MemberId, address: String) -> Result<(), ReplicationError> {
+        self.call(move |this| async move { this.redirect(member, &address).await }).await
+    }
+
+    async fn ask_servers(&self, question: Vec<u8>) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+        self.ask_all(&ServerQuestion::Why(question)).await
+    }
+
+    async fn replies_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+        self.ask_all(&ServerQuestion::Replies).await
+    }
+
+    async fn consoles_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+        self.ask_all(&ServerQuestion::ConsoleUrl).await
+    }
+
+    fn backup(&self, has_keys: bool, has_history: bool) -> Result<std::fs::File, ReplicationError> {
+        let cluster = self.member.cluster_id().ok_or(ReplicationError::NotInitialized)?;
+        let origin = BackupOrigin {
+            cluster: cluster.0,
+            member: self.member.member_id().0,
+            taken_at_seconds: self.member.wall_time().seconds(),
+            program: env!("CARGO_PKG_VERSION").to_owned(),
+            keys: has_keys.then(|| self.member.backup_keys()).transpose()?,
+        };
+        Ok(self.member.ledger().backup(&origin, has_history)?)
+    }
+
+    async fn remove(&self, member: MemberId) -> Result<(), ReplicationError> {
+        self.call(move |this| async move { this.remove(member).await }).await
+    }
+}

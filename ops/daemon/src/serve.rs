@@ -1,0 +1,418 @@
+//! Starts and stops one member.
+//!
+//! Everything that can fail is checked before the data directory is written. The order of the start
+//! is: sockets, tokens and certificates, data directory, replication, DHCP. To stop, the member
+//! first transfers the lead. Then it stops DHCP, replication and the admin API, in this order. A
+//! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
+
+use crate::data_directory::DataDirectory;
+use crate::error::ServeError;
+use crate::feed::console_records::{self, ConsoleRecords};
+use crate::feed::{lease_log, webhooks};
+use crate::http::auth::token_store::TokenStore;
+use crate::http::port;
+use crate::http::router::router;
+use crate::http::state::Api;
+use crate::metrics::pool_gauges::PoolGauges;
+use crate::metrics::{self, Counted};
+use crate::process::reload::Reload;
+use crate::process::{descriptors, events, service_manager};
+use crate::running_member::RunningMember;
+use crate::tls::admin_certificate::AdminCertificateRenewal;
+use crate::tls::certificates::Certificates;
+use crate::tls::pem;
+use crate::{answers, history_copy, restore};
+use metrics_exporter_prometheus::PrometheusHandle;
+use ops_config::{DhcpConfig, LeasequeryConfig, MemberConfig};
+use replication_ledger::Version;
+use replication_raft::{
+    DiskLedger, MemberHandle, MemberOptions, MemberResources, ReplicationError, SystemClock,
+    TransportError,
+};
+use server_net::{
+    LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError, Listeners, NetConfig,
+    OfferTable, Rates, Service,
+};
+use server_rules::leasequery::AnsweringMember;
+use server_rules::{MemberFacts, OfferLimits};
+use std::future::Future;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+use storage::{RocksLogStore, StorageError};
+use tokio::net::TcpListener;
+use tokio::runtime::Handle;
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+/// The timeout for stopping each part.
+const STOP_DEADLINE: Duration = Duration::from_secs(5);
+/// The timeout for transferring the lead before the member stops.
+const HAND_OVER_DEADLINE: Duration = Duration::from_secs(1);
+/// The interval at which samples of histograms are merged. Without this they would fill the memory
+/// while nobody reads `/metrics`.
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
+/// The shortest time between two starts of a member that has no free file descriptor.
+const DESCRIPTORS_RETRY: Duration = Duration::from_secs(60);
+const LEADER_WATCH_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The reason why a member has stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ended {
+    /// It got a signal to stop.
+    Stopped,
+    /// It must start again immediately, because a new epoch starts with it.
+    Again,
+}
+
+/// Runs one member until `stop` is done, or until it must start again. The admin port uses
+/// `admin_runtime`, so that its calls do not delay messages between members.
+///
+/// # Errors
+/// The member cannot start, or cannot continue.
+pub async fn serve(
+    config: MemberConfig,
+    Counted { metrics, replies }: Counted,
+    admin_runtime: &Handle,
+    stop: impl Future<Output = ()> + Send,
+) -> Result<Ended, ServeError> {
+    let started = Instant::now();
+    // Until this is called, SIGHUP would end the process.
+    let hangup = signal(SignalKind::hangup()).map_err(ServeError::Signals)?;
+    let admin_places = descriptors::reserve();
+    let admin = bind_admin(config.admin.listen, admin_runtime).await?;
+    let admin_tls = config.admin.tls.as_ref().map(pem::admin_server).transpose()?;
+    let listeners = config.dhcp.as_ref().map(bind_dhcp).transpose()?;
+    let leasequery = Leasequery::open(&config.leasequery)?;
+    let certificates = Certificates::default();
+    certificates.read(&config);
+    set_test_version();
+    let directory = DataDirectory::open(&config.data_dir, config.id)?;
+    let transport = pem::peer_transport(&config, directory.path())?;
+    let (tls, tls_in_force) = watch::channel(admin_tls);
+    let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
+    renewal.renew(restore::now().seconds())?;
+    let tokens = open_tokens(&config, &directory, &admin)?;
+    let (log, ledger) = open_stores(directory.path()).await?;
+    let resources = MemberResources {
+        log: Arc::new(log),
+        ledger: Arc::new(ledger),
+        transport: Arc::new(transport.clone()),
+        clock: Arc::new(SystemClock),
+        entropy: Arc::new(SystemClock),
+        has_threads: true,
+    };
+    let cluster = MemberHandle::start(options(&config), resources).await.map_err(peer_port)?;
+    let running = RunningMember::new(cluster, renewal.clone());
+    let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
+    let records = Arc::new(ConsoleRecords::new(replies));
+    let (packets, requestors) = match (listeners, &config.dhcp) {
+        (Some(listeners), Some(dhcp)) => {
+            let packets = serve_dhcp(&config, dhcp, listeners, &running, &records)?;
+            let me = AnsweringMember { id: config.id, server_identifier: dhcp.server_id };
+            let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
+            (Some(packets), requestors.transpose()?)
+        }
+        _ => (None, None),
+    };
+    let (stop_admin, stopping) = watch::channel(false);
+    let api = Api {
+        backend: running.clone(),
+        metrics: metrics.clone(),
+        records: records.clone(),
+        pools: PoolGauges::default(),
+        tokens: tokens.clone(),
+        certificates: certificates.clone(),
+        stopping: stopping.clone(),
+    };
+    let admin = port::serve(admin, tls_in_force, admin_places, router(api), stopped(stopping));
+    let admin = admin_runtime.spawn(admin);
+    service_manager::report_ready();
+    let reload = Reload {
+        tokens,
+        config: config.clone(),
+        certificates: certificates.clone(),
+        admin: tls,
+        peer: transport,
+        leasequery: leasequery_tls,
+    };
+    server_dns::describe();
+    let names = server_dns::Executor::new(Arc::new(running.member.clone()));
+    let watchers = [
+        // Listeners may read and write much. They must not delay messages between members.
+        admin_runtime.spawn(keep_metrics(metrics)),
+        admin_runtime.spawn(webhooks::run(running.clone())),
+        admin_runtime.spawn(history_copy::run(running.clone())),
+        admin_runtime.spawn(console_records::count(running.clone(), records.clone())),
+        admin_runtime.spawn(console_records::follow(running.clone(), records)),
+        admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases)),
+        tokio::spawn(watch_free_space(config.data_dir.clone())),
+        tokio::spawn(watch_leader(running.clone())),
+        tokio::spawn(names.run()),
+        tokio::spawn(certificates.warn(|| restore::now().seconds() as i64)),
+        tokio::spawn(reload.run(hangup)),
+        tokio::spawn(renewal.run(|| restore::now().seconds())),
+    ];
+    let version = env!("CARGO_PKG_VERSION");
+    let member = config.id;
+    tracing::info!(event = events::STARTED, %member, version, admin = %config.admin.listen);
+    let ended = tokio::select! {
+        () = stop => Ended::Stopped,
+        () = running.member.wants_restart() => Ended::Again,
+        () = lacks_descriptors(&running, started) => Ended::Again,
+    };
+    tracing::info!(event = events::STOPPING, %member);
+    stop_in_order(running, packets, requestors, admin, stop_admin).await;
+    watchers.iter().for_each(JoinHandle::abort);
+    drop(directory);
+    tracing::info!(event = events::STOPPED, %member);
+    Ok(ended)
+}
+
+async fn bind_admin(address: SocketAddr, runtime: &Handle) -> Result<TcpListener, ServeError> {
+    let key = "admin.listen";
+    // A socket wakes the runtime on which it was created.
+    let bound = {
+        let _admin = runtime.enter();
+        server_link::listen_even_if_absent(address).and_then(TcpListener::from_std)
+    };
+    bound.map_err(|source| ServeError::Listen { key, address, source })
+}
+
+/// Opens the tokens, and writes the address of the admin port for commands on this machine.
+fn open_tokens(
+    config: &MemberConfig,
+    directory: &DataDirectory,
+    admin: &TcpListener,
+) -> Result<Arc<TokenStore>, ServeError> {
+    let failed = |source| ServeError::DataDirectory { path: directory.path().to_owned(), source };
+    let mut address = admin.local_addr().map_err(ServeError::Admin)?;
+    address.set_ip(address.ip().to_canonical());
+    if address.ip().is_unspecified() {
+        address.set_ip(match address.is_ipv4() {
+            true => Ipv4Addr::LOCALHOST.into(),
+            false => Ipv6Addr::LOCALHOST.into(),
+        });
+    }
+    let scheme = if config.admin.uses_tls() { "https" } else { "http" };
+    directory.publish(&format!("{scheme}://{address}")).map_err(failed)?;
+    let token_file = config.admin.token_file.as_deref();
+    TokenStore::open(directory.path(), token_file, Arc::new(SystemClock)).map(Arc::new)
+}
+
+fn bind_dhcp(dhcp: &DhcpConfig) -> Result<Listeners, ServeError> {
+    server_net::describe();
+    let net = NetConfig {
+        listen: dhcp.listen.clone(),
+        interfaces: dhcp.interfaces.clone(),
+        trust_option_82: dhcp.trust_option_82.clone(),
+        ..NetConfig::default()
+    };
+    Listeners::bind(&net).map_err(|error| match error {
+        ListenError::Bind { address, source } => {
+            ServeError::Listen { key: "dhcp.listen", address: SocketAddr::V4(address), source }
+        }
+        ListenError::PacketSocket { .. } | ListenError::Interfaces { .. } => {
+            ServeError::Interfaces(error)
+        }
+        other => ServeError::Dhcp(other),
+    })
+}
+
+/// The sockets of leasequery over TCP, before they are served.
+struct Leasequery {
+    listeners: LeasequeryListeners,
+    tls: Option<LeasequeryTls>,
+}
+
+impl Leasequery {
+    /// Returns `None` if no address is configured.
+    fn open(config: &LeasequeryConfig) -> Result<Option<Leasequery>, ServeError> {
+        if config.listen_tcp.is_empty() {
+            return Ok(None);
+        }
+        let tls = config.tls.as_ref();
+        let tls = tls.map(pem::leasequery_server).transpose()?;
+        let tls = tls.map(|tls| tls.required(config.tls_required));
+        let bound = LeasequeryListeners::bind(&config.listen_tcp);
+        let listeners = bound.map_err(|error| match error {
+            ListenError::Bind { address, source } => {
+                let (key, address) = ("leasequery.listen_tcp", SocketAddr::V4(address));
+                ServeError::Listen { key, address, source }
+            }
+            other => ServeError::Leasequery(other),
+        })?;
+        Ok(Some(Leasequery { listeners, tls }))
+    }
+
+    fn serve(
+        self,
+        me: AnsweringMember,
+        running: &RunningMember,
+    ) -> Result<LeasequeryThread, ServeError> {
+        let backend = running.member.clone();
+        server_net::run_leasequery(self.listeners, backend, me, self.tls)
+            .map_err(ServeError::Leasequery)
+    }
+}
+
+/// Sets the version in LEASEHOLD_PRETEND_VERSION. Tests of rolling upgrades use it to make this
+/// program act as another release (docs/develop/decisions/0007).
+pub fn set_test_version() {
+    let given = std::env::var("LEASEHOLD_PRETEND_VERSION").ok();
+    if let Some(version) = given.and_then(|text| text.parse().ok()) {
+        storage::encoding::pretend_newest(Version(version));
+        tracing::warn!(event = events::TEST_VERSION_SET, version);
+    }
+}
+
+/// Opens the log and the ledger. This may read a million bindings, so it runs on its own thread.
+async fn open_stores(path: &Path) -> Result<(RocksLogStore, DiskLedger), ServeError> {
+    let path = path.to_owned();
+    let opened = tokio::task::spawn_blocking(move || -> Result<_, StorageError> {
+        Ok((RocksLogStore::open(&path.join("log"))?, DiskLedger::open(&path)?))
+    });
+    match opened.await {
+        Ok(stores) => stores.map_err(ServeError::Storage),
+        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    }
+}
+
+fn options(config: &MemberConfig) -> MemberOptions {
+    MemberOptions {
+        id: config.id,
+        name: config.name.clone(),
+        role: config.role,
+        listen: config.peer.listen.to_string(),
+        advertise: config.peer.advertise.to_string(),
+        server_identifier: config.dhcp.as_ref().map(|dhcp| dhcp.server_id),
+    }
+}
+
+/// Adds the key of member.toml if the peer port cannot be bound.
+fn peer_port(error: ReplicationError) -> ServeError {
+    if let ReplicationError::Unreachable { address, source } = &error
+        && let TransportError::Listen { source, .. } = source
+        && let Ok(address) = address.parse()
+    {
+        // The error of the system is shared and cannot be moved, so its kind and text are copied.
+        let source = std::io::Error::new(source.kind(), source.to_string());
+        return ServeError::Listen { key: "peer.listen", address, source };
+    }
+    ServeError::Replication(error)
+}
+
+fn serve_dhcp(
+    config: &MemberConfig,
+    dhcp: &DhcpConfig,
+    listeners: Listeners,
+    running: &RunningMember,
+    records: &Arc<ConsoleRecords>,
+) -> Result<server_net::PacketThreads, ServeError> {
+    let me = MemberFacts {
+        id: config.id,
+        server_identifier: dhcp.server_id,
+        addresses: listeners.addresses().iter().map(|address| *address.ip()).collect(),
+    };
+    let offers = Arc::new(OfferTable::new(OfferLimits::default()));
+    let (held, clock) = (Arc::clone(&offers), running.clone());
+    running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
+    let rates = Rates::default().within(dhcp.rates);
+    let service = Service::new(running.member.clone(), me, offers).with_rates(rates);
+    let (recent, backend, records) =
+        (service.recent_clients(), running.clone(), Arc::clone(records));
+    let console_url = config.console_url();
+    running.member.on_question(Arc::new(move |question| {
+        answers::answer(&question, &recent, &backend, &records, &console_url).into()
+    }));
+    server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
+}
+
+async fn stopped(mut stopping: watch::Receiver<bool>) {
+    // The sender is dropped only after it has sent the signal.
+    let _ = stopping.wait_for(|stopping| *stopping).await;
+}
+
+async fn stop_in_order(
+    running: RunningMember,
+    packets: Option<server_net::PacketThreads>,
+    requestors: Option<LeasequeryThread>,
+    admin: JoinHandle<()>,
+    stop_admin: watch::Sender<bool>,
+) {
+    let cluster = &running.member;
+    if cluster.leader() == Some(cluster.member_id())
+        && let Some(heir) = running.heir()
+    {
+        within("the hand-over", HAND_OVER_DEADLINE, cluster.hand_over_lead(heir)).await;
+    }
+    let dhcp = tokio::task::spawn_blocking(move || packets.map(server_net::PacketThreads::stop));
+    let leasequery = tokio::task::spawn_blocking(move || requestors.map(LeasequeryThread::stop));
+    within("DHCP", STOP_DEADLINE, dhcp).await;
+    within("leasequery", STOP_DEADLINE, leasequery).await;
+    within("replication", STOP_DEADLINE, cluster.stop()).await;
+    // Otherwise the next start would apply the entries since the last image again.
+    let ledger = Arc::clone(cluster.ledger());
+    let image = tokio::task::spawn_blocking(move || ledger.flush());
+    let image = async { image.await.map_err(anyhow::Error::from)?.map_err(anyhow::Error::from) };
+    within("the image of the ledger", STOP_DEADLINE, image).await;
+    // The admin API may have ended already.
+    let _ = stop_admin.send(true);
+    within("the admin API", STOP_DEADLINE, admin).await;
+}
+
+/// Waits until one part has stopped, at most `deadline`.
+async fn within<T, E: std::fmt::Display>(
+    part: &'static str,
+    deadline: Duration,
+    stopped: impl Future<Output = Result<T, E>>,
+) {
+    match tokio::time::timeout(deadline, stopped).await {
+        Ok(Ok(_)) => {}
+        Ok(Err(error)) => tracing::warn!(event = events::STOP_OVERDUE, part, cause = %error),
+        Err(_) => tracing::warn!(event = events::STOP_OVERDUE, part, cause = "deadline"),
+    }
+}
+
+/// Waits until a member without free file descriptors may start again.
+async fn lacks_descriptors(running: &RunningMember, started: Instant) {
+    running.member.lacks_descriptors().await;
+    tokio::time::sleep_until(started + DESCRIPTORS_RETRY).await;
+}
+
+async fn keep_metrics(metrics: PrometheusHandle) {
+    let mut ticks = tokio::time::interval(UPKEEP_INTERVAL);
+    loop {
+        ticks.tick().await;
+        metrics.run_upkeep();
+    }
+}
+
+async fn watch_free_space(data_dir: PathBuf) {
+    let mut ticks = tokio::time::interval(UPKEEP_INTERVAL);
+    loop {
+        ticks.tick().await;
+        let data_dir = data_dir.clone();
+        let shown = tokio::task::spawn_blocking(move || metrics::show_free_space(&data_dir));
+        if let Err(panic) = shown.await {
+            std::panic::resume_unwind(panic.into_panic());
+        }
+    }
+}
+
+async fn watch_leader(running: RunningMember) {
+    let mut ticks = tokio::time::interval(LEADER_WATCH_INTERVAL);
+    let mut known = None;
+    loop {
+        ticks.tick().await;
+        let leader = running.member.leader();
+        if leader != known {
+            known = leader;
+            let leader = leader.map_or("none".to_owned(), |id| id.to_string());
+            tracing::info!(event = events::LEADER_CHANGED, leader);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Issues the certificate of the admin port, if member.toml names none.
+//!
+//! The member issues the certificate at its start, and keeps it and its key in memory. It issues
+//! the next one after 30 days, or when the names of the machine or the authority have changed. The
+//! old one is valid for 60 days more. So there is time to notice that a member cannot renew it.
+
+use super::certificates::Certificates;
+use super::{host_names, pem};
+use crate::error::{ServeError, chain};
+use crate::process::events;
+use ops_config::MemberConfig;
+use replication_ledger::Fingerprint;
+use replication_raft::transport::Transport;
+use replication_raft::transport::tcp::TcpTransport;
+use rustls::ServerConfig;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::watch;
+
+const DAY_SECONDS: u64 = 24 * 3600;
+const LIFETIME_SECONDS: u64 = 90 * DAY_SECONDS;
+const RENEWAL_SECONDS: u64 = 30 * DAY_SECONDS;
+/// The clocks of callers may be slow, so the validity starts earlier.
+const BACKDATED_SECONDS: u64 = DAY_SECONDS;
+/// The interval at which the member checks whether it needs another certificate.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Issues the certificates of the admin port, one after the other. Clones share them.
+#[derive(Clone)]
+pub(crate) struct AdminCertificateRenewal(Arc<Mutex<Renewal>>);
+
+struct Renewal {
+    /// False if the admin port uses no TLS, or member.toml names its certificate.
+    is_needed: bool,
+    transport: TcpTransport,
+    listen: IpAddr,
+    advertised: IpAddr,
+    last: Option<Issue>,
+    certificates: Certificates,
+    tls: watch::Sender<Option<Arc<ServerConfig>>>,
+}
+
+/// The names and the authority that a certificate was issued for.
+struct Issue {
+    names: BTreeSet<String>,
+    authority: Option<Fingerprint>,
+    /// In seconds since 1970.
+    at: u64,
+}
+
+impl Issue {
+    /// True if this certificate no longer fits. A clock that was set back counts as well, because
+    /// the certificate may not be valid yet.
+    fn is_outdated(&self, next: &Issue) -> bool {
+        let age = next.at.checked_sub(self.at);
+        (&self.names, self.authority) != (&next.names, next.authority)
+            || age.is_none_or(|age| age >= RENEWAL_SECONDS)
+    }
+}
+
+impl AdminCertificateRenewal {
+    /// Starts without a certificate. New ones are sent to `tls`.
+    pub(crate) fn new(
+        config: &MemberConfig,
+        transport: &TcpTransport,
+        certificates: &Certificates,
+        tls: &watch::Sender<Option<Arc<ServerConfig>>>,
+    ) -> AdminCertificateRenewal {
+        AdminCertificateRenewal(Arc::new(Mutex::new(Renewal {
+            is_needed: config.admin.uses_tls() && config.admin.tls.is_none(),
+            transport: transport.clone(),
+            listen: config.admin.listen.ip(),
+            advertised: config.peer.advertise.ip(),
+            last: None,
+            certificates: certificates.clone(),
+            tls: tls.clone(),
+        })))
+    }
+
+    /// Issues a certificate if the one in force does not fit any more. `now` is in seconds since
+    /// 1970.
+    ///
+    /// # Errors
+    /// The keys of the member cannot be used.
+    pub(crate) fn renew(&self, now: u64) -> Result<(), ServeError> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).renew(now)
+    }
+
+    /// Renews the certificate whenever it is needed. Runs until it is aborted.
+    pub(crate) async fn run(self, now: impl Fn() -> u64) {
+        let mut has_failed = false;
+        loop {
+            tokio::time::sleep(CHECK_INTERVAL).await;
+            let renewed = self.renew(now());
+            if let Err(error) = &renewed
+                && !has_failed
+            {
+                let cause = chain(error);
+                tracing::error!(event = events::CERTIFICATE_NOT_RENEWED, cause);
+            }
+            has_failed = renewed.is_err();
+        }
+    }
+}
+
+impl Renewal {
+    fn renew(&mut self, now: u64) -> Result<(), ServeError> {
+        if !self.is_needed {
+            return Ok(());
+        }
+        let names = host_names::of_port(self.listen, self.advertised);
+        let next = Issue { names, authority: self.transport.authority(), at: now };
+        if self.last.as_ref().is_some_and(|last| !last.is_outdated(&next)) {
+            return Ok(());
+        }
+        let valid = now.saturating_sub(BACKDATED_SECONDS)..now + LIFETIME_SECONDS;
+        let issued =
+            self.transport.issue_for_admin_port(next.names.iter().cloned().collect(), valid);
+        let failed = |reason| ServeError::AdminCertificate { reason };
+        let issued = issued.map_err(|error| failed(error.to_string()))?;
+        let config = pem::admin_server_of(&issued.certificate, &issued.key);
+        let config = config.map_err(|error| failed(error.to_string()))?;
+        self.tls.send_replace(Some(config));
+        self.certificates.set_issued(&issued);
+        self.last = Some(next);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use replication_ledger::MemberId;
+    use rustls::pki_types::CertificateDer;
+    use rustls::pki_types::pem::PemObject;
+
+    const START: u64 = 20_000 * DAY_SECONDS;
+
+    #[test]
+    fn a_certificate_is_renewed_after_thirty_days_and_when_its_authority_changes() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let transport = TcpTransport::open(&folder.path().join("peer.key"), MemberId(1));
+        let transport = transport.expect("draws a key");
+        let text = "[member]\nid = 1\ndata_dir = \"data\"\nrole = \"witness\"\n\
+                    [peer]\nlisten = \"127.0.0.1:1\"\n[admin]\nlisten = \"192.0.2.1:6780\"\n";
+        let config = ops_config::member("member.toml", text).expect("it is good");
+        let (tls, in_force) = watch::channel(None);
+        let certificates = Certificates::default();
+        let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
+        let renew = |now: u64| {
+            let before = in_force.borrow().clone();
+            renewal.renew(now).expect("the keys are good");
+            let after = in_force.borrow().clone();
+            match (before, after) {
+                (Some(before), Some(after)) => !Arc::ptr_eq(&before, &after),
+                (before, _) => before.is_none(),
+            }
+        };
+        assert!(renew(START));
+        let end = i64::try_from(START + 90 * DAY_SECONDS).expect("a usual time");
+        let shown = certificates.list();
+        assert_eq!([shown[0].end, shown.len() as i64], [end, 1]);
+        assert_eq!((shown[0].port, &shown[0].file), ("admin", &None));
+        assert!(!renew(START + 30 * DAY_SECONDS - 1), "it is young enough");
+        assert!(renew(START + 30 * DAY_SECONDS));
+        assert!(renew(START), "the clock was set back by 30 days");
+        assert!(!renew(START));
+        let alone = certificates.authority().expect("the member is its own authority");
+        transport.found_authority().expect("founds a cluster");
+        assert!(renew(START), "the cluster has an authority now");
+        let cluster = certificates.authority().expect("the cluster has one");
+        let parse = |text: &str| CertificateDer::from_pem_slice(text.as_bytes()).expect("good");
+        assert_ne!(parse(&alone), parse(&cluster));
+        assert_eq!(certificates.list()[0].issuer, "leasehold cluster authority");
+    }
+}

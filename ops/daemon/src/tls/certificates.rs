@@ -1,0 +1,200 @@
+//! The certificates of this member's ports, and their ends. Callers and requestors refuse ended
+//! certificates, so operators are warned weeks before.
+
+use super::pem;
+use crate::process::events;
+use metrics::gauge;
+use ops_config::{MemberConfig, TlsFiles};
+use replication_raft::AdminCertificate;
+use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{CertificateError, Error, OtherError, RootCertStore};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use webpki::EndEntityCert;
+
+/// The time before the end at which the warnings start. Programs that renew certificates have done
+/// it by then.
+const WARNING_SECONDS: i64 = 14 * 24 * 3600;
+/// The interval of the warnings in the log.
+const WARNING_INTERVAL: Duration = Duration::from_secs(24 * 3600);
+
+/// The certificate of one port.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PortCertificate {
+    /// `peer`, `admin` or `leasequery`.
+    pub(crate) port: &'static str,
+    /// The file with the certificate. `None`: the member has issued it and renews it.
+    pub(crate) file: Option<PathBuf>,
+    /// The common name of the authority that has signed it.
+    pub(crate) issuer: String,
+    /// The end of its validity, in seconds since 1970.
+    pub(crate) end: i64,
+}
+
+/// Returns true if a certificate with this end has ended, or ends soon.
+pub fn is_near(end: i64, now: i64) -> bool {
+    end - now < WARNING_SECONDS
+}
+
+/// The certificates of a member. Clones share them.
+#[derive(Clone, Debug, Default)]
+pub struct Certificates(Arc<Mutex<InForce>>);
+
+#[derive(Debug, Default)]
+struct InForce {
+    /// The certificates in the files that member.toml names.
+    configured: Vec<PortCertificate>,
+    /// The certificate of the admin port, if the member has issued it.
+    issued: Option<PortCertificate>,
+    /// The authority that has signed `issued`, as a PEM text.
+    authority: Option<String>,
+}
+
+impl Certificates {
+    /// Reads the certificate files that the member uses now.
+    pub(crate) fn read(&self, config: &MemberConfig) {
+        let MemberConfig { peer, admin, leasequery, .. } = config;
+        let ports = [("peer", &peer.tls), ("admin", &admin.tls), ("leasequery", &leasequery.tls)];
+        let certificates = ports.into_iter().filter_map(|(port, files)| {
+            let TlsFiles { certificate, .. } = files.as_ref()?;
+            // The file was checked when it was put to use.
+            let pem = pem::certificate_in_use(certificate)?;
+            PortCertificate::from_pem(port, Some(certificate.clone()), pem.as_bytes())
+        });
+        let configured: Vec<PortCertificate> = certificates.collect();
+        configured.iter().for_each(PortCertificate::show_end);
+        self.lock().configured = configured;
+    }
+
+    /// Records a certificate that the member has issued.
+    pub(crate) fn set_issued(&self, issued: &AdminCertificate) {
+        let certificate = PortCertificate::from_pem("admin", None, issued.certificate.as_bytes());
+        certificate.iter().for_each(PortCertificate::show_end);
+        let mut in_force = self.lock();
+        in_force.issued = certificate;
+        in_force.authority = Some(issued.authority.clone());
+    }
+
+    /// Returns all certificates.
+    pub(crate) fn list(&self) -> Vec<PortCertificate> {
+        let in_force = self.lock();
+        in_force.configured.iter().chain(&in_force.issued).cloned().collect()
+    }
+
+    /// Returns the authority that callers of the admin port must trust, as a PEM text. `None` if
+    /// the member has not issued the certificate of that port.
+    pub(crate) fn authority(&self) -> Option<String> {
+        self.lock().authority.clone()
+    }
+
+    /// Writes a warning about each certificate that ends soon, now and once a day.
+    pub(crate) async fn warn(self, now: impl Fn() -> i64) {
+        loop {
+            for PortCertificate { port, file, end, .. } in self.list() {
+                if is_near(end, now()) {
+                    let file = file.map(|file| file.display().to_string());
+                    tracing::warn!(event = events::CERTIFICATE_ENDS, port, file, end = date(end));
+                }
+            }
+            tokio::time::sleep(WARNING_INTERVAL).await;
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, InForce> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl PortCertificate {
+    /// Returns the issuer of the first certificate of a chain, and the earliest end of all.
+    fn from_pem(port: &'static str, file: Option<PathBuf>, pem: &[u8]) -> Option<PortCertificate> {
+        let chain: Vec<CertificateDer<'_>> =
+            CertificateDer::pem_slice_iter(pem).flatten().collect();
+        let end = chain.iter().filter_map(end_of).min()?;
+        let first = EndEntityCert::try_from(chain.first()?).ok()?;
+        let issuer = common_name(first.issuer()).unwrap_or_else(|| "unknown".to_owned());
+        Some(PortCertificate { port, file, issuer, end })
+    }
+
+    fn show_end(&self) {
+        gauge!("leasehold_certificate_end_seconds", "port" => self.port).set(self.end as f64);
+    }
+}
+
+/// Returns the end of a certificate's validity. rustls shows it only in the error about an ended
+/// certificate, so the certificate is verified as if the year 10000 had come.
+fn end_of(certificate: &CertificateDer<'_>) -> Option<i64> {
+    match fault_at(253_402_300_800, certificate)? {
+        CertificateError::ExpiredContext { not_after, .. } => {
+            i64::try_from(not_after.as_secs()).ok()
+        }
+        _ => None,
+    }
+}
+
+/// Returns true for the certificate of an authority. Clients that use rustls accept it from no
+/// server, even if they trust this authority.
+pub(crate) fn is_authority(certificate: &CertificateDer<'_>) -> bool {
+    let end = end_of(certificate).and_then(|end| u64::try_from(end).ok());
+    // The dates are checked first.
+    let fault = end.and_then(|end| fault_at(end, certificate));
+    let Some(CertificateError::Other(OtherError(cause))) = fault else { return false };
+    cause.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+}
+
+/// Returns the first fault that rustls finds in the certificate of a server at this time, in
+/// seconds since 1970. There always is one, because no authority is trusted.
+fn fault_at(seconds: u64, certificate: &CertificateDer<'_>) -> Option<CertificateError> {
+    let parsed = ParsedCertificate::try_from(certificate).ok()?;
+    let time = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
+    let authorities = RootCertStore::empty();
+    match verify_server_cert_signed_by_trust_anchor(&parsed, &authorities, &[], time, &[]) {
+        Err(Error::InvalidCertificate(fault)) => Some(fault),
+        _ => None,
+    }
+}
+
+/// Returns the common name in the DER form of a distinguished name.
+fn common_name(name: &[u8]) -> Option<String> {
+    /// The type of the attribute, 2.5.4.3. The type and length of its text follow, then the text.
+    const COMMON_NAME: [u8; 5] = [6, 3, 0x55, 4, 3];
+    /// Higher octets mean that the length has several octets.
+    const LONG_FORM: u8 = 0x80;
+    let at = name.windows(COMMON_NAME.len()).position(|octets| octets == COMMON_NAME)?;
+    let [_, len @ ..LONG_FORM, text @ ..] = &name[at + COMMON_NAME.len()..] else { return None };
+    let text = text.get(..usize::from(*len))?;
+    Some(String::from_utf8_lossy(text).into_owned())
+}
+
+/// Returns a time as text.
+pub fn date(seconds: i64) -> String {
+    jiff::Timestamp::from_second(seconds).map_or_else(|_| "never".to_owned(), |at| at.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_end_of_a_chain_counts() {
+        let issue = |year| {
+            let mut parameters = rcgen::CertificateParams::new(vec!["a.example".to_owned()]);
+            let parameters = parameters.as_mut().expect("a name");
+            parameters.not_after = rcgen::date_time_ymd(year, 1, 1);
+            parameters.distinguished_name.push(rcgen::DnType::CommonName, format!("of {year}"));
+            let key = rcgen::KeyPair::generate().expect("a key can be drawn");
+            parameters.self_signed(&key).expect("signs itself").pem()
+        };
+        let chain = issue(2031) + &issue(2030);
+        let found = PortCertificate::from_pem("admin", None, chain.as_bytes());
+        let found = found.expect("it has certificates");
+        assert_eq!(date(found.end), "2030-01-01T00:00:00Z");
+        assert_eq!(found.issuer, "of 2031");
+        let (end, day) = (found.end, 24 * 3600);
+        assert_eq!([13, 15, -1].map(|days| is_near(end, end - days * day)), [true, false, true]);
+    }
+}

@@ -1,0 +1,6 @@
+//! The certificates of a member: PEM files, the certificate of the admin port, and their expiry.
+
+pub(crate) mod admin_certificate;
+pub mod certificates;
+mod host_names;
+pub mod pem;

@@ -1,0 +1,473 @@
+//! The client of the admin API, for commands.
+
+pub(crate) mod profile;
+mod proxy;
+
+use anyhow::{Context, Result, anyhow, bail};
+use clap::Args;
+use ops_api::problem::ProblemDocument;
+use ops_daemon::data_directory;
+use ops_daemon::http::auth::token_store::{AUTHORIZATION, read_secret};
+use ops_daemon::tls::pem::PEER_KEY;
+use profile::Profile;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use ureq::http::{Method, Request, Response, StatusCode};
+use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, parse_pem};
+
+/// The timeout of a call. Joining takes long, because the new member first catches up.
+const ANSWER_DEADLINE: Duration = Duration::from_secs(60);
+const CONNECT_DEADLINE: Duration = Duration::from_secs(5);
+/// The longest answer in octets.
+const ANSWER_LEN_MAX: u64 = 256 << 20;
+
+/// The data directory that the sample member.toml names.
+const DATA_DIR: &str = "/var/lib/leasehold";
+/// The address of the admin port if member.toml names none.
+const ADMIN_URL: &str = "http://127.0.0.1:6780";
+/// A longer body is sent only after the member has accepted the token.
+const BODY_LEN_AT_ONCE: usize = 64 << 10;
+/// The timeout for this acceptance. A refusal takes 1 s.
+const CONTINUE_DEADLINE: Duration = Duration::from_secs(5);
+
+/// The admin API to call, and the token to send.
+#[derive(Debug, Clone, Default, Args)]
+pub(crate) struct AdminTarget {
+    /// Admin address of a member. Default: the one in ~/.config/leasehold/profile.toml, else that
+    /// of the member with this data directory
+    #[arg(long, value_name = "URL", env = "LEASEHOLD_ADMIN")]
+    admin: Option<String>,
+    /// Data directory of a member on this machine, which has its address and a token. Default:
+    /// /var/lib/leasehold
+    #[arg(long, value_name = "DIR", env = "LEASEHOLD_DATA")]
+    data: Option<PathBuf>,
+    /// File with the secret of a token. Default: the administrator's in the data directory
+    #[arg(long, value_name = "FILE", env = "LEASEHOLD_TOKEN_FILE")]
+    token_file: Option<PathBuf>,
+    /// PEM file of the authority of the member's certificate. Default: that of the cluster, from
+    /// the data directory
+    #[arg(long, value_name = "FILE", env = "LEASEHOLD_CA")]
+    ca: Option<PathBuf>,
+}
+
+impl AdminTarget {
+    /// Returns the member on this machine with this data directory.
+    pub(crate) fn local(data: &Path) -> AdminTarget {
+        AdminTarget { data: Some(data.to_owned()), ..AdminTarget::default() }
+    }
+
+    /// Returns the profile of this user. It does not count if a data directory is given.
+    fn profile(&self) -> Result<Option<Profile>> {
+        if self.data.is_some() { Ok(None) } else { Profile::of_user() }
+    }
+
+    fn directory(&self) -> &Path {
+        self.data.as_deref().unwrap_or(Path::new(DATA_DIR))
+    }
+
+    /// True if `base` is the URL of the member that uses the data directory.
+    fn is_local(&self, base: &str) -> bool {
+        data_directory::admin_url(self.directory()).is_ok_and(|url| url.as_deref() == Some(base))
+    }
+
+    /// Returns the authorities for the certificate of `base`.
+    ///
+    /// The file with the keys of a member has the certificates of this member and of the cluster.
+    /// One of these two has signed the certificate of the admin port.
+    fn authorities(&self, base: &str) -> Result<Vec<Certificate<'static>>> {
+        let profile = self.profile()?.filter(|profile| profile.admin == base);
+        let of_profile = profile.and_then(|profile| profile.authority);
+        let (key, path, text) = match (&self.ca, of_profile) {
+            (Some(path), _) => ("--ca", path.clone(), std::fs::read(path)),
+            (None, Some(text)) => ("ca", "the profile".into(), Ok(text.into_bytes())),
+            (None, None) => {
+                let path = self.directory().join(PEER_KEY);
+                ("--data", path.clone(), std::fs::read(path))
+            }
+        };
+        let text = text.with_context(|| match key {
+            "--ca" => format!("--ca: cannot read {}", path.display()),
+            _ => format!(
+                "--ca: missing; name the authority that signed the certificate of {base} \
+                 (`leasehold cluster certificates --authority` prints it there)"
+            ),
+        })?;
+        let items = parse_pem(&text).filter_map(|item| match item {
+            Ok(PemItem::Certificate(certificate)) => Some(certificate),
+            _ => None,
+        });
+        let certificates: Vec<_> = items.collect();
+        if certificates.is_empty() {
+            bail!("{key}: {} has no certificate", path.display());
+        }
+        Ok(certificates)
+    }
+
+    /// Returns the URL of the member and the secret to send there.
+    ///
+    /// The secret in a data directory is sent only to the member that uses this directory now.
+    /// Another user of this machine may listen on its port when it does not run. The secret of a
+    /// profile is sent only to the member that the profile names.
+    fn resolve(&self) -> Result<(String, Option<String>)> {
+        let admin = self.admin.as_ref().map(|admin| admin.trim_end_matches('/'));
+        if let Some(profile) = self.profile()?
+            && admin.is_none_or(|admin| admin == profile.admin)
+        {
+            let secret = match &self.token_file {
+                Some(file) => read_token(file)?,
+                None => profile.token,
+            };
+            return Ok((profile.admin, Some(secret)));
+        }
+        let directory = self.directory();
+        let local = match data_directory::admin_url(directory) {
+            // A user without access to the data directory must name a token.
+            Err(_) if self.data.is_none() => None,
+            found => Some(found.with_context(|| {
+                format!("--data: cannot use {} as a data directory", directory.display())
+            })?),
+        };
+        let base = match (admin, &local) {
+            (Some(admin), _) => admin.to_owned(),
+            (None, Some(Some(url))) => url.clone(),
+            (None, Some(None)) => bail!(
+                "no member runs with the data directory {}; `systemctl status leasehold` shows the \
+                 reason. For another member, use --data or --admin",
+                directory.display()
+            ),
+            (None, None) => ADMIN_URL.to_owned(),
+        };
+        let secret = match (&self.token_file, local) {
+            (Some(file), _) => read_token(file)?,
+            (None, Some(Some(url))) if url == base => {
+                let file = directory.join(AUTHORIZATION);
+                read_secret(&file).with_context(|| {
+                    format!("--data: cannot read a secret in {}", file.display())
+                })?
+            }
+            _ => return Ok((base, None)),
+        };
+        Ok((base, Some(secret)))
+    }
+}
+
+fn read_token(file: &Path) -> Result<String> {
+    read_secret(file)
+        .with_context(|| format!("--token-file: cannot read a secret in {}", file.display()))
+}
+
+/// A connection to one member.
+#[derive(Clone)]
+pub(crate) struct AdminClient {
+    agent: ureq::Agent,
+    base: String,
+    token: Option<String>,
+    /// The version that a change replaces.
+    if_match: Option<String>,
+}
+
+impl AdminClient {
+    /// Connects with the arguments of a command.
+    pub(crate) fn new(target: &AdminTarget) -> Result<AdminClient> {
+        let (base, token) = target.resolve()?;
+        if !base.starts_with("http://") && !base.starts_with("https://") {
+            bail!("--admin: `{base}` must begin with http:// or https://");
+        }
+        let mut config = ureq::Agent::config_builder()
+            .proxy(proxy::choose(&base, target.is_local(&base), ureq::Proxy::try_from_env()))
+            .http_status_as_error(false)
+            .timeout_connect(Some(CONNECT_DEADLINE))
+            .timeout_await_100(Some(CONTINUE_DEADLINE))
+            .timeout_global(Some(ANSWER_DEADLINE));
+        if base.starts_with("https://") {
+            let roots = RootCerts::from(target.authorities(&base)?);
+            config = config.tls_config(TlsConfig::builder().root_certs(roots).build());
+        }
+        Ok(AdminClient { agent: config.build().into(), base, token, if_match: None })
+    }
+
+    /// Returns the URL of the member.
+    pub(crate) fn base(&self) -> &str {
+        &self.base
+    }
+
+    /// Returns a client whose changes are refused if `tag` is not the version in force.
+    pub(crate) fn replacing(&self, tag: &str) -> AdminClient {
+        AdminClient { if_match: Some(format!("\"{tag}\"")), ..self.clone() }
+    }
+
+    /// Returns the JSON document at a path.
+    pub(crate) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
+        self.decode(self.call(Method::GET, path, "text/plain", String::new())?)
+    }
+
+    /// Copies a response to `to`, without a timeout. Returns its length in bytes.
+    pub(crate) fn copy(&self, path: &str, to: &mut impl std::io::Write) -> Result<u64> {
+        let response = self.call_within(None, Method::GET, path, "text/plain", String::new())?;
+        let mut body = response.into_body().into_reader();
+        std::io::copy(&mut body, to).with_context(|| format!("{} stopped in the middle", self.base))
+    }
+
+    /// Returns the octets of a response.
+    pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>> {
+        let mut response = self.call(Method::GET, path, "text/plain", String::new())?;
+        let body = response.body_mut().with_config().limit(ANSWER_LEN_MAX).read_to_vec();
+        body.with_context(|| format!("{} stopped in the middle", self.base))
+    }
+
+    /// Returns a response that may never end. It ends after the usual timeout, so that a lost
+    /// connection is noticed. Then the caller must call again.
+    pub(crate) fn stream(&self, path: &str) -> Result<impl std::io::Read> {
+        let response = self.call(Method::GET, path, "text/plain", String::new())?;
+        Ok(response.into_body().into_reader())
+    }
+
+    /// Succeeds if the response has a status of success. Its body is ignored.
+    pub(crate) fn probe(&self, path: &str) -> Result<()> {
+        self.call(Method::GET, path, "text/plain", String::new()).map(drop)
+    }
+
+    /// Sends a POST request with a JSON body.
+    pub(crate) fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T> {
+        let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;
+        self.decode(self.call(Method::POST, path, "application/json", body)?)
+    }
+
+    /// Sends a PUT request with a JSON body.
+    pub(crate) fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T> {
+        let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;
+        self.decode(self.call(Method::PUT, path, "application/json", body)?)
+    }
+
+    /// Sends a PUT request with a TOML text.
+    pub(crate) fn put_toml<T: DeserializeOwned>(&self, path: &str, text: &str) -> Result<T> {
+        self.decode(self.call(Method::PUT, path, "text/toml", text.to_owned())?)
+    }
+
+    /// Sends a DELETE request.
+    pub(crate) fn delete(&self, path: &str) -> Result<()> {
+        self.call(Method::DELETE, path, "text/plain", String::new()).map(drop)
+    }
+
+    fn call(
+        &self,
+        method: Method,
+        path: &str,
+        media_type: &str,
+        body: String,
+    ) -> Result<Response<ureq::Body>> {
+        self.call_within(Some(ANSWER_DEADLINE), method, path, media_type, body)
+    }
+
+    fn call_within(
+        &self,
+        deadline: Option<Duration>,
+        method: Method,
+        path: &str,
+        media_type: &str,
+        body: String,
+    ) -> Result<Response<ureq::Body>> {
+        let mut request = Request::builder()
+            .method(method)
+            .uri(format!("{}{path}", self.base))
+            .header("content-type", media_type);
+        if let Some(token) = &self.token {
+            request = request.header("authorization", format!("Bearer {token}"));
+        }
+        if let Some(tag) = &self.if_match {
+            request = request.header("if-match", tag);
+        }
+        if body.len() > BODY_LEN_AT_ONCE {
+            request = request.header("expect", "100-continue");
+        }
+        let request = request.body(body).with_context(|| {
+            format!("--admin: `{}` is not a URL such as http://127.0.0.1:6780", self.base)
+        })?;
+        let request = self.agent.configure_request(request).timeout_global(deadline).build();
+        let response = self.agent.run(request).map_err(|error| self.unanswered(&error))?;
+        match response.status().is_success() {
+            true => Ok(response),
+            false => Err(self.refused(response)),
+        }
+    }
+
+    fn unanswered(&self, error: &ureq::Error) -> anyhow::Error {
+        let base = &self.base;
+        if let Some(proxy) = self.agent.config().proxy() {
+            return anyhow!(
+                "no answer from {base} through the proxy {}:{} of the environment: {error}; name \
+                 the member in NO_PROXY to call it directly, or check --admin and --ca",
+                proxy.host(),
+                proxy.port()
+            );
+        }
+        if let ureq::Error::Io(error) = error
+            && error.kind() == ErrorKind::ConnectionRefused
+        {
+            return anyhow!(
+                "no member runs at {base}. `systemctl status leasehold` there shows the reason. A \
+                 new machine needs `leasehold setup INTERFACE` first"
+            );
+        }
+        let ca = match base.starts_with("https://") {
+            true => ", or name the authority of its certificate with --ca",
+            false => "",
+        };
+        anyhow!("no answer from {base}: {error}; check --admin and that the member runs there{ca}")
+    }
+
+    fn refused(&self, mut response: Response<ureq::Body>) -> anyhow::Error {
+        let status = response.status();
+        let document: Result<ProblemDocument, _> = response.body_mut().read_json();
+        let Ok(document) = document else {
+            return anyhow!(
+                "{} answered {status}; is it the admin address of a member?",
+                self.base
+            );
+        };
+        let mut text = format!("{}: {}", self.base, document.detail);
+        if status == StatusCode::UNAUTHORIZED {
+            text.push_str(match self.token {
+                Some(_) => "; the member has no token with the secret that was sent",
+                None => "; run this as root on the member's machine, or name one with --token-file",
+            });
+        }
+        if let Some(leader) = document.leader {
+            text.push_str(&format!("; call member {leader} with --admin"));
+        }
+        anyhow!(text)
+    }
+
+    fn decode<T: DeserializeOwned>(&self, mut response: Response<ureq::Body>) -> Result<T> {
+        response.body_mut().with_config().limit(ANSWER_LEN_MAX).read_json().with_context(|| {
+            format!("{} answered something else; is it another version?", self.base)
+        })
+    }
+}
+
+/// Returns a value for the query of a URL.
+pub(crate) fn escape(text: &str) -> String {
+    let plain = |octet: &u8| octet.is_ascii_alphanumeric() || b"-._~:".contains(octet);
+    let mut escaped = String::with_capacity(text.len());
+    for octet in text.as_bytes() {
+        match plain(octet) {
+            true => escaped.push(char::from(*octet)),
+            false => escaped.push_str(&format!("%{octet:02X}")),
+        }
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use axum::Router;
+    use axum::routing::get;
+    use ops_config::TlsFiles;
+    use ops_daemon::data_directory::DataDirectory;
+    use ops_daemon::http::port::serve;
+    use replication_ledger::MemberId;
+
+    fn write(directory: &Path, name: &str, text: &str) -> PathBuf {
+        let path = directory.join(name);
+        std::fs::write(&path, text).expect("a temporary file is writable");
+        path
+    }
+
+    /// Starts a server whose only answer is 7. Returns its address and its certificate.
+    fn start(runtime: &tokio::runtime::Runtime, directory: &Path) -> (String, PathBuf) {
+        let issued = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()])
+            .expect("a key can be drawn");
+        let certificate = write(directory, "certificate.pem", &issued.cert.pem());
+        let key = write(directory, "key.pem", &issued.signing_key.serialize_pem());
+        let files = TlsFiles { certificate: certificate.clone(), key, authority: None };
+        let config = ops_daemon::tls::pem::admin_server(&files).expect("the files are good");
+        let router = Router::new().route("/seven", get(|| async { axum::Json(7) }));
+        let port = runtime.block_on(async {
+            let socket = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+            let port = socket.local_addr().expect("it is bound").port();
+            let tls = tokio::sync::watch::channel(Some(config)).1;
+            tokio::spawn(serve(socket, tls, 1, router, std::future::pending()));
+            port
+        });
+        (format!("https://localhost:{port}"), certificate)
+    }
+
+    #[test]
+    fn tls_is_spoken_with_whom_the_authority_signed_for_and_nobody_else() {
+        // Another test may have installed it already. The provider is the same.
+        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+        let runtime = tokio::runtime::Runtime::new().expect("threads can be started");
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let (admin, certificate) = start(&runtime, directory.path());
+        let elsewhere = tempfile::tempdir().expect("a temporary directory");
+        let (_, stranger) = start(&runtime, elsewhere.path());
+        let call = |ca: Option<PathBuf>| -> Result<u8> {
+            let admin = Some(admin.clone());
+            AdminClient::new(&AdminTarget { admin, ca, ..AdminTarget::default() })?.get("/seven")
+        };
+        assert_eq!(call(Some(certificate)).expect("it is trusted"), 7);
+        let refused = call(Some(stranger)).expect_err("it is not trusted").to_string();
+        assert!(refused.starts_with(&format!("no answer from {admin}: ")), "{refused}");
+        let nowhere = AdminTarget::local(&directory.path().join("nowhere"));
+        let missing = nowhere.authorities(&admin).expect_err("no authority is named").to_string();
+        assert_eq!(
+            missing,
+            format!(
+                "--ca: missing; name the authority that signed the certificate of {admin} \
+                 (`leasehold cluster certificates --authority` prints it there)"
+            )
+        );
+    }
+
+    #[test]
+    fn wrong_addresses_and_files_are_named() {
+        let check = |admin: &str, token_file: Option<&str>, expected: &str| {
+            let token_file = token_file.map(PathBuf::from);
+            let admin = Some(admin.to_owned());
+            let target = AdminTarget { admin, token_file, ..AdminTarget::default() };
+            let error = AdminClient::new(&target).and_then(|api| api.probe("/livez"));
+            assert_eq!(format!("{:#}", error.expect_err("it must fail")), expected);
+        };
+        check("localhost", None, "--admin: `localhost` must begin with http:// or https://");
+        check(
+            "http://127.0.0.1:1",
+            Some("/nowhere/token"),
+            "--token-file: cannot read a secret in /nowhere/token: \
+             No such file or directory (os error 2)",
+        );
+        check(
+            "http://127.0.0.1:1",
+            None,
+            "no member runs at http://127.0.0.1:1. `systemctl status leasehold` there shows the \
+             reason. A new machine needs `leasehold setup INTERFACE` first",
+        );
+        assert_eq!(escape("a b&c/é"), "a%20b%26c%2F%C3%A9");
+    }
+
+    #[test]
+    fn the_secret_of_a_data_directory_goes_to_its_member_alone() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let data = folder.path().join("data");
+        let member = DataDirectory::open(&data, MemberId(1)).expect("it is new");
+        member.publish("http://127.0.0.1:1").expect("it is writable");
+        write(&data, AUTHORIZATION, "Authorization: Bearer 0a0b\n");
+        let resolve = |admin: Option<&str>| {
+            let admin = admin.map(str::to_owned);
+            let target = AdminTarget { admin, ..AdminTarget::local(&data) };
+            target.resolve().map_err(|error| error.to_string())
+        };
+        let own = "http://127.0.0.1:1".to_owned();
+        assert_eq!(resolve(None), Ok((own.clone(), Some("0a0b".to_owned()))));
+        assert_eq!(resolve(Some(&own)), Ok((own.clone(), Some("0a0b".to_owned()))));
+        let other = "http://127.0.0.1:2".to_owned();
+        assert_eq!(resolve(Some(&other)), Ok((other, None)));
+        drop(member);
+        assert_eq!(resolve(Some(&own)), Ok((own, None)), "anybody may listen there now");
+        let error = resolve(None).expect_err("no member runs");
+        assert!(error.starts_with("no member runs with the data directory "), "{error}");
+    }
+}

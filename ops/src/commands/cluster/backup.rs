@@ -1,0 +1,236 @@
+//! `leasehold cluster backup` and `restore`: the whole ledger as a file, and a cluster from it when
+//! no member is left.
+
+use super::password_encryption::{self, DecryptingReader, EncryptingWriter, PasswordKey};
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::confirmation::confirm;
+use crate::terminal::progress::{CommandProgress, CountedReader, CountedWriter};
+use crate::terminal::secret_input;
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use ops_config::MemberConfig;
+use ops_config::value::{display_duration, duration};
+use ops_daemon::restore;
+use replication_raft::{Entropy, SystemClock};
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::{Path, PathBuf};
+use storage::{BackupSource, BackupSummary, check_backup};
+
+#[derive(Debug, Args)]
+pub(crate) struct BackupArguments {
+    /// The file to write, which must not exist yet
+    file: PathBuf,
+    /// File with the password that encrypts the backup. Default: ask on the terminal
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<PathBuf>,
+    /// Do not encrypt, and leave out the keys of the cluster: a restore then lacks all secrets of
+    /// the configuration
+    #[arg(long, conflicts_with = "password_file")]
+    no_password: bool,
+    /// Leave out ended leases, see `lease history`
+    #[arg(long)]
+    without_history: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RestoreArguments {
+    /// The file that `cluster backup` wrote
+    pub(crate) file: PathBuf,
+    /// File with the password of the backup. Default: ask on the terminal if it has one
+    #[arg(long, value_name = "FILE")]
+    pub(crate) password_file: Option<PathBuf>,
+    /// member.toml of the new member, with an id that the cluster never had, and an empty data
+    /// directory
+    #[arg(long, value_name = "FILE", required_unless_present = "check")]
+    pub(crate) config: Option<PathBuf>,
+    /// Only read the file and show its contents
+    #[arg(long)]
+    pub(crate) check: bool,
+    /// The longest lease that was configured after the backup, if that is longer than in the backup
+    #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration)]
+    pub(crate) longest_lease: u32,
+    /// Renew the leases in the backup. Only safe if no client has given up its lease since
+    #[arg(long)]
+    pub(crate) renew_known_leases: bool,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+/// The file of a backup, with its key if it is encrypted.
+struct BackupFile {
+    path: PathBuf,
+    key: Option<PasswordKey>,
+}
+
+impl BackupSource for BackupFile {
+    fn open(&self) -> io::Result<Box<dyn Read>> {
+        let file = File::open(&self.path)?;
+        let progress = CommandProgress::bytes("reading the backup", Some(file.metadata()?.len()));
+        let file = CountedReader::new(file, progress);
+        Ok(match &self.key {
+            Some(key) => Box::new(DecryptingReader::new(file, key)?),
+            None => Box::new(file),
+        })
+    }
+}
+
+pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let path = &arguments.file;
+    if path.exists() {
+        bail!("{} is there already; name a new file", path.display());
+    }
+    let key = match arguments.no_password {
+        true => None,
+        false => Some(new_key(arguments)?),
+    };
+    let part = BackupFile { path: part_of(path), key };
+    let written =
+        write_part(&api, &part, !arguments.without_history).and_then(|()| Ok(check_backup(&part)?));
+    let summary = written.inspect_err(|_| {
+        // An incomplete backup is useless. The error is reported anyway.
+        let _ = std::fs::remove_file(&part.path);
+    })?;
+    std::fs::rename(&part.path, path)
+        .with_context(|| format!("cannot rename {} to {}", part.path.display(), path.display()))?;
+    println!("{}: {}", path.display(), describe(&summary));
+    println!(
+        "{}",
+        match part.key {
+            Some(_) => "it is encrypted: without the password nobody can restore it",
+            None => {
+                "it lacks the keys of the cluster: after a restore, secrets must be applied again, \
+                 and former members get no notice"
+            }
+        }
+    );
+    Ok(())
+}
+
+fn new_key(arguments: &BackupArguments) -> Result<PasswordKey> {
+    let file = arguments.password_file.as_deref();
+    let password = secret_input::new_password("--password-file", file)
+        .context("a backup has the keys of the cluster and needs a password, or --no-password")?;
+    let salt = SystemClock.draw().context("the system has no random numbers")?;
+    Ok(PasswordKey::new(&password, salt))
+}
+
+fn part_of(path: &Path) -> PathBuf {
+    let mut name = path.as_os_str().to_owned();
+    name.push(".part");
+    name.into()
+}
+
+fn write_part(api: &AdminClient, part: &BackupFile, has_history: bool) -> Result<()> {
+    let failed = || format!("cannot write {}", part.path.display());
+    // An earlier attempt may have left this file, and other users may have rights to it.
+    let _ = std::fs::remove_file(&part.path);
+    let mut file = File::create_new(&part.path).with_context(failed)?;
+    let progress = CommandProgress::bytes("writing the backup", None);
+    if let Some(key) = &part.key {
+        let mut encrypted = EncryptingWriter::new(file, key).with_context(failed)?;
+        let path = format!("/v1/cluster/backup?keys=true&history={has_history}");
+        api.copy(&path, &mut CountedWriter::new(&mut encrypted, progress))?;
+        file = encrypted.finish().with_context(failed)?;
+    } else {
+        let path = format!("/v1/cluster/backup?history={has_history}");
+        api.copy(&path, &mut CountedWriter::new(&mut file, progress))?;
+    }
+    file.sync_all().with_context(failed)
+}
+
+/// Opens a backup. Reads its password if it is encrypted.
+fn open_backup(path: &Path, password_file: Option<&Path>) -> Result<BackupFile> {
+    let failed = || format!("cannot read {}", path.display());
+    let file = File::open(path).with_context(failed)?;
+    let Some(salt) = password_encryption::salt_of(file).with_context(failed)? else {
+        return Ok(BackupFile { path: path.to_owned(), key: None });
+    };
+    let password = secret_input::password("--password-file", password_file)?;
+    let backup = BackupFile { path: path.to_owned(), key: Some(PasswordKey::new(&password, salt)) };
+    match backup.open().and_then(|mut file| file.read(&mut [0])) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+            bail!("{}: the password is wrong, or the file is damaged", path.display())
+        }
+        read => read.map(|_| backup).with_context(failed),
+    }
+}
+
+fn describe(summary: &BackupSummary) -> String {
+    let origin = &summary.origin;
+    let taken = jiff::Timestamp::from_second(origin.taken_at_seconds as i64);
+    let taken = taken.map_or_else(|_| "at an unknown time".to_owned(), |at| at.to_string());
+    format!(
+        "cluster {:032x} by member {} on {taken}, up to log entry {}, {} records, version {}",
+        origin.cluster, origin.member, summary.index, summary.records, origin.program
+    )
+}
+
+pub(crate) fn restore(arguments: &RestoreArguments) -> Result<()> {
+    make_member(arguments)?;
+    if let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) {
+        println!("next: `leasehold serve --config {}`, and let new members join", path.display());
+    }
+    Ok(())
+}
+
+/// Checks the backup, and makes a member from it unless only the check was requested.
+pub(crate) fn make_member(arguments: &RestoreArguments) -> Result<()> {
+    let shown = arguments.file.display();
+    let backup = open_backup(&arguments.file, arguments.password_file.as_deref())?;
+    let summary =
+        check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
+    println!("{shown}: {}", describe(&summary));
+    let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) else {
+        println!("it is whole");
+        return Ok(());
+    };
+    let text = std::fs::read_to_string(path)
+        .with_context(|| format!("--config: cannot read {}", path.display()))?;
+    let config = ops_config::member(&path.display().to_string(), &text)?;
+    restore::check_target(&config)?;
+    confirm(arguments.yes, &consequences(&config, arguments))?;
+    let (longest, renew) = (arguments.longest_lease, arguments.renew_known_leases);
+    let restored = restore::restore(&config, &backup, longest, renew)?;
+    let waits = restored.wait_until.seconds().saturating_sub(restore::now().seconds());
+    println!(
+        "member {} is now the cluster's only one, in epoch {}; new clients get no address for {}",
+        config.id,
+        restored.epoch,
+        display_duration(waits)
+    );
+    if restored.origin.keys.is_none() {
+        println!(
+            "the backup lacks the keys of the cluster: never start a former member again, and \
+             apply network.toml again if it has secrets"
+        );
+    }
+    Ok(())
+}
+
+fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
+    let id = config.id;
+    let data_dir = config.data_dir.display();
+    let leases = match arguments.renew_known_leases {
+        false => {
+            "Until then it renews nothing either: an address may have been given up and given to \
+             somebody else since.\nIf you know that this did not happen, use `--renew-known-leases`."
+        }
+        true => {
+            "It renews the leases in the backup. If one of their addresses got another client \
+             since the backup,\nboth will have it."
+        }
+    };
+    format!(
+        "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. LOST is \
+         everything since the backup:\nleases, releases and changes of the configuration. All \
+         other members are removed: those that start again\nare told, stop serving, and join under \
+         new ids. If one of them still runs, DO NOT RESTORE: use it, or\n`cluster partner-down`.\n\
+         Leases that the backup never saw are waited for: until the longest configured lease has \
+         passed no client gets a new\naddress. {leases}"
+    )
+}

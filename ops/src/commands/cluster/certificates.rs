@@ -1,0 +1,98 @@
+//! `leasehold cluster certificates`: the keys and certificates of the members.
+
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::Result;
+use clap::Args;
+use ops_api::certificates::Certificate;
+use ops_api::cluster::Cluster;
+use ops_daemon::tls::certificates::date;
+use std::io;
+
+#[derive(Debug, Args)]
+pub(crate) struct CertificatesArguments {
+    /// Print the authority that browsers and Prometheus must trust, as PEM
+    #[arg(long, conflicts_with = "output")]
+    authority: bool,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(arguments: &CertificatesArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    if arguments.authority {
+        api.copy("/v1/cluster/authority", &mut io::stdout().lock())?;
+        return Ok(());
+    }
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
+    listing.page(&cluster.certificates)?;
+    Ok(listing.finish()?)
+}
+
+/// Returns the text about a certificate that ends soon or has ended.
+pub(super) fn warning(certificate: &Certificate, end: i64, now: i64) -> String {
+    let port = &certificate.port;
+    let ends = if end > now { "ends" } else { "ended" };
+    let date = date(end);
+    match &certificate.file {
+        Some(file) => format!(
+            "the {port} certificate {file} {ends} on {date}; replace the file and run `systemctl \
+             reload leasehold`"
+        ),
+        None => format!(
+            "the {port} certificate {ends} on {date}; the event certificate_not_renewed has the \
+             reason"
+        ),
+    }
+}
+
+impl Row for Certificate {
+    const COLUMNS: &'static [&'static str] = &["member", "port", "ends", "issuer", "file", "key"];
+    const RARE: &'static [&'static str] = &["file"];
+
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.member.to_string(),
+            self.port.clone(),
+            self.end.map_or_else(|| "never".to_owned(), date),
+            self.issuer.clone(),
+            self.file.clone().unwrap_or_default(),
+            self.key.clone().unwrap_or_default(),
+        ]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_certificate_that_ends_is_named() {
+        let check = |file: Option<&str>, now, expected: &str| {
+            let certificate = Certificate {
+                member: 1,
+                port: "admin".to_owned(),
+                issuer: "somebody".to_owned(),
+                end: Some(86400),
+                file: file.map(str::to_owned),
+                key: None,
+            };
+            assert_eq!(warning(&certificate, 86400, now), expected);
+        };
+        check(
+            Some("/etc/admin.pem"),
+            0,
+            "the admin certificate /etc/admin.pem ends on 1970-01-02T00:00:00Z; replace the file \
+             and run `systemctl reload leasehold`",
+        );
+        check(
+            None,
+            86400,
+            "the admin certificate ended on 1970-01-02T00:00:00Z; the event \
+             certificate_not_renewed has the reason",
+        );
+    }
+}

@@ -1,0 +1,186 @@
+//! `leasehold cluster drain` and `undrain`: prepares a member for a stop, and brings it back.
+
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::confirmation::explain;
+use crate::terminal::progress::CommandProgress;
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use ops_api::cluster::{Cluster, Drain, TargetMember};
+use ops_config::value::{display_duration, duration};
+use std::io::{self, IsTerminal};
+use std::time::{Duration, Instant};
+
+/// The interval between two requests for the progress.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The member to drain or to bring back, and the admin API to call.
+#[derive(Debug, Args)]
+struct MemberArguments {
+    /// The member. Default: the one at --admin
+    #[arg(value_name = "ID")]
+    id: Option<u64>,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DrainArguments {
+    /// The longest wait until it can be stopped. With 0s the command ends, and the drain continues
+    #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration)]
+    wait: u32,
+    #[command(flatten)]
+    member: MemberArguments,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct UndrainArguments {
+    #[command(flatten)]
+    member: MemberArguments,
+}
+
+pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.member.target)?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    let id = arguments.member.id.unwrap_or(cluster.member);
+    explain(
+        arguments.member.yes,
+        &format!(
+            "Member {id} gives its clients, its free addresses and the leadership to the others, so \
+             that it can be stopped. It goes on\nreplicating, and renewing what clients ask of \
+             it, until then. If the others would be no quorum without it (a pair), it\nstops \
+             voting, and serves nobody should it lose them. `cluster undrain {id}` brings it back."
+        ),
+    )?;
+    let body = TargetMember { member: Some(id) };
+    let cluster: Cluster = api.post("/v1/cluster/drain", &body)?;
+    if arguments.wait == 0 {
+        println!("member {id} is being drained: {}", progress_of(&cluster, id)?);
+        return Ok(());
+    }
+    wait_until_drained(&api, id, Duration::from_secs(arguments.wait.into()))?;
+    println!("member {id} is drained and can be stopped; `cluster undrain {id}` brings it back");
+    Ok(())
+}
+
+pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.member.target)?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    let id = arguments.member.id.unwrap_or(cluster.member);
+    explain(
+        arguments.member.yes,
+        &format!(
+            "Member {id} votes again when it has caught up, and gets its share of the clients and \
+             of the free addresses."
+        ),
+    )?;
+    let body = TargetMember { member: Some(id) };
+    let _: Cluster = api.post("/v1/cluster/undrain", &body)?;
+    println!("member {id} is back; clients and free addresses move to it by themselves");
+    Ok(())
+}
+
+fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<()> {
+    let until = Instant::now() + timeout;
+    let is_terminal = io::stderr().is_terminal();
+    let mut printed = String::new();
+    let (mut most_left, mut progress) = (0, None);
+    loop {
+        let response: Result<Cluster> = api.get("/v1/cluster");
+        let left = response.as_ref().map_or(0, |cluster| work_left(cluster, id));
+        if is_terminal && left > most_left {
+            (most_left, progress) =
+                (left, Some(CommandProgress::count("moving clients and addresses", left)));
+        }
+        if let Some(progress) = &mut progress {
+            progress.set(most_left - left);
+        }
+        let now = response.and_then(|cluster| progress_of(&cluster, id));
+        let text = match now {
+            Ok(text) if text == DONE => return Ok(()),
+            Ok(text) => text,
+            Err(error) if Instant::now() >= until || error.is::<GivenUp>() => return Err(error),
+            Err(error) => format!("{error:#}"),
+        };
+        if Instant::now() >= until {
+            let waited = display_duration(timeout.as_secs());
+            bail!(
+                "member {id} cannot be stopped yet after {waited}: {text}; the drain continues by \
+                 itself, `cluster status` shows how far it is"
+            );
+        }
+        if text != printed && progress.is_none() {
+            eprintln!("member {id}: {text}");
+            printed = text;
+        }
+        std::thread::sleep(CHECK_INTERVAL);
+    }
+}
+
+const DONE: &str = "done";
+
+/// The drain has ended before it was complete.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "member {0} is no longer drained: an operator brought it back, or no other server was left; \
+     its log and the leader's have the reason"
+)]
+struct GivenUp(u64);
+
+/// Returns the number of client buckets and addresses that must still move.
+fn work_left(cluster: &Cluster, id: u64) -> u64 {
+    let drain = cluster.members.iter().find(|member| member.id == id).and_then(|found| found.drain);
+    drain.map_or(0, |drain| drain.buckets + drain.owned_addresses + drain.moving_addresses)
+}
+
+fn progress_of(cluster: &Cluster, id: u64) -> Result<String> {
+    let member = cluster.members.iter().find(|member| member.id == id);
+    let member = member.with_context(|| format!("member {id} was removed"))?;
+    let drain = member.drain.as_ref().ok_or(GivenUp(id))?;
+    Ok(text(drain))
+}
+
+/// Returns the next condition of a drain, as a text for the operator.
+pub(crate) fn text(drain: &Drain) -> String {
+    let waits = [
+        (drain.leads, "it still leads".to_owned()),
+        (drain.buckets > 0, format!("{} of 256 shares of clients to move", drain.buckets)),
+        (drain.owned_addresses > 0, format!("{} addresses to let go", drain.owned_addresses)),
+        (drain.moving_addresses > 0, format!("{} addresses on their way", drain.moving_addresses)),
+        (drain.unsettled_members > 0, format!("{} members to settle", drain.unsettled_members)),
+        (drain.vote_needed, "no quorum without it yet".to_owned()),
+    ];
+    let first = waits.into_iter().find(|(waits, _)| *waits).map(|(_, text)| text);
+    first.unwrap_or_else(|| DONE.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_drain_says_the_next_thing_that_it_waits_for() {
+        let done = Drain {
+            done: true,
+            leads: false,
+            buckets: 0,
+            owned_addresses: 0,
+            moving_addresses: 0,
+            unsettled_members: 0,
+            vote_needed: false,
+        };
+        let check = |drain: Drain, expected: &str| assert_eq!(text(&drain), expected);
+        check(done, "done");
+        check(Drain { vote_needed: true, ..done }, "no quorum without it yet");
+        check(Drain { unsettled_members: 1, ..done }, "1 members to settle");
+        check(Drain { moving_addresses: 2, vote_needed: true, ..done }, "2 addresses on their way");
+        check(Drain { owned_addresses: 3, moving_addresses: 2, ..done }, "3 addresses to let go");
+        check(
+            Drain { buckets: 4, owned_addresses: 3, ..done },
+            "4 of 256 shares of clients to move",
+        );
+        check(Drain { leads: true, buckets: 4, ..done }, "it still leads");
+    }
+}

@@ -1,0 +1,527 @@
+//! `leasehold cluster`: shows and changes the members.
+
+pub(crate) mod backup;
+mod certificates;
+mod drain;
+mod partner_down;
+mod password_encryption;
+mod replace;
+
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::confirmation::{confirm, explain};
+use crate::terminal::output::{Listing, Output, OutputFormat, Row};
+use crate::terminal::secret_input;
+use anyhow::Result;
+use backup::{BackupArguments, RestoreArguments};
+use certificates::CertificatesArguments;
+use clap::{Args, Subcommand};
+use drain::{DrainArguments, UndrainArguments};
+use ops_api::cluster::{
+    Cluster, Join, JoinToken, Joined, Member, NewAddress, TargetMember, Transferred,
+};
+use ops_config::value::display_duration;
+use ops_daemon::tls::certificates::is_near;
+use partner_down::PartnerDownArguments;
+use replace::ReplaceArguments;
+use std::io::{self, IsTerminal};
+use std::time::{Duration, Instant};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Create a cluster with this member
+    Init(AdminTarget),
+    /// Print a token with which one member may join, once
+    Token(AdminTarget),
+    /// Join this member to a cluster. Reads the token from standard input
+    Join(JoinArguments),
+    /// Show the members
+    Status(StatusArguments),
+    /// Move clients and addresses away from a server, so that it can be stopped without effect on
+    /// clients
+    Drain(DrainArguments),
+    /// Continue with this member alone, because the others are lost for ever
+    PartnerDown(PartnerDownArguments),
+    /// Bring a drained server back
+    Undrain(UndrainArguments),
+    /// Make another member the leader
+    Transfer(TransferArguments),
+    /// Remove a member from the cluster for ever
+    Remove(RemoveArguments),
+    /// Remove a lost member, and print how a new one replaces it
+    Replace(ReplaceArguments),
+    /// Set the address of another member, after all members have moved at the same time
+    Address(AddressArguments),
+    /// Show the keys and certificates of the members, and when they end
+    Certificates(CertificatesArguments),
+    /// Write the whole ledger to a file
+    Backup(BackupArguments),
+    /// Create a cluster with one member from a backup, when no member is left
+    Restore(RestoreArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct JoinArguments {
+    /// Peer address of a member of the cluster
+    #[arg(long, value_name = "HOST:PORT")]
+    peer: String,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct StatusArguments {
+    /// Show it again every second, until Ctrl-C
+    #[arg(long)]
+    watch: bool,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct TransferArguments {
+    /// The new leader. Default: the cluster chooses
+    #[arg(long, value_name = "ID")]
+    to: Option<u64>,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArguments {
+    /// The id of the member
+    #[arg(value_name = "ID")]
+    id: u64,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AddressArguments {
+    /// The id of the member
+    #[arg(value_name = "ID")]
+    id: u64,
+    /// The new address of its peer port
+    #[arg(value_name = "HOST:PORT")]
+    address: String,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Init(target) => {
+            let cluster: Cluster =
+                AdminClient::new(&target)?.post("/v1/cluster/init", &serde_json::json!({}))?;
+            let name = cluster.cluster.unwrap_or_default();
+            println!("member {} is now cluster {name}", cluster.member);
+            println!("next: `leasehold cluster token` here, `leasehold cluster join` elsewhere");
+        }
+        Command::Token(target) => {
+            let answer: JoinToken =
+                AdminClient::new(&target)?.post("/v1/cluster/token", &serde_json::json!({}))?;
+            // Scripts need only the token.
+            if io::stdout().is_terminal() {
+                let cluster: Cluster = AdminClient::new(&target)?.get("/v1/cluster")?;
+                println!("{}\n", next_member(&cluster, None));
+            }
+            println!("{}", answer.token);
+        }
+        Command::Join(arguments) => {
+            let token = secret_input::from_stdin("join token")?;
+            join(&AdminClient::new(&arguments.target)?, arguments.peer, token)?;
+        }
+        Command::Status(arguments) if arguments.watch => watch(&arguments)?,
+        Command::Status(arguments) => {
+            let cluster: Cluster = AdminClient::new(&arguments.target)?.get("/v1/cluster")?;
+            show(&cluster, arguments.output.output)?;
+        }
+        Command::Transfer(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let heir = match arguments.to {
+                Some(id) => format!("Member {id} orders"),
+                None => "Another member, which the cluster chooses, orders".to_owned(),
+            };
+            explain(
+                arguments.yes,
+                &format!(
+                    "{heir} the log from now on. Clients that send a message now are answered \
+                     slightly later. Nothing is lost."
+                ),
+            )?;
+            let body = TargetMember { member: arguments.to };
+            let answer: Transferred = api.post("/v1/cluster/transfer", &body)?;
+            println!("member {} leads", answer.leader);
+        }
+        Command::Drain(arguments) => drain::drain(&arguments)?,
+        Command::PartnerDown(arguments) => partner_down::run(&arguments)?,
+        Command::Undrain(arguments) => drain::undrain(&arguments)?,
+        Command::Remove(arguments) => remove(&arguments)?,
+        Command::Replace(arguments) => replace::run(&arguments)?,
+        Command::Address(AddressArguments { id, address, target }) => {
+            let body = NewAddress { member: id, address };
+            let cluster: Cluster = AdminClient::new(&target)?.post("/v1/cluster/address", &body)?;
+            let (member, address) = (cluster.member, body.address);
+            println!("member {member} reaches member {id} at {address}");
+            println!("next: `leasehold cluster status`; the members record all new addresses");
+        }
+        Command::Certificates(arguments) => certificates::run(&arguments)?,
+        Command::Backup(arguments) => backup::backup(&arguments)?,
+        Command::Restore(arguments) => backup::restore(&arguments)?,
+    }
+    Ok(())
+}
+
+/// Shows the members every second. If a member does not answer, it is called again.
+fn watch(arguments: &StatusArguments) -> Result<()> {
+    const INTERVAL: Duration = Duration::from_secs(1);
+    /// Moves the cursor to the first line and deletes everything below.
+    const CLEAR: &str = "\x1b[H\x1b[J";
+    let is_terminal = io::stdout().is_terminal();
+    loop {
+        // After a restart, the member may have another address.
+        let answer = AdminClient::new(&arguments.target).and_then(|api| api.get("/v1/cluster"));
+        if is_terminal {
+            print!("{CLEAR}");
+        }
+        match answer {
+            Ok(cluster) => show(&cluster, arguments.output.output)?,
+            Err(error) => eprintln!("{error:#}"),
+        }
+        std::thread::sleep(INTERVAL);
+    }
+}
+
+/// Prints how another member can join, with this role or any.
+pub(super) fn next_member(cluster: &Cluster, role: Option<&str>) -> String {
+    const KINDS: [(&str, &str, &str); 2] = [
+        ("server", "INTERFACE", "a server for the clients on this interface"),
+        ("witness", "--witness", "only votes and stores, so that a pair can lose a server"),
+    ];
+    let own = cluster.members.iter().find(|member| member.id == cluster.member);
+    let address = own.map(|own| &own.address[..]).unwrap_or("HOST:PORT");
+    let kinds = KINDS.iter().filter(|(name, ..)| role.is_none_or(|role| role == *name));
+    let commands: String = kinds
+        .map(|(_, kind, use_case)| {
+            let id = cluster.next_id;
+            format!("    # {use_case}\n    leasehold setup {kind} --join {address} --id {id}\n")
+        })
+        .collect();
+    format!(
+        "On the new machine, install the package and run\n\n{commands}\nIt reads this token, which \
+         works once:"
+    )
+}
+
+/// Lets a member join the cluster of `peer`.
+pub(crate) fn join(api: &AdminClient, peer: String, token: String) -> Result<()> {
+    let joined: Joined = api.post("/v1/cluster/join", &Join { peer, token })?;
+    let member = joined.cluster.member;
+    match joined.handed_over {
+        None => {
+            let name = joined.cluster.cluster.unwrap_or_default();
+            println!("member {member} has joined cluster {name}");
+            println!("{}", wait_for_vote(api, member));
+        }
+        Some(handed) => println!(
+            "The cluster went on without member {member} in a newer epoch. It handed over {} \
+             promises, of which {} could not stand\n(`lease conflicts` shows them). Now stop it, \
+             empty its data directory, give it an id that was never used, start it\nand join again \
+             with the same token.",
+            handed.records, handed.conflicts
+        ),
+    }
+    Ok(())
+}
+
+fn remove(arguments: &RemoveArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    let id = arguments.id;
+    confirm(arguments.yes, &consequences_of_removing(&cluster, id))?;
+    let body = TargetMember { member: Some(id) };
+    let _: Cluster = api.post("/v1/cluster/remove", &body)?;
+    println!("member {id} is removed");
+    Ok(())
+}
+
+/// Waits for a limited time until a new member votes. Returns the result as a text for the
+/// operator.
+fn wait_for_vote(api: &AdminClient, member: u64) -> String {
+    const TIMEOUT: Duration = Duration::from_secs(10);
+    const LOOK_EVERY: Duration = Duration::from_millis(100);
+    let until = Instant::now() + TIMEOUT;
+    loop {
+        // The member has joined, whatever the answer is.
+        let cluster = api.get::<Cluster>("/v1/cluster").unwrap_or_default();
+        let own = cluster.members.iter().find(|seen| seen.id == member);
+        if own.is_some_and(|own| own.voter) {
+            return "it votes".to_owned();
+        }
+        if Instant::now() >= until {
+            return match own.filter(|own| !own.unreached_from.is_empty()) {
+                Some(own) => format!("it does not vote yet: {}", unreached(&cluster, own)),
+                None => "it votes when it has the whole log; `leasehold cluster status` shows it"
+                    .to_owned(),
+            };
+        }
+        std::thread::sleep(LOOK_EVERY);
+    }
+}
+
+/// Returns the consequences of a removal, as a text for the operator.
+pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
+    let mut text = format!(
+        "Member {id} leaves the cluster for good: its id is never used again, its data directory \
+         is of no more use,\nand what it may still have promised is waited for before others get \
+         it."
+    );
+    let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
+    if member.role == "server" {
+        text.push_str(&format!("\n{}", replace::locked(member, cluster.removal_wait_seconds)));
+    }
+    if member.contact && member.mode.as_deref() == Some("quorum") && member.drain.is_none() {
+        text.push_str(&format!(
+            "\nIt serves clients now. `cluster drain {id}` first moves these and its addresses \
+             to the others."
+        ));
+    }
+    let others: Vec<_> =
+        cluster.members.iter().filter(|other| other.voter && other.id != id).collect();
+    let up = others.iter().filter(|other| other.contact).count();
+    if member.voter && up * 2 <= others.len() {
+        text.push_str("\nWITHOUT IT THERE IS NO QUORUM: start the other members first.");
+    }
+    text
+}
+
+fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
+    let stdout = io::stdout().lock();
+    if format == OutputFormat::Json {
+        serde_json::to_writer_pretty(stdout, cluster)?;
+        println!();
+        return Ok(());
+    }
+    if format == OutputFormat::Table {
+        let name = cluster.cluster.as_deref().unwrap_or("none; `cluster init` or `cluster join`");
+        let reason = cluster.reason.as_ref().map(|reason| format!(" ({reason})"));
+        let leader = cluster.leader.map_or("none".to_owned(), |id| id.to_string());
+        println!("cluster    {name}");
+        println!("member     {}", cluster.member);
+        println!("mode       {}{}", cluster.mode, reason.unwrap_or_default());
+        println!("leader     {leader}, term {}", cluster.term);
+        println!(
+            "log        last {}, committed {}, applied {}, settled {}",
+            cluster.last_log_index,
+            cluster.committed_index,
+            cluster.applied_index,
+            cluster.settled_index
+        );
+        println!("config     revision {}", cluster.config_revision);
+        println!("free       {}", cluster.free_addresses);
+        println!("version    {}{}", cluster.version, waits_for(cluster));
+        if cluster.conflicts > 0 {
+            println!("conflicts  {}; `leasehold lease conflicts` lists them", cluster.conflicts);
+        }
+        for removed in &cluster.removed {
+            let left = removed.waits_until.saturating_sub(removed.removed);
+            let left = display_duration(left);
+            let (id, name) = (removed.id, &removed.name);
+            println!("removed    {id} ({name}); its addresses are free {left} after its removal");
+        }
+        let now = jiff::Timestamp::now().as_second();
+        for certificate in &cluster.certificates {
+            if let Some(end) = certificate.end.filter(|end| is_near(*end, now)) {
+                println!("WARNING    {}", certificates::warning(certificate, end, now));
+            }
+        }
+        for member in cluster.members.iter().filter(|member| !member.unreached_from.is_empty()) {
+            println!("WARNING    {}", unreached(cluster, member));
+        }
+        println!();
+    }
+    let mut listing = Listing::new(stdout, format);
+    listing.page(&cluster.members)?;
+    Ok(listing.finish()?)
+}
+
+/// Returns the text about a member to which others cannot connect.
+fn unreached(cluster: &Cluster, member: &Member) -> String {
+    let from = cluster.members.iter().filter(|from| member.unreached_from.contains(&from.id));
+    let from: Vec<&str> = from.map(|from| from.name.as_str()).collect();
+    let (from, name, address) = (from.join(" and "), &member.name, &member.address);
+    let next = match (member.contact, member.voter || member.drain.is_some()) {
+        (false, _) => "check that it runs, and the network",
+        (true, true) => "check its `peer.advertise` and the firewall",
+        (true, false) => "it gets no vote before; check its `peer.advertise` and the firewall",
+    };
+    format!("{from} cannot connect to {name} at {address}; {next}")
+}
+
+/// Returns whether the member that was asked and this one can connect to each other.
+fn contact(member: &Member) -> String {
+    let name = &member.name;
+    match (member.contact, member.heard, member.hears) {
+        (false, _, _) => "no".to_owned(),
+        (true, true, false) => format!("gets messages of {name}, but cannot send any"),
+        (true, false, true) => format!("can send to {name}, but gets no messages"),
+        (true, _, _) => "yes".to_owned(),
+    }
+}
+
+impl Row for Member {
+    const COLUMNS: &'static [&'static str] = &[
+        "id", "name", "role", "mode", "leader", "voter", "contact", "settled", "lag", "skew",
+        "rtt", "free", "buckets", "address", "drain",
+    ];
+
+    fn cells(&self) -> Vec<String> {
+        let yes = |holds: bool| if holds { "yes" } else { "no" }.to_owned();
+        // Adding zero turns a rounded -0.0 into 0.0.
+        let rounded = |seconds: f64| (seconds * 1e4).round() / 10.0 + 0.0;
+        let milliseconds =
+            |value: Option<f64>| value.map(|v| format!("{:.1}ms", rounded(v))).unwrap_or_default();
+        vec![
+            self.id.to_string(),
+            self.name.clone(),
+            self.role.clone(),
+            mode_of(self),
+            yes(self.leader),
+            yes(self.voter),
+            contact(self),
+            self.settled_index.to_string(),
+            self.lag_entries.map(|entries| entries.to_string()).unwrap_or_default(),
+            milliseconds(self.clock_skew_seconds),
+            milliseconds(self.round_trip_seconds),
+            self.free_addresses.to_string(),
+            self.buckets.to_string(),
+            self.address.clone(),
+            self.drain.as_ref().map(drain::text).unwrap_or_default(),
+        ]
+    }
+}
+
+/// During a rolling upgrade, returns a text with the members that cannot read the next version yet.
+fn waits_for(cluster: &Cluster) -> String {
+    let reads = |member: &Member| member.reads_version.unwrap_or(0);
+    let Some(newest) = cluster.members.iter().map(reads).max() else { return String::new() };
+    let older = cluster.members.iter().filter(|member| reads(member) < newest);
+    let names: Vec<&str> = older.map(|member| member.name.as_str()).collect();
+    match newest > cluster.version && !names.is_empty() {
+        true => format!("; {newest} when {} can read it too", names.join(" and ")),
+        false => String::new(),
+    }
+}
+
+fn mode_of(member: &Member) -> String {
+    let mode = member.mode.clone().unwrap_or_default();
+    match &member.reason {
+        Some(reason) => format!("{mode} ({reason})"),
+        None => mode,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn member(id: u64, contact: bool) -> Member {
+        Member {
+            id,
+            name: format!("m{id}"),
+            role: "server".to_owned(),
+            address: String::new(),
+            leader: id == 1,
+            voter: true,
+            contact,
+            hears: contact,
+            heard: contact,
+            heard_seconds_ago: None,
+            unreached_from: Vec::new(),
+            settled_index: 0,
+            lag_entries: None,
+            clock_skew_seconds: None,
+            round_trip_seconds: None,
+            free_addresses: 7,
+            mode: contact.then(|| "quorum".to_owned()),
+            reason: None,
+            buckets: 128,
+            reads_version: contact.then_some(4),
+            drain: None,
+        }
+    }
+
+    #[test]
+    fn a_version_says_whom_it_waits_for() {
+        let check = |reads: [Option<u8>; 2], expected: &str| {
+            let member = |(id, reads_version)| Member { reads_version, ..member(id, true) };
+            let members = (1..).zip(reads).map(member).collect();
+            let cluster = Cluster { members, version: 4, ..Cluster::default() };
+            assert_eq!(waits_for(&cluster), expected);
+        };
+        check([Some(4), Some(4)], "");
+        check([Some(5), Some(4)], "; 5 when m2 can read it too");
+        check([Some(5), None], "; 5 when m2 can read it too");
+        check([Some(5), Some(5)], "");
+    }
+
+    #[test]
+    fn contact_in_one_direction_is_shown_as_that() {
+        let check = |is_up, heard, hears, expected: &str| {
+            assert_eq!(contact(&Member { heard, hears, ..member(2, is_up) }), expected);
+        };
+        check(true, true, true, "yes");
+        check(true, true, false, "gets messages of m2, but cannot send any");
+        check(true, false, true, "can send to m2, but gets no messages");
+        check(false, false, false, "no");
+    }
+
+    #[test]
+    fn a_member_that_others_cannot_reach_is_named_with_its_address() {
+        let check = |contact, voter, expected: &str| {
+            let address = "192.0.2.3:6747".to_owned();
+            let third = Member { address, voter, unreached_from: vec![1, 2], ..member(3, contact) };
+            let members = vec![member(1, true), member(2, true), third.clone()];
+            let cluster = Cluster { members, ..Cluster::default() };
+            let text = unreached(&cluster, &third);
+            assert_eq!(
+                text,
+                format!("m1 and m2 cannot connect to m3 at 192.0.2.3:6747; {expected}")
+            );
+        };
+        check(true, false, "it gets no vote before; check its `peer.advertise` and the firewall");
+        check(true, true, "check its `peer.advertise` and the firewall");
+        check(false, true, "check that it runs, and the network");
+    }
+
+    #[test]
+    fn a_removal_says_what_it_costs() {
+        let check = |contacts: [bool; 3], id: u64, words: &[&str], not: &[&str]| {
+            let members = (1..).zip(contacts).map(|(id, contact)| member(id, contact)).collect();
+            let cluster = Cluster { members, ..Cluster::default() };
+            let text = consequences_of_removing(&cluster, id);
+            for word in words {
+                assert!(text.contains(word), "{word:?} is not in {text}");
+            }
+            for word in not {
+                assert!(!text.contains(word), "{word:?} is in {text}");
+            }
+        };
+        check(
+            [true, true, true],
+            2,
+            &["for good", "7 free addresses of member 2 stay locked until", "drain 2"],
+            &["QUORUM"],
+        );
+        check([true, true, false], 3, &["for good"], &["drain 3", "QUORUM"]);
+        check([true, false, false], 2, &["WITHOUT IT THERE IS NO QUORUM"], &[]);
+        check([true, true, true], 9, &["for good"], &["free addresses", "QUORUM"]);
+    }
+}

@@ -1,0 +1,150 @@
+//! `leasehold cluster replace`: removes a lost member, and prints how a new one joins.
+
+use super::{consequences_of_removing, next_member, partner_down};
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::confirmation::confirm;
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use ops_api::cluster::{Cluster, JoinToken, Member, TargetMember};
+use ops_api::partner_down::PartnerDownCase;
+use std::time::{Duration, Instant};
+
+/// The time that a member has to start again as the only one.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+
+#[derive(Debug, Args)]
+pub(crate) struct ReplaceArguments {
+    /// The id of the lost member
+    #[arg(value_name = "ID")]
+    id: u64,
+    /// Only show the consequences
+    #[arg(long)]
+    check: bool,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    let id = arguments.id;
+    let lost = lost_member(&cluster, id)?;
+    let has_quorum = ["quorum", "sole"].contains(&&cluster.mode[..]);
+    let case = match has_quorum {
+        true => None,
+        false => Some(api.get::<PartnerDownCase>("/v1/cluster/partner-down")?),
+    };
+    let text = match &case {
+        None => consequences_of_removing(&cluster, id),
+        Some(case) => format!(
+            "Without member {id} there is no quorum, so member {} has to go on alone.\n{}\n{}",
+            cluster.member,
+            locked(lost, case.wait_seconds),
+            partner_down::consequences(cluster.member, case, false)
+        ),
+    };
+    if arguments.check {
+        println!("{text}");
+        return Ok(());
+    }
+    if arguments.yes {
+        println!("{text}");
+    }
+    confirm(arguments.yes, &text)?;
+    match &case {
+        None => {
+            let body = TargetMember { member: Some(id) };
+            let _: Cluster = api.post("/v1/cluster/remove", &body)?;
+        }
+        Some(case) => {
+            partner_down::assert(&api, case, false)?;
+            wait_until_sole(&arguments.target)?;
+        }
+    }
+    println!("member {id} is removed");
+    // The member may have started again with another address.
+    let api = AdminClient::new(&arguments.target)?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    let token: JoinToken = api.post("/v1/cluster/token", &serde_json::json!({}))?;
+    println!("{}\n\n{}", next_member(&cluster, Some(&lost.role)), token.token);
+    Ok(())
+}
+
+/// Returns the member, if it may be removed as lost.
+fn lost_member(cluster: &Cluster, id: u64) -> Result<&Member> {
+    let member = cluster.members.iter().find(|member| member.id == id);
+    let member = member.with_context(|| {
+        format!("there is no member {id}; `leasehold cluster status` lists them")
+    })?;
+    if member.contact || id == cluster.member {
+        bail!(
+            "member {id} is not lost: it answers. To replace it all the same, let the new member \
+             join first, then `leasehold cluster drain {id}` and `leasehold cluster remove {id}`"
+        );
+    }
+    Ok(member)
+}
+
+/// Returns the text about the addresses that stay unused for a while.
+pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
+    let until = jiff::Timestamp::now().as_second().saturating_add_unsigned(wait_seconds);
+    let until = jiff::Timestamp::from_second(until).unwrap_or(jiff::Timestamp::MAX);
+    let until = until.to_zoned(jiff::tz::TimeZone::system()).strftime("%H:%M on %F");
+    match member.free_addresses {
+        0 => format!("Member {} has no free addresses.", member.id),
+        free => format!("{free} free addresses of member {} stay locked until {until}.", member.id),
+    }
+}
+
+fn wait_until_sole(target: &AdminTarget) -> Result<()> {
+    let until = Instant::now() + START_TIMEOUT;
+    loop {
+        let cluster: Result<Cluster> =
+            AdminClient::new(target).and_then(|api| api.get("/v1/cluster"));
+        match cluster {
+            Ok(cluster) if cluster.mode == "sole" => return Ok(()),
+            Ok(_) if Instant::now() >= until => {
+                bail!(
+                    "the member does not serve clients yet; `leasehold cluster status` shows the \
+                       reason"
+                )
+            }
+            Err(error) if Instant::now() >= until => return Err(error),
+            _ => std::thread::sleep(LOOK_EVERY),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_member_without_contact_is_lost() {
+        let member = |id, contact| Member { id, contact, ..Member::default() };
+        let members = vec![member(1, true), member(2, false), member(3, true)];
+        let cluster = Cluster { member: 1, members, ..Cluster::default() };
+        let check = |id, expected: Result<(), &str>| match (lost_member(&cluster, id), expected) {
+            (Ok(found), Ok(())) => assert_eq!(found.id, id),
+            (Err(error), Err(words)) => assert!(error.to_string().contains(words), "{error}"),
+            (found, _) => panic!("{id}: {found:?}"),
+        };
+        check(2, Ok(()));
+        check(1, Err("is not lost"));
+        check(3, Err("is not lost"));
+        check(4, Err("no member 4"));
+    }
+
+    #[test]
+    fn locked_addresses_are_counted_with_their_end() {
+        let member = Member { id: 2, free_addresses: 7, ..Member::default() };
+        let text = locked(&member, 3600);
+        assert!(text.starts_with("7 free addresses of member 2 stay locked until "), "{text}");
+        let none = Member { free_addresses: 0, ..member };
+        assert_eq!(locked(&none, 3600), "Member 2 has no free addresses.");
+    }
+}

@@ -1,0 +1,407 @@
+//! `leasehold config`: network.toml, which all members share.
+
+mod files;
+mod text_diff;
+
+use crate::client::{AdminClient, AdminTarget, escape};
+use crate::terminal::confirmation::confirm;
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::{Context, Result, bail};
+use clap::{Args, Subcommand};
+use files::ConfigFiles;
+use ops_api::config::{
+    Config, ConfigEffect, ConfigHistory, ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
+};
+use ops_daemon::error::chain;
+use ops_daemon::tls::pem;
+use replication_ledger::{ConfigChange, Settings};
+use std::io::{self, IsTerminal};
+use std::path::PathBuf;
+use text_diff::diff;
+
+/// The value of `--replaces` for any revision.
+const ANY: &str = "any";
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Check files, without a member
+    Check {
+        /// network.toml, several files, or a folder; a member.toml with --member
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+        /// The file is a member.toml
+        #[arg(long)]
+        member: bool,
+    },
+    /// Show what files would change
+    Diff(DiffArguments),
+    /// Put files in force on all members
+    Apply(ApplyArguments),
+    /// Print the file that is in force, or an earlier revision
+    Show(ShowArguments),
+    /// List the revisions, the newest first, or show what one of them changed
+    History(HistoryArguments),
+    /// Put an earlier revision in force again
+    Rollback(RollbackArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DiffArguments {
+    /// network.toml, several files, or a folder
+    #[arg(required = true)]
+    files: Vec<PathBuf>,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ApplyArguments {
+    /// network.toml, several files, or a folder with files *.toml
+    #[arg(required = true)]
+    files: Vec<PathBuf>,
+    /// The revision from which the files were made, or `any` to replace whatever is in force.
+    /// Default: the one in the first line, as `config show` writes it
+    #[arg(long, value_name = "REVISION")]
+    replaces: Option<String>,
+    /// Only show the effect on clients
+    #[arg(long)]
+    check: bool,
+    #[command(flatten)]
+    change: ChangeArguments,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+struct ChangeArguments {
+    /// The reason for the change, for the history
+    #[arg(long, short, value_name = "TEXT", default_value = "")]
+    message: String,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// Print secrets too. Default: "…" in their place, which `config apply` reads as "unchanged"
+    #[arg(long)]
+    secrets: bool,
+    /// Print this revision
+    #[arg(long, value_name = "N")]
+    revision: Option<u64>,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct HistoryArguments {
+    /// Show what this revision changed
+    revision: Option<u64>,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RollbackArguments {
+    /// The revision to put in force again
+    revision: u64,
+    #[command(flatten)]
+    change: ChangeArguments,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Check { files, member: true } => {
+            for file in files {
+                let text = std::fs::read_to_string(&file);
+                let text = text.with_context(|| format!("cannot read {}", file.display()))?;
+                let config = ops_config::member(&file.display().to_string(), &text)?;
+                check_named_files(&config).with_context(|| file.display().to_string())?;
+                println!("{}: valid", file.display());
+            }
+        }
+        Command::Check { files, member: false } => {
+            let (_, settings) = checked(&files)?;
+            println!(
+                "{}: valid: {} subnets, {} addresses in pools, {} reservations",
+                display(&files),
+                settings.subnets.len(),
+                settings.pools().map(|pool| pool.size()).sum::<u64>(),
+                settings.reservations().count()
+            );
+        }
+        Command::Diff(arguments) => {
+            let (text, _) = checked(&arguments.files)?;
+            let running: Config = AdminClient::new(&arguments.target)?.get("/v1/config")?;
+            print!("{}", difference(&running, &text));
+            let (_, text) = ops_config::split_heading(&text);
+            if ops_config::without_secrets(text) != text {
+                eprintln!("secrets are not compared");
+            }
+        }
+        Command::Apply(arguments) => apply(&arguments)?,
+        Command::Show(arguments) => {
+            let revision = arguments.revision.map(|number| format!("&revision={number}"));
+            let revision = revision.unwrap_or_default();
+            let path = format!("/v1/config?secrets={}{revision}", arguments.secrets);
+            let shown: Config = AdminClient::new(&arguments.target)?.get(&path)?;
+            let change = origin(&shown.entry);
+            print!("{}{}", ops_config::revision_heading(&shown.tag, &change), shown.source);
+        }
+        Command::History(arguments) => history(&arguments)?,
+        Command::Rollback(arguments) => rollback(&arguments)?,
+    }
+    Ok(())
+}
+
+/// Opens the files that a member.toml names.
+fn check_named_files(config: &ops_config::MemberConfig) -> Result<()> {
+    let mut problems: Vec<String> =
+        pem::problems(config).iter().map(|problem| chain(problem)).collect();
+    if let Some(path) = &config.admin.token_file {
+        let tokens = std::fs::File::open(path);
+        // The error does not stop a member, and `leasehold token new` makes a new one.
+        if let Err(error) = tokens
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            problems.push(format!("cannot read {} (`admin.token_file`): {error}", path.display()));
+        }
+    }
+    match problems.is_empty() {
+        true => Ok(()),
+        false => bail!("{}", problems.join("\n")),
+    }
+}
+
+fn apply(arguments: &ApplyArguments) -> Result<()> {
+    let (text, _) = checked(&arguments.files)?;
+    let files = display(&arguments.files);
+    let api = AdminClient::new(&arguments.target)?;
+    let running: Config = api.get("/v1/config")?;
+    let is_same = difference(&running, &text).is_empty();
+    let number = running.entry.revision.to_string();
+    let is_in_force = |named: &str| [ANY, &running.tag, &number].contains(&named);
+    let replaces: &str = match arguments.replaces.as_deref().or(ops_config::split_heading(&text).0)
+    {
+        // There is no configuration that could be lost.
+        _ if running.entry.revision == 0 => &running.tag,
+        Some(named) if is_in_force(named) => &running.tag,
+        // An earlier call may have put it in force without an answer. The member also compares the
+        // secrets, and refuses another text.
+        Some(named) if is_same => named,
+        Some(named) => {
+            let since = since(&api, named, &running)?;
+            bail!("{files}: made from revision {named}, and changed by others since:{since}");
+        }
+        None if is_same || arguments.check => &running.tag,
+        None => {
+            confirm_replacement(&files, &text, &running, arguments.change.yes)?;
+            &running.tag
+        }
+    };
+    let api = api.replacing(replaces);
+    let effect = match is_same {
+        true => ConfigEffect::default(),
+        false => {
+            let path = "/v1/config?dry_run=true";
+            api.put_toml::<ConfigOutcome>(path, &text)?.effect
+        }
+    };
+    if arguments.check {
+        println!("{}", describe_effect(&effect));
+        return Ok(());
+    }
+    confirm_effect(&effect, arguments.change.yes)?;
+    let path = format!("/v1/config?message={}", escape(&arguments.change.message));
+    let outcome: ConfigOutcome = api.put_toml(&path, &text)?;
+    println!("{files}: in force as revision {}", outcome.revision);
+    Ok(())
+}
+
+/// Asks whether files without a revision may replace the configuration in force. `--yes` is not
+/// enough, because a script would replace unknown changes of others.
+fn confirm_replacement(files: &str, text: &str, running: &Config, yes: bool) -> Result<()> {
+    let difference = difference(running, text);
+    let Config { tag, entry, .. } = running;
+    let in_force = format!("{tag} ({})", ops_config::describe_change(&origin(entry)));
+    if yes || !io::stdin().is_terminal() {
+        bail!(
+            "{files}: does not name the revision from which it was made, so nothing was changed. \
+             In force is revision {in_force}. Start with the file of `leasehold config show`, or \
+             add --replaces {}, or --replaces {ANY}",
+            entry.revision
+        );
+    }
+    confirm(false, &format!("{difference}\nThis replaces revision {in_force}."))
+}
+
+/// Asks for confirmation if leases end.
+fn confirm_effect(effect: &ConfigEffect, yes: bool) -> Result<()> {
+    match effect.leases_ended + effect.leases_not_renewed {
+        0 => Ok(()),
+        _ => confirm(yes, &describe_effect(effect)),
+    }
+}
+
+/// Returns the effect of a change on clients, as a text for the operator.
+fn describe_effect(effect: &ConfigEffect) -> String {
+    let ConfigEffect { leases_ended, leases_not_renewed, addresses_freed, pools } = effect;
+    let mut text = match leases_ended + leases_not_renewed {
+        0 => "No active lease ends.".to_owned(),
+        _ => format!(
+            "{leases_ended} ACTIVE LEASES END: their clients lose their addresses at the next \
+             renewal.\n{leases_not_renewed} more are not renewed, because their addresses are now \
+             reserved for other clients."
+        ),
+    };
+    for pool in pools {
+        let vpn = pool.vpn.as_ref().map(|vpn| format!(" of VPN {vpn}")).unwrap_or_default();
+        let range = pool.pool.as_deref().unwrap_or("reserved addresses outside pools");
+        text.push_str(&format!(
+            "\n  {range} in {}{vpn}: {} end, {} are not renewed",
+            pool.subnet, pool.leases_ended, pool.leases_not_renewed
+        ));
+    }
+    text.push_str(&format!("\n{addresses_freed} addresses become free for new clients."));
+    text
+}
+
+/// Describes the changes since the revision with this tag or number.
+fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
+    let base = named.split('-').next().and_then(|number| number.parse::<u64>().ok());
+    let mut text = String::new();
+    let page: ConfigHistory = api.get("/v1/config/history")?;
+    for entry in page.items.iter().filter(|entry| base.is_none_or(|base| entry.revision > base)) {
+        let change = ops_config::describe_change(&origin(entry));
+        text.push_str(&format!("\n  revision {}, {change}", entry.revision));
+    }
+    // The base is unknown if it is too old, or was lost by a partner-down or a restore.
+    let base = base.and_then(|base| api.get(&format!("/v1/config?revision={base}")).ok());
+    let base =
+        base.filter(|base: &Config| base.tag == named || base.entry.revision.to_string() == named);
+    if let Some(base) = base {
+        text.push_str(&format!("\n\n{}", diff(&base.source, &running.source)));
+    }
+    text.push_str("\nNothing was done. Repeat your change in the file of `leasehold config show`");
+    Ok(text)
+}
+
+fn history(arguments: &HistoryArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    if let Some(number) = arguments.revision {
+        let get = |number: u64| api.get::<Config>(&format!("/v1/config?revision={number}"));
+        let after = get(number)?;
+        let before = match number {
+            0 | 1 => String::new(),
+            _ => get(number - 1)?.source,
+        };
+        print!("{}", ops_config::revision_heading(&after.tag, &origin(&after.entry)));
+        print!("{}", diff(&before, &after.source));
+        return Ok(());
+    }
+    let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
+    let mut path = "/v1/config/history".to_owned();
+    loop {
+        let page: ConfigHistory = api.get(&path)?;
+        listing.page(&page.items)?;
+        let Some(next) = page.next else { break };
+        path = format!("/v1/config/history?after={next}");
+    }
+    listing.finish()?;
+    Ok(())
+}
+
+fn rollback(arguments: &RollbackArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let (number, change) = (arguments.revision, &arguments.change);
+    let running: Config = api.get("/v1/config")?;
+    let earlier: Config = api.get(&format!("/v1/config?revision={number}"))?;
+    let difference = difference(&running, &earlier.source);
+    let body = ConfigRollback { revision: number, message: change.message.clone() };
+    let api = api.replacing(&running.tag);
+    let path = "/v1/config/rollback?dry_run=true";
+    let ConfigOutcome { effect, .. } = api.post(path, &body)?;
+    let effect = describe_effect(&effect);
+    let said = format!("{difference}\nRevision {number} comes into force again. {effect}");
+    confirm(change.yes, &said)?;
+    let outcome: ConfigOutcome = api.post("/v1/config/rollback", &body)?;
+    println!("revision {number}: in force as revision {}", outcome.revision);
+    Ok(())
+}
+
+/// Returns the difference between the configuration in force and a text. Secrets are not compared.
+fn difference(running: &Config, text: &str) -> String {
+    diff(&running.source, &ops_config::without_secrets(ops_config::split_heading(text).1))
+}
+
+fn origin(entry: &ConfigRevisionEntry) -> ConfigChange {
+    let ConfigRevisionEntry { changed, caller, message, .. } = entry.clone();
+    ConfigChange { caller, at_seconds: changed, message }
+}
+
+/// Returns files that members accept, as one text and as settings. Prints their warnings.
+fn checked(paths: &[PathBuf]) -> Result<(String, Settings)> {
+    let files = ConfigFiles::read(paths)?;
+    let name = display(paths);
+    // The member knows the hidden secrets.
+    let secret = |_: &str| Some(format!("\"{}=\"", "A".repeat(43)));
+    let filled = ops_config::fill_hidden(&files.with_paths(), secret);
+    let (settings, warnings) = ops_config::network_with_warnings(&name, &filled)?;
+    for warning in warnings {
+        eprintln!("warning: {}:{warning}", warning.file.as_deref().unwrap_or(&name));
+    }
+    Ok((files.text(), settings))
+}
+
+fn display(paths: &[PathBuf]) -> String {
+    let paths: Vec<String> = paths.iter().map(|path| path.display().to_string()).collect();
+    paths.join(", ")
+}
+
+impl Row for ConfigRevisionEntry {
+    const COLUMNS: &'static [&'static str] = &["revision", "changed", "caller", "message"];
+
+    fn cells(&self) -> Vec<String> {
+        let changed = i64::try_from(self.changed).ok();
+        let changed = changed.and_then(|seconds| jiff::Timestamp::from_second(seconds).ok());
+        let changed = changed.map(|changed| changed.to_string()).unwrap_or_default();
+        vec![self.revision.to_string(), changed, self.caller.clone(), self.message.clone()]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_files_that_a_member_names_are_opened() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let path = |name: &str| folder.path().join(name);
+        let issued = rcgen::generate_simple_self_signed(vec!["dhcp-a".to_owned()]);
+        let issued = issued.expect("a key can be drawn");
+        std::fs::write(path("good.pem"), issued.cert.pem()).expect("it is writable");
+        std::fs::write(path("good.key"), issued.signing_key.serialize_pem())
+            .expect("it is writable");
+        let check = |certificate: &str, key: &str, expected: Option<&str>| {
+            let text = format!(
+                "[member]\nid = 1\ndata_dir = \"data\"\nrole = \"witness\"\n\
+                 [peer]\nlisten = \"127.0.0.1:1\"\n\
+                 [admin.tls]\ncertificate = \"{certificate}\"\nkey = \"{key}\"\n"
+            );
+            let file = path("member.toml").display().to_string();
+            let config = ops_config::member(&file, &text).expect("the text is good");
+            let found = check_named_files(&config).err().map(|error| error.to_string());
+            assert_eq!(found.is_some(), expected.is_some(), "{found:?}");
+            let (found, expected) = (found.unwrap_or_default(), expected.unwrap_or_default());
+            assert!(found.contains(expected), "{found}");
+        };
+        check("good.pem", "good.key", None);
+        check("gone.pem", "good.key", Some("gone.pem; check `admin.tls.certificate`"));
+        check("good.pem", "good.pem", Some("`admin.tls.key`"));
+    }
+}

@@ -1,0 +1,20 @@
+//! `leasehold console`: signs a browser in.
+
+use crate::client::{AdminClient, AdminTarget};
+use anyhow::Result;
+use clap::Args;
+use ops_api::sign_in::SignInLink;
+
+#[derive(Debug, Args)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let SignInLink { secret, seconds } = api.post("/sign-in/link", &serde_json::json!({}))?;
+    println!("{}/#link?secret={secret}", api.base());
+    eprintln!("Open this link in a browser within {seconds} s. It signs in once.");
+    Ok(())
+}

@@ -1,0 +1,392 @@
+//! `leasehold host`: the clients that the operator knows.
+
+mod file;
+mod history;
+
+use super::lease::file::FileFormat;
+use crate::client::{AdminClient, AdminTarget, escape};
+use crate::terminal::output::{Listing, Output, Row};
+use crate::terminal::progress::{CommandProgress, CountedReader};
+use anyhow::{Context, Result, bail};
+use clap::{Args, Subcommand};
+use history::{HistoryArguments, RollbackArguments};
+use ops_api::hosts::{CHANGES_LEN_MAX, HostOutcome, HostPage};
+use ops_config::HostEntry;
+use serde_json::Value;
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter};
+use std::path::PathBuf;
+
+/// Hosts requested with one call.
+const PAGE_LEN: usize = 5000;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Add a host
+    Add(ChangeArguments),
+    /// Change a host. Other values stay, and `""` removes a value
+    Set(ChangeArguments),
+    /// Show a host as JSON
+    Show(ShowArguments),
+    /// List hosts
+    List(ListArguments),
+    /// Remove a host. Its client keeps its lease
+    Remove(NameArguments),
+    /// List the changes of a host, with their authors and times
+    History(HistoryArguments),
+    /// Restore an earlier revision of a host
+    Rollback(RollbackArguments),
+    /// Add the hosts of a file. A file that is imported again changes nothing
+    Import(ImportArguments),
+    /// Print all hosts as a file for `host import`
+    Export(ExportArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NameArguments {
+    /// The name of the host
+    name: String,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// The name of the host
+    name: String,
+    /// Show this revision of `host history`. Default: the host as it is now
+    #[arg(long, value_name = "NUMBER")]
+    revision: Option<u64>,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ChangeArguments {
+    /// The name of the host
+    name: String,
+    #[command(flatten)]
+    keys: KeyArguments,
+    /// The name of its VPN in network.toml
+    #[arg(long)]
+    vpn: Option<String>,
+    /// The subnet on whose link the host counts, such as 10.20.0.0/16. Default: everywhere
+    #[arg(long, value_name = "PREFIX")]
+    subnet: Option<String>,
+    /// An address that is reserved for the host; several are allowed, one in each subnet
+    #[arg(long, value_name = "ADDRESS")]
+    address: Vec<String>,
+    /// Option 12, and the name in DNS
+    #[arg(long, value_name = "NAME")]
+    hostname: Option<String>,
+    /// The boot file
+    #[arg(long, value_name = "FILE")]
+    boot_file: Option<String>,
+    /// The address of the boot server
+    #[arg(long, value_name = "ADDRESS")]
+    next_server: Option<String>,
+    /// An option with the name and value of network.toml, such as domain-name=example.net or
+    /// routers=["10.0.0.1"]; several are allowed
+    #[arg(long = "option", value_name = "NAME=VALUE")]
+    options: Vec<String>,
+    /// A class that the host is in; several are allowed
+    #[arg(long = "class", value_name = "NAME")]
+    classes: Vec<String>,
+    /// Whether the host is refused an address
+    #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
+    blocked: Option<bool>,
+    /// A text for people
+    #[arg(long, value_name = "TEXT")]
+    note: Option<String>,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+/// The keys of a host. Each may be given several times.
+#[derive(Debug, Default, Args)]
+pub(crate) struct KeyArguments {
+    /// Hardware address
+    #[arg(long, value_name = "ADDRESS")]
+    mac: Vec<String>,
+    /// Client identifier in hexadecimal
+    #[arg(long, value_name = "HEX")]
+    client_id: Vec<String>,
+    /// Agent Circuit ID: text, or hexadecimal after 0x
+    #[arg(long, value_name = "ID")]
+    circuit_id: Vec<String>,
+    /// Agent Remote ID: text, or hexadecimal after 0x
+    #[arg(long, value_name = "ID")]
+    remote_id: Vec<String>,
+    /// Subscriber-ID: text, or hexadecimal after 0x
+    #[arg(long, value_name = "ID")]
+    subscriber_id: Vec<String>,
+    /// Relay Agent Identifier: text, or hexadecimal after 0x
+    #[arg(long, value_name = "ID")]
+    relay_id: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    #[command(flatten)]
+    keys: KeyArguments,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ImportArguments {
+    /// JSON lines, or CSV if its name ends with .csv
+    file: PathBuf,
+    /// Replace hosts that exist and differ
+    #[arg(long)]
+    replace: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportArguments {
+    /// The form of the file
+    #[arg(long, value_enum, default_value_t)]
+    format: FileFormat,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Add(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let mut entry = HostEntry { name: arguments.name.clone(), ..HostEntry::default() };
+            arguments.change(&mut entry)?;
+            let HostOutcome { changed } = api.post("/v1/hosts", &[entry])?;
+            println!("{}: {}", arguments.name, if changed > 0 { "added" } else { "unchanged" });
+        }
+        Command::Set(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let path = path_of(&arguments.name);
+            let mut entry: HostEntry = api.get(&path)?;
+            arguments.change(&mut entry)?;
+            let HostOutcome { changed } = api.put(&path, &entry)?;
+            println!("{}: {}", arguments.name, if changed > 0 { "changed" } else { "unchanged" });
+        }
+        Command::Show(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let revision = arguments.revision.map(|number| format!("?revision={number}"));
+            let path = path_of(&arguments.name) + &revision.unwrap_or_default();
+            let entry: HostEntry = api.get(&path)?;
+            println!("{}", serde_json::to_string_pretty(&entry)?);
+        }
+        Command::Remove(arguments) => {
+            AdminClient::new(&arguments.target)?.delete(&path_of(&arguments.name))?;
+            println!("{}: removed", arguments.name);
+        }
+        Command::List(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let out = BufWriter::new(io::stdout().lock());
+            let mut listing = Listing::new(out, arguments.output.output);
+            pages(&api, &arguments.keys.query(), |page| Ok(listing.page(&page.items)?))?;
+            listing.finish()?;
+        }
+        Command::History(arguments) => history::history(&arguments)?,
+        Command::Rollback(arguments) => history::rollback(&arguments)?,
+        Command::Import(arguments) => import(&arguments)?,
+        Command::Export(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let out = BufWriter::new(io::stdout().lock());
+            let mut file = file::Writer::new(out, arguments.format == FileFormat::Csv)?;
+            let mut progress = None;
+            pages(&api, "", |page| {
+                let new = || CommandProgress::count("exporting hosts", page.total);
+                progress.get_or_insert_with(new).add(page.items.len() as u64);
+                page.items.into_iter().try_for_each(|host| file.write(host))
+            })?;
+            file.finish()?;
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn path_of(name: &str) -> String {
+    format!("/v1/hosts/{}", escape(name))
+}
+
+fn pages(
+    api: &AdminClient,
+    query: &str,
+    mut each: impl FnMut(HostPage) -> Result<()>,
+) -> Result<()> {
+    let mut after = String::new();
+    loop {
+        let mut page: HostPage = api.get(&format!("/v1/hosts?limit={PAGE_LEN}{query}{after}"))?;
+        let next = page.next.take();
+        each(page)?;
+        match next {
+            Some(next) => after = format!("&after={}", escape(&next)),
+            None => return Ok(()),
+        }
+    }
+}
+
+fn import(arguments: &ImportArguments) -> Result<()> {
+    let path = arguments.file.display();
+    let file = File::open(&arguments.file).with_context(|| format!("cannot read {path}"))?;
+    let is_csv = arguments.file.extension().is_some_and(|extension| extension == "csv");
+    let progress = CommandProgress::bytes("importing hosts", Some(file.metadata()?.len()));
+    let file = BufReader::new(CountedReader::new(file, progress));
+    let api = AdminClient::new(&arguments.target)?;
+    let target = format!("/v1/hosts?replace={}", arguments.replace);
+    let (mut read, mut changed) = (0u64, 0u64);
+    let mut waiting: Vec<HostEntry> = Vec::new();
+    let mut first_line = 0;
+    let mut send = |waiting: &mut Vec<HostEntry>, first_line: u64| -> Result<()> {
+        let outcome: HostOutcome = api.post(&target, waiting).with_context(|| {
+            format!(
+                "{path}: none of the hosts from line {first_line} on was imported, those before \
+                 were; correct the file and import it again"
+            )
+        })?;
+        changed += outcome.changed;
+        waiting.clear();
+        Ok(())
+    };
+    for entry in file::read(file, is_csv).with_context(|| path.to_string())? {
+        let (line, entry) = entry.with_context(|| path.to_string())?;
+        if waiting.is_empty() {
+            first_line = line;
+        }
+        waiting.push(entry);
+        read += 1;
+        if waiting.len() == CHANGES_LEN_MAX {
+            send(&mut waiting, first_line)?;
+        }
+    }
+    if !waiting.is_empty() {
+        send(&mut waiting, first_line)?;
+    }
+    println!("{read} hosts read, {changed} added or changed");
+    Ok(())
+}
+
+impl KeyArguments {
+    fn lists(&self) -> [(&'static str, &Vec<String>); 6] {
+        [
+            ("mac", &self.mac),
+            ("client-id", &self.client_id),
+            ("circuit-id", &self.circuit_id),
+            ("remote-id", &self.remote_id),
+            ("subscriber-id", &self.subscriber_id),
+            ("relay-id", &self.relay_id),
+        ]
+    }
+
+    fn query(&self) -> String {
+        let lists = self.lists().into_iter();
+        let given = lists.flat_map(|(name, list)| list.iter().map(move |text| (name, text)));
+        given.map(|(name, text)| format!("&{name}={}", escape(text))).collect()
+    }
+}
+
+impl ChangeArguments {
+    /// Changes the fields of a host that are set in the arguments.
+    fn change(&self, entry: &mut HostEntry) -> Result<()> {
+        let KeyArguments { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id } =
+            &self.keys;
+        for (given, list) in [
+            (mac, &mut entry.mac),
+            (client_id, &mut entry.client_id),
+            (circuit_id, &mut entry.circuit_id),
+            (remote_id, &mut entry.remote_id),
+            (subscriber_id, &mut entry.subscriber_id),
+            (relay_id, &mut entry.relay_id),
+            (&self.address, &mut entry.address),
+            (&self.classes, &mut entry.classes),
+        ] {
+            // An empty text removes all values.
+            if !given.is_empty() {
+                *list = given.iter().filter(|text| !text.is_empty()).cloned().collect();
+            }
+        }
+        for (given, text) in [
+            (&self.vpn, &mut entry.vpn),
+            (&self.subnet, &mut entry.subnet),
+            (&self.hostname, &mut entry.hostname),
+            (&self.boot_file, &mut entry.boot.file),
+            (&self.next_server, &mut entry.boot.next_server),
+            (&self.note, &mut entry.note),
+        ] {
+            // An empty text removes the value.
+            if let Some(given) = given {
+                *text = Some(given.clone()).filter(|given| !given.is_empty());
+            }
+        }
+        for option in &self.options {
+            let Some((name, value)) = option.split_once('=') else {
+                bail!(
+                    "--option: `{option}` has no value; write for example domain-name=example.net"
+                );
+            };
+            if value.is_empty() {
+                entry.options.remove(name);
+                continue;
+            }
+            // A list, a number or a boolean is JSON. Anything else is text.
+            let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
+            entry.options.insert(name.to_owned(), value);
+        }
+        entry.blocked = self.blocked.unwrap_or(entry.blocked);
+        Ok(())
+    }
+}
+
+impl Row for HostEntry {
+    const COLUMNS: &'static [&'static str] = &[
+        "name",
+        "vpn",
+        "subnet",
+        "mac",
+        "client_id",
+        "circuit_id",
+        "remote_id",
+        "address",
+        "hostname",
+        "file",
+        "classes",
+        "blocked",
+        "note",
+    ];
+    const RARE: &'static [&'static str] = &[
+        "vpn",
+        "subnet",
+        "client_id",
+        "circuit_id",
+        "remote_id",
+        "address",
+        "hostname",
+        "file",
+        "classes",
+        "blocked",
+        "note",
+    ];
+
+    fn cells(&self) -> Vec<String> {
+        let or_empty = |text: &Option<String>| text.clone().unwrap_or_default();
+        vec![
+            self.name.clone(),
+            or_empty(&self.vpn),
+            or_empty(&self.subnet),
+            self.mac.join(" "),
+            self.client_id.join(" "),
+            self.circuit_id.join(" "),
+            self.remote_id.join(" "),
+            self.address.join(" "),
+            or_empty(&self.hostname),
+            or_empty(&self.boot.file),
+            self.classes.join(" "),
+            if self.blocked { "yes" } else { "" }.to_owned(),
+            or_empty(&self.note),
+        ]
+    }
+}

@@ -1,0 +1,163 @@
+//! `leasehold lease import` and `export`: leases as a file.
+
+use crate::client::{AdminClient, AdminTarget, escape};
+use crate::terminal::progress::{CommandProgress, CountedReader};
+use anyhow::{Context, Result};
+use clap::{Args, ValueEnum};
+use ops_api::hosts::CHANGES_LEN_MAX as LEN_MAX;
+use ops_api::leases::{Lease, LeaseImport, LeasePage, LeaseRecord};
+use ops_api::subnets::{Pool, SubnetPage};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use std::path::PathBuf;
+
+/// Leases requested with one call.
+const PAGE_LEN: usize = 5000;
+/// The most leases that are named when they are left out.
+const NAMED_LEN_MAX: usize = 20;
+
+/// The states of the leases in a file.
+const STATES: [&str; 2] = ["active", "declined"];
+
+#[derive(Debug, Args)]
+pub(crate) struct ImportArguments {
+    /// JSON lines, or CSV if its name ends with .csv
+    file: PathBuf,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+/// The form of a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub(crate) enum FileFormat {
+    /// A JSON object on each line.
+    #[default]
+    Jsonl,
+    /// Comma-separated values with a heading.
+    Csv,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportArguments {
+    /// The form of the file
+    #[arg(long, value_enum, default_value_t)]
+    format: FileFormat,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
+    let path = arguments.file.display();
+    let file = File::open(&arguments.file).with_context(|| format!("cannot read {path}"))?;
+    let progress = CommandProgress::bytes("importing leases", Some(file.metadata()?.len()));
+    let file = BufReader::new(CountedReader::new(file, progress));
+    let is_csv = arguments.file.extension().is_some_and(|extension| extension == "csv");
+    let api = AdminClient::new(&arguments.target)?;
+    let (mut waiting, mut first_line, mut read) = (Vec::new(), 1, 0);
+    let (mut imported, mut left_out) = (0, Vec::new());
+    let mut send = |waiting: &mut Vec<LeaseRecord>, first_line: usize| -> Result<()> {
+        let outcome: LeaseImport = api.post("/v1/leases", waiting).with_context(|| {
+            format!("{path}: the leases from line {first_line} on are not imported")
+        })?;
+        imported += outcome.imported;
+        left_out.extend(outcome.left_out);
+        waiting.clear();
+        Ok(())
+    };
+    let records: Box<dyn Iterator<Item = Result<Option<LeaseRecord>>>> = match is_csv {
+        true => {
+            let table = csv::Reader::from_reader(file);
+            Box::new(
+                table
+                    .into_deserialize()
+                    .map(|record| record.map(Some).context("the table is wrong")),
+            )
+        }
+        false => Box::new(file.lines().map(|line| {
+            let line = line?;
+            Ok((!line.trim().is_empty()).then(|| serde_json::from_str(&line)).transpose()?)
+        })),
+    };
+    for (line, record) in (1..).zip(records) {
+        let line = line + usize::from(is_csv);
+        let Some(record) = record.with_context(|| format!("{path}: line {line}"))? else {
+            continue;
+        };
+        if waiting.is_empty() {
+            first_line = line;
+        }
+        waiting.push(record);
+        read += 1;
+        if waiting.len() == LEN_MAX {
+            send(&mut waiting, first_line)?;
+        }
+    }
+    if !waiting.is_empty() {
+        send(&mut waiting, first_line)?;
+    }
+    for lease in left_out.iter().take(NAMED_LEN_MAX) {
+        let vpn = lease.vpn.as_ref().map_or(String::new(), |vpn| format!(" in VPN {vpn}"));
+        println!("left out {}{vpn}: {}", lease.ip, lease.reason);
+    }
+    if left_out.len() > NAMED_LEN_MAX {
+        println!("and {} others", left_out.len() - NAMED_LEN_MAX);
+    }
+    println!("{read} leases read, {imported} imported, {} left out", left_out.len());
+    Ok(())
+}
+
+pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let mut out = BufWriter::new(io::stdout().lock());
+    let mut table = csv::Writer::from_writer(Vec::new());
+    let mut progress = CommandProgress::count("exporting leases", lease_count(&api)?);
+    for state in STATES {
+        let mut after = String::new();
+        loop {
+            let query = format!("/v1/leases?state={state}&limit={PAGE_LEN}{after}");
+            let page: LeasePage = api.get(&query)?;
+            progress.add(page.items.len() as u64);
+            for record in page.items.into_iter().map(record) {
+                match arguments.format {
+                    FileFormat::Jsonl => {
+                        serde_json::to_writer(&mut out, &record)?;
+                        out.write_all(b"\n")?;
+                    }
+                    FileFormat::Csv => table.serialize(record)?,
+                }
+            }
+            match page.next {
+                Some(next) => after = format!("&after={}", escape(&next)),
+                None => break,
+            }
+        }
+    }
+    out.write_all(&table.into_inner().context("memory has no room")?)?;
+    Ok(out.flush()?)
+}
+
+/// Returns the number of leases in all pools. Reserved addresses outside of them are not counted.
+fn lease_count(api: &AdminClient) -> Result<u64> {
+    let page: SubnetPage = api.get("/v1/subnets")?;
+    let pools = page.items.iter().flat_map(|subnet| &subnet.pools);
+    let exported = |pool: &Pool| {
+        let states = pool.states.iter().filter(|(state, _)| STATES.contains(&&state[..]));
+        states.map(|(_, count)| count).sum::<u64>()
+    };
+    Ok(pools.map(exported).sum())
+}
+
+fn record(lease: Lease) -> LeaseRecord {
+    LeaseRecord {
+        ip: lease.ip,
+        vpn: lease.vpn,
+        mac: Some(lease.mac),
+        client_id: lease.client_id,
+        hostname: lease.hostname,
+        expires: lease.expires,
+        cltt: Some(lease.cltt),
+        giaddr: lease.giaddr,
+        relay_agent_information: lease.relay_agent_information,
+        state: Some(lease.state).filter(|state| state != "active"),
+    }
+}

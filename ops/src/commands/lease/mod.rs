@@ -1,0 +1,263 @@
+//! `leasehold lease`: lists, shows and releases leases.
+
+pub(crate) mod file;
+mod history;
+mod watch;
+
+use crate::client::{AdminClient, AdminTarget, escape};
+use crate::terminal::confirmation::confirm;
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use ops_api::conflicts::{Conflict, Conflicts};
+use ops_api::leases::{Lease, LeasePage};
+use ops_config::value::display_duration;
+use std::io;
+use std::net::Ipv4Addr;
+
+/// The number of leases in one call.
+const PAGE_LEN: usize = 5000;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// List the leases that match all given options
+    List(Box<ListArguments>),
+    /// Show one lease
+    Show(OneArguments),
+    /// Show the clients that an address had, or the addresses that a client had
+    History(Box<history::Arguments>),
+    /// Print events as they happen: leases that begin and end, hosts, members, the configuration
+    Watch(Box<watch::Arguments>),
+    /// List addresses that were promised to two clients, newest first
+    Conflicts(ConflictsArguments),
+    /// Import the leases of another DHCP server
+    Import(file::ImportArguments),
+    /// Print all leases as a file for `lease import`
+    Export(file::ExportArguments),
+    /// End a lease. Its address stays unused until all members know
+    Release(ReleaseArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// Only addresses of this VPN ("" is the global one). Default: all VPNs
+    #[arg(long, value_name = "NAME")]
+    vpn: Option<String>,
+    /// This address
+    #[arg(long)]
+    ip: Option<Ipv4Addr>,
+    /// This hardware address
+    #[arg(long)]
+    mac: Option<String>,
+    /// This client identifier
+    #[arg(long, value_name = "HEX")]
+    client_id: Option<String>,
+    /// With this circuit-id
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    circuit_id: Option<String>,
+    /// With this remote-id
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    remote_id: Option<String>,
+    /// With this subscriber-id
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    subscriber_id: Option<String>,
+    /// With this relay-id
+    #[arg(long, value_name = "TEXT|0xHEX")]
+    relay_id: Option<String>,
+    /// In this prefix
+    #[arg(long)]
+    subnet: Option<String>,
+    /// In this state: active, expired, released, declined, reset or free
+    #[arg(long)]
+    state: Option<String>,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct OneArguments {
+    /// The address
+    ip: Ipv4Addr,
+    /// The VPN of the address. Default: the global one
+    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    vpn: String,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ConflictsArguments {
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReleaseArguments {
+    /// The address
+    ip: Ipv4Addr,
+    /// The VPN of the address. Default: the global one
+    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    vpn: String,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::List(arguments) => list(&arguments),
+        Command::Show(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let lease: Lease = api.get(&path_of(arguments.ip, &arguments.vpn))?;
+            let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
+            listing.page(&[lease])?;
+            Ok(listing.finish()?)
+        }
+        Command::History(arguments) => history::run(&arguments),
+        Command::Watch(arguments) => watch::run(&arguments),
+        Command::Conflicts(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let found: Conflicts = api.get("/v1/conflicts")?;
+            let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
+            listing.page(&found.items)?;
+            Ok(listing.finish()?)
+        }
+        Command::Import(arguments) => file::import(&arguments),
+        Command::Export(arguments) => file::export(&arguments),
+        Command::Release(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let of = match arguments.vpn.is_empty() {
+                true => arguments.ip.to_string(),
+                false => format!("{} in VPN {}", arguments.ip, arguments.vpn),
+            };
+            confirm(
+                arguments.yes,
+                &format!(
+                    "The client of {of} gets no message. It uses the address until it renews."
+                ),
+            )?;
+            api.delete(&path_of(arguments.ip, &arguments.vpn))?;
+            println!("{of} is released");
+            Ok(())
+        }
+    }
+}
+
+fn path_of(ip: Ipv4Addr, vpn: &str) -> String {
+    format!("/v1/leases/{ip}?vpn={}", escape(vpn))
+}
+
+fn list(arguments: &ListArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let ip = arguments.ip.map(|ip| ip.to_string());
+    let mut query = format!("limit={PAGE_LEN}");
+    for (key, text) in [
+        ("vpn", &arguments.vpn),
+        ("ip", &ip),
+        ("mac", &arguments.mac),
+        ("client_id", &arguments.client_id),
+        ("circuit_id", &arguments.circuit_id),
+        ("remote_id", &arguments.remote_id),
+        ("subscriber_id", &arguments.subscriber_id),
+        ("relay_id", &arguments.relay_id),
+        ("subnet", &arguments.subnet),
+        ("state", &arguments.state),
+    ] {
+        if let Some(text) = text {
+            query.push_str(&format!("&{key}={}", escape(text)));
+        }
+    }
+    let out = io::BufWriter::new(io::stdout().lock());
+    let mut listing = Listing::new(out, arguments.output.output);
+    let mut after = String::new();
+    loop {
+        let page: LeasePage = api.get(&format!("/v1/leases?{query}{after}"))?;
+        listing.page(&page.items)?;
+        match page.next {
+            Some(next) => after = format!("&after={}", escape(&next)),
+            None => return Ok(listing.finish()?),
+        }
+    }
+}
+
+impl Row for Lease {
+    const COLUMNS: &'static [&'static str] = &[
+        "ip",
+        "vpn",
+        "state",
+        "mac",
+        "client_id",
+        "remaining",
+        "hostname",
+        "circuit_id",
+        "remote_id",
+        "giaddr",
+        "member",
+    ];
+    const RARE: &'static [&'static str] = &["vpn"];
+
+    fn cells(&self) -> Vec<String> {
+        let or_empty = |text: &Option<String>| text.clone().unwrap_or_default();
+        vec![
+            self.ip.to_string(),
+            or_empty(&self.vpn),
+            self.state.clone(),
+            self.mac.clone(),
+            or_empty(&self.client_id),
+            self.remaining.map_or("forever".to_owned(), display_duration),
+            or_empty(&self.hostname),
+            or_empty(&self.circuit_id),
+            or_empty(&self.remote_id),
+            self.giaddr.map(|giaddr| giaddr.to_string()).unwrap_or_default(),
+            self.member.to_string(),
+        ]
+    }
+}
+
+impl Row for Conflict {
+    const COLUMNS: &'static [&'static str] = &[
+        "ip",
+        "vpn",
+        "found",
+        "member",
+        "session",
+        "mac",
+        "client_id",
+        "expires",
+        "stands_for_mac",
+        "stands_for_client_id",
+        "standing_state",
+        "standing_expires",
+        "standing_member",
+    ];
+    const RARE: &'static [&'static str] = &["vpn"];
+
+    fn cells(&self) -> Vec<String> {
+        let or_empty = |text: &Option<String>| text.clone().unwrap_or_default();
+        let end = |end: Option<u64>| end.map_or("never".to_owned(), |end| end.to_string());
+        let standing = self.standing.as_ref();
+        vec![
+            self.ip.to_string(),
+            or_empty(&self.vpn),
+            self.found.to_string(),
+            self.member.to_string(),
+            self.session.to_string(),
+            self.mac.clone(),
+            or_empty(&self.client_id),
+            end(self.expires),
+            standing.map(|s| s.mac.clone()).unwrap_or_default(),
+            standing.map(|s| or_empty(&s.client_id)).unwrap_or_default(),
+            standing.map(|s| s.state.clone()).unwrap_or_default(),
+            standing.map(|s| end(s.expires)).unwrap_or_default(),
+            standing.map(|s| s.member.to_string()).unwrap_or_default(),
+        ]
+    }
+}

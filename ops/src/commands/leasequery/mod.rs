@@ -1,0 +1,223 @@
+//! `leasehold leasequery`: queries one or several servers, reconciles the answers and prints them.
+//!
+//! It has one more exit status: 3 if all servers have answered and none has data.
+
+mod arguments;
+
+pub(crate) use arguments::Arguments;
+
+use crate::terminal::output::{Listing, Row};
+use crate::terminal::progress::CommandProgress;
+use anyhow::{Context, Result};
+use ops_daemon::error::chain;
+use server_requestor::{
+    Collected, ConnectionNotice, Plan, PrintedRecord, Query, QueryEvent, QueryKey, QueryMode,
+    QueryOutcome, Reconciler, RecordEffect, ServerIndex, ServerReport, collect, follow,
+};
+use std::io;
+use std::process::ExitCode;
+
+/// All servers have answered, and none has data.
+const NOBODY_KNOWS: u8 = 3;
+
+pub(crate) fn run(arguments: Arguments) -> Result<ExitCode> {
+    let plan = arguments::plan(&arguments)?;
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .enable_all()
+        .build()
+        .context("no threads can be started")?;
+    match plan.mode {
+        QueryMode::Active => runtime.block_on(show_changes(&plan, &arguments)),
+        QueryMode::Udp | QueryMode::Bulk => {
+            let mut progress = CommandProgress::unknown_count("receiving leases");
+            let see = |event: &QueryEvent| show_event(&plan, &mut progress, event);
+            let collected = runtime.block_on(collect(&plan, see))?;
+            drop(progress);
+            // This comes after the queries. Before, a server that closes a connection would end the
+            // command, too.
+            super::end_with_closed_pipe();
+            show(&plan, &collected, &arguments)
+        }
+    }
+}
+
+fn show_event(plan: &Plan, progress: &mut CommandProgress, event: &QueryEvent) {
+    match event {
+        QueryEvent::Records(records) => progress.add(records.len() as u64),
+        QueryEvent::Notice(server, ConnectionNotice::Retrying { error, wait }) => {
+            let server = plan.servers[usize::from(server.0)];
+            let (error, wait) = (chain(error), wait.as_secs_f32());
+            progress.print(&format!("leasehold: {error}; next query to {server} in {wait:.1} s"));
+        }
+        QueryEvent::Notice(..) => {}
+    }
+}
+
+impl Row for PrintedRecord {
+    const COLUMNS: &'static [&'static str] = PrintedRecord::COLUMNS;
+
+    fn cells(&self) -> Vec<String> {
+        PrintedRecord::cells(self)
+    }
+}
+
+/// The number of lines that are printed together.
+const PAGE_LEN: usize = 5000;
+
+fn show(plan: &Plan, collected: &Collected, arguments: &Arguments) -> Result<ExitCode> {
+    let out = io::BufWriter::new(io::stdout().lock());
+    let mut listing = Listing::new(out, arguments.output.output);
+    let lines = collected.known.iter().flat_map(|known| {
+        let losers =
+            known.losers().iter().map(|loser| PrintedRecord::from_loser(loser, &plan.servers));
+        std::iter::once(PrintedRecord::from_best(known, &plan.servers)).chain(losers)
+    });
+    let mut page = Vec::new();
+    for line in lines {
+        page.push(line);
+        if page.len() == PAGE_LEN {
+            listing.page(&page)?;
+            page.clear();
+        }
+    }
+    listing.page(&page)?;
+    listing.finish()?;
+    let disputed = collected.known.iter().filter(|known| known.is_disputed()).count();
+    if disputed > 0 {
+        let hint = if arguments.show_all { "" } else { "; --show-all shows all answers" };
+        eprintln!(
+            "leasehold: servers differ about {disputed} addresses, the newest answer is shown{hint}"
+        );
+    }
+    Ok(verdict(&plan.queries, &collected.reports, collected.known.len()))
+}
+
+/// Returns the exit status, and prints the errors.
+fn verdict(queries: &[Query], reports: &[ServerReport], known_len: usize) -> ExitCode {
+    let mut known_without_lease = false;
+    for report in reports {
+        if let Some(error) = &report.error {
+            eprintln!("leasehold: {}", chain(error));
+        }
+        if report.ignored_count > 0 {
+            eprintln!(
+                "leasehold: {} sent {} records about other addresses or clients; they are ignored",
+                report.server, report.ignored_count
+            );
+        }
+        for (query, outcome) in queries.iter().zip(&report.outcomes) {
+            if let Some(explanation) = outcome.as_ref().and_then(|it| explain(query, it)) {
+                eprintln!("leasehold: {} {explanation}", report.server);
+            }
+            known_without_lease |= *outcome == Some(QueryOutcome::NothingLeased);
+        }
+    }
+    let complete_len = reports.iter().filter(|report| report.is_complete()).count();
+    match (complete_len, known_len > 0 || known_without_lease) {
+        (0, _) => ExitCode::FAILURE,
+        (_, true) => ExitCode::SUCCESS,
+        // The other servers may have data.
+        (some, false) if some < reports.len() => ExitCode::FAILURE,
+        (_, false) => {
+            eprintln!("leasehold: no server has data");
+            ExitCode::from(NOBODY_KNOWS)
+        }
+    }
+}
+
+/// Returns the meaning of an answer that has more than records. The server's name precedes it.
+fn explain(query: &Query, outcome: &QueryOutcome) -> Option<String> {
+    Some(match (outcome, &query.key) {
+        (QueryOutcome::Complete, _) => return None,
+        (QueryOutcome::Refused(status), _) => format!("refuses: {status}"),
+        (QueryOutcome::NothingLeased, _) => "has this client or address, but no lease".to_owned(),
+        (QueryOutcome::Shortened, _) => {
+            "may have more addresses of this client; only leasequery over TCP lists all".to_owned()
+        }
+        (QueryOutcome::Unknown, QueryKey::Address(address)) => {
+            format!("has no data about {address}; it may not be in its configuration")
+        }
+        (QueryOutcome::Unknown, _) => "has no lease for this query".to_owned(),
+    })
+}
+
+/// Prints changes until the process is interrupted, or every server has failed permanently.
+async fn show_changes(plan: &Plan, arguments: &Arguments) -> Result<ExitCode> {
+    let mut listing = Listing::new(Prompt(io::stdout()), arguments.output.output);
+    let mut known = Reconciler::new(false);
+    let mut written = Ok(());
+    let following = follow(plan, |event| match event {
+        QueryEvent::Notice(server, notice) => print_notice(plan, server, &notice),
+        QueryEvent::Records(records) => {
+            let lines: Vec<PrintedRecord> = records
+                .into_iter()
+                .filter_map(|record| {
+                    let address = record.address;
+                    let changed =
+                        matches!(known.add(record), RecordEffect::First | RecordEffect::Better(_));
+                    let now = known.get(address).filter(|_| changed)?;
+                    Some(PrintedRecord::from_best(now, &plan.servers))
+                })
+                .collect();
+            if !lines.is_empty() && written.is_ok() {
+                written = listing.page(&lines);
+            }
+            if written.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::BrokenPipe) {
+                // The pipe was closed, as in `… | head`.
+                std::process::exit(0);
+            }
+        }
+    });
+    let reports = tokio::select! {
+        reports = following => reports?,
+        _ = tokio::signal::ctrl_c() => Vec::new(),
+    };
+    written?;
+    listing.finish()?;
+    match reports.is_empty() {
+        true => Ok(ExitCode::SUCCESS),
+        false => Ok(verdict(&plan.queries, &reports, known.len())),
+    }
+}
+
+/// Writes immediately. A program that reads changes through a pipe needs them when they happen.
+struct Prompt<W>(W);
+
+impl<W: io::Write> io::Write for Prompt<W> {
+    fn write(&mut self, octets: &[u8]) -> io::Result<usize> {
+        let len = self.0.write(octets)?;
+        self.0.flush()?;
+        Ok(len)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.0.flush()
+    }
+}
+
+fn print_notice(plan: &Plan, server: ServerIndex, notice: &ConnectionNotice) {
+    let server = plan.servers[usize::from(server.0)];
+    match notice {
+        ConnectionNotice::Connected { secure: true } => {
+            eprintln!("leasehold: {server}: connected with TLS")
+        }
+        ConnectionNotice::Connected { secure: false } => {
+            eprintln!("leasehold: {server}: connected")
+        }
+        ConnectionNotice::Retrying { error, wait } => {
+            eprintln!("leasehold: {}; next attempt in {} s", chain(error), wait.as_secs());
+        }
+        ConnectionNotice::CaughtUp => eprintln!("leasehold: {server}: caught up"),
+        ConnectionNotice::Gap { .. } => eprintln!("leasehold: {server}: requests missing changes"),
+        ConnectionNotice::GapFilled => eprintln!(
+            "leasehold: {server}: missing changes have \
+                                                  arrived"
+        ),
+        ConnectionNotice::GapLeft { error } => {
+            eprintln!("leasehold: missing changes could not be read: {}", chain(error));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,229 @@
+//! The commands. Each has its own file.
+//!
+//! Exit status: 0 done, 1 refused or failed, 2 wrong usage (from clap). `leasequery` also has 3: no
+//! server has data.
+
+mod cluster;
+mod config;
+mod console;
+mod demo;
+mod dns;
+mod host;
+mod import;
+mod lease;
+mod leasequery;
+mod serve;
+mod setup;
+mod support;
+mod token;
+mod why;
+
+use anyhow::Context;
+use clap::{CommandFactory, Parser, Subcommand};
+use clap_complete::Shell;
+use ops_daemon::error::chain;
+use rustix::fs::Mode;
+use signal_hook::consts::SIGPIPE;
+use std::io;
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+/// A highly available DHCPv4 server.
+#[derive(Debug, Parser)]
+#[command(name = "leasehold", version, about, arg_required_else_help = true)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Make this machine a DHCP server for the clients on one of its links
+    Setup(setup::Arguments),
+    /// Run one member
+    Serve(serve::Arguments),
+    /// Run a pair and a witness on loopback and send clients through them
+    Demo(demo::Arguments),
+    /// Show and change the members
+    #[command(subcommand)]
+    Cluster(cluster::Command),
+    /// Check, compare, apply and show network.toml
+    #[command(subcommand)]
+    Config(config::Command),
+    /// Show and change the clients that you know
+    #[command(subcommand)]
+    Host(Box<host::Command>),
+    /// Show and end leases
+    #[command(subcommand)]
+    Lease(lease::Command),
+    /// Show why a client has no address: its newest messages, and what each server did about them
+    Why(Box<why::Arguments>),
+    /// Show the names of clients in DNS
+    #[command(subcommand)]
+    Dns(dns::Command),
+    /// Print a link that signs a browser in to the console
+    Console(console::Arguments),
+    /// Make, list and remove tokens of the admin API
+    #[command(subcommand)]
+    Token(token::Command),
+    /// Convert the configuration and leases of another DHCP server
+    #[command(subcommand)]
+    Import(import::Command),
+    /// Query DHCP servers for leases, and show the newest answers
+    Leasequery(Box<leasequery::Arguments>),
+    /// Write an archive for a bug report, without secrets
+    Support(support::Arguments),
+    /// Print the script with which a shell completes the words of this command
+    Completions {
+        /// The shell
+        shell: Shell,
+    },
+    /// Write the manual pages into a folder
+    Man {
+        /// The folder
+        folder: PathBuf,
+    },
+}
+
+/// Runs the command in the arguments of this process.
+pub fn run() -> ExitCode {
+    // The files of this program may have secrets. Other users must not read them, whatever the
+    // umask was.
+    rustix::process::umask(Mode::RWXG | Mode::RWXO);
+    // If a provider is installed already, it is the same one.
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+    let command = Cli::parse().command;
+    if !matches!(command, Command::Serve(_) | Command::Demo(_) | Command::Leasequery(_)) {
+        end_with_closed_pipe();
+    }
+    let done = match command {
+        Command::Setup(arguments) => setup::run(&arguments),
+        Command::Serve(arguments) => serve::run(arguments),
+        Command::Demo(arguments) => demo::run(arguments),
+        Command::Cluster(command) => {
+            // Backups depend on the version.
+            ops_daemon::serve::set_test_version();
+            cluster::run(command)
+        }
+        Command::Config(command) => config::run(command),
+        Command::Host(command) => host::run(*command),
+        Command::Lease(command) => lease::run(command),
+        Command::Why(arguments) => why::run(&arguments),
+        Command::Dns(command) => dns::run(command),
+        Command::Console(arguments) => console::run(&arguments),
+        Command::Token(command) => token::run(command),
+        Command::Import(command) => import::run(command),
+        Command::Leasequery(arguments) => {
+            return leasequery::run(*arguments).unwrap_or_else(|error| failed(&error));
+        }
+        Command::Support(arguments) => support::run(&arguments),
+        Command::Completions { shell } => {
+            clap_complete::generate(shell, &mut Cli::command(), "leasehold", &mut io::stdout());
+            Ok(())
+        }
+        Command::Man { folder } => clap_mangen::generate_to(Cli::command(), &folder)
+            .with_context(|| format!("cannot write to {}", folder.display())),
+    };
+    match done {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => failed(&error),
+    }
+}
+
+/// Ends the process without an error if its output pipe is closed, as in `… | head`.
+fn end_with_closed_pipe() {
+    let always = Arc::new(AtomicBool::new(true));
+    // If this fails, a closed pipe is an error of the command that writes there.
+    let _ = signal_hook::flag::register_conditional_shutdown(SIGPIPE, 0, always);
+}
+
+fn failed(error: &anyhow::Error) -> ExitCode {
+    // One line for each cause would hide which of them belong together.
+    eprintln!("leasehold: {}", chain(error.as_ref()));
+    ExitCode::FAILURE
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::error::ErrorKind;
+
+    #[test]
+    fn the_definition_of_the_arguments_is_sound() {
+        Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn commands_are_parsed_as_the_manual_writes_them() {
+        let check = |line: &str, expected: Result<(), ErrorKind>| {
+            let words = std::iter::once("leasehold").chain(line.split(' '));
+            let found = Cli::try_parse_from(words).map(|_| ()).map_err(|error| error.kind());
+            assert_eq!(found, expected, "{line}");
+        };
+        check("setup eth1 --yes", Ok(()));
+        check("setup --join dhcp-a --id 3 --witness", Ok(()));
+        check("setup --join dhcp-a", Err(ErrorKind::MissingRequiredArgument));
+        check("setup --witness", Err(ErrorKind::MissingRequiredArgument));
+        check("completions bash", Ok(()));
+        check("man folder", Ok(()));
+        check("serve --config member.toml", Ok(()));
+        check("console --admin https://dhcp-a:6780 --token-file anna", Ok(()));
+        check("serve", Err(ErrorKind::MissingRequiredArgument));
+        check("demo --exit-after 20s --clients 50 --kill-leader", Ok(()));
+        check("demo --exit-after soon", Err(ErrorKind::ValueValidation));
+        check("cluster init --admin http://127.0.0.1:6780", Ok(()));
+        check("cluster join --peer 127.0.0.1:6747", Ok(()));
+        check("cluster join", Err(ErrorKind::MissingRequiredArgument));
+        check("cluster status --output json", Ok(()));
+        check("cluster status --output xml", Err(ErrorKind::InvalidValue));
+        check("cluster partner-down --yes", Ok(()));
+        check("cluster partner-down --check", Ok(()));
+        check("cluster address 2 192.0.2.2:6747", Ok(()));
+        check("cluster address 2", Err(ErrorKind::MissingRequiredArgument));
+        check("cluster certificates --output json", Ok(()));
+        check("why --mac 0016.3e00.0007 --output csv", Ok(()));
+        check("why", Err(ErrorKind::MissingRequiredArgument));
+        check("why --mac 00163e000007 --ip 10.0.0.1", Err(ErrorKind::ArgumentConflict));
+        check("cluster certificates --authority", Ok(()));
+        check("cluster remove 3 --yes", Ok(()));
+        check("cluster replace 3 --check", Ok(()));
+        check("cluster status --watch", Ok(()));
+        check("support report.tar.gz", Ok(()));
+        check("cluster remove", Err(ErrorKind::MissingRequiredArgument));
+        check("cluster transfer --to 2", Ok(()));
+        check("cluster drain", Ok(()));
+        check("cluster drain 2 --wait 30s --yes", Ok(()));
+        check("cluster drain 2 --wait forever", Err(ErrorKind::ValueValidation));
+        check("cluster undrain 2", Ok(()));
+        check("lease conflicts --output csv", Ok(()));
+        check("cluster backup file", Ok(()));
+        check("cluster backup file --password-file p", Ok(()));
+        check("cluster backup file --no-password", Ok(()));
+        check(
+            "cluster backup file --no-password --password-file p",
+            Err(ErrorKind::ArgumentConflict),
+        );
+        check("cluster restore file --check", Ok(()));
+        check("cluster restore file --config member.toml --longest-lease 12h --yes", Ok(()));
+        check("cluster restore file", Err(ErrorKind::MissingRequiredArgument));
+        check("config check network.toml", Ok(()));
+        check("config diff network.toml --token-file t", Ok(()));
+        check("token new prometheus --role read --data /srv/leasehold", Ok(()));
+        check("config apply network.toml", Ok(()));
+        check("config show --secrets", Ok(()));
+        check("lease list --state active --remote-id x --output csv", Ok(()));
+        check("lease list --vpn red --ip 10.0.0.1", Ok(()));
+        check("lease show 10.0.0.1", Ok(()));
+        check("lease show 10.0.0.1 --vpn 0x00000500000001", Ok(()));
+        check("lease release 10.0.0.1 --vpn red --yes", Ok(()));
+        check("lease show ten", Err(ErrorKind::ValueValidation));
+        check("lease release 10.0.0.1 --yes", Ok(()));
+        check("dns list --pending --output csv", Ok(()));
+        check("import isc-dhcpd dhcpd.conf --leases a --leases b --into site", Ok(()));
+        check("import kea kea-dhcp4.conf kea-dhcp-ddns.conf --into site", Ok(()));
+        check("import kea --into site", Err(ErrorKind::MissingRequiredArgument));
+        check("lease burn", Err(ErrorKind::InvalidSubcommand));
+    }
+}

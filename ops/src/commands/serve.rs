@@ -1,0 +1,125 @@
+//! `leasehold serve`: one member.
+
+use anyhow::{Context, Result};
+use clap::Args;
+use ops_config::LogFormat;
+use ops_daemon::error::ServeError;
+use ops_daemon::metrics;
+use ops_daemon::process::{events, logging, panics, service_manager};
+use ops_daemon::serve::{self, Ended};
+use std::io::ErrorKind;
+use std::os::unix::process::CommandExt;
+use std::path::PathBuf;
+use std::time::Duration;
+use tokio::runtime::Runtime;
+use tokio::signal::unix::{SignalKind, signal};
+
+#[derive(Debug, Args)]
+pub(crate) struct Arguments {
+    /// member.toml
+    #[arg(long, value_name = "FILE")]
+    config: PathBuf,
+    /// Stop when standard input is closed, so that members do not outlive the program that started
+    /// them
+    #[arg(long, hide = true)]
+    stop_with_stdin: bool,
+}
+
+/// The timeout for tasks and databases that are still open after a member has stopped. The
+/// program that is trained runs destructors at its end, so all must be closed by then.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(if cfg!(instrumented) { 30 } else { 1 });
+
+/// Runs the member, and ends the process without the destructors that `exit` runs. Those of RocksDB
+/// wait for the disk, which may hang. They also abort the process if a thread still closes a
+/// database.
+pub(crate) fn run(arguments: Arguments) -> ! {
+    let status = match serve_member(arguments) {
+        Ok(()) => 0,
+        Err(error) => {
+            super::failed(&error);
+            1
+        }
+    };
+    // In the training of `make package`, one of those destructors writes the profile.
+    if cfg!(instrumented) {
+        std::process::exit(status)
+    }
+    signal_hook::low_level::exit(status)
+}
+
+fn serve_member(arguments: Arguments) -> Result<()> {
+    let file = arguments.config.display().to_string();
+    let text = std::fs::read_to_string(&arguments.config).map_err(|source| {
+        let path = arguments.config.clone();
+        match source.kind() {
+            ErrorKind::NotFound => ServeError::NoConfig { path },
+            _ => ServeError::Unreadable { key: "--config", path, source },
+        }
+    })?;
+    let config = ops_config::member(&file, &text)?;
+    logging::install(&config.log)?;
+    panics::install();
+    let json = config.log.format == LogFormat::Json;
+    let counted = metrics::install()?;
+    let member_runtime = runtime("member")?;
+    let admin_runtime = runtime("admin")?;
+    let runtimes = vec![member_runtime.handle().clone(), admin_runtime.handle().clone()];
+    service_manager::start_watchdog(runtimes, &config.data_dir)
+        .context("no threads can be started")?;
+    let served = member_runtime.block_on(async {
+        let mut terminate = signal(SignalKind::terminate()).context("no signals can be caught")?;
+        let mut interrupt = signal(SignalKind::interrupt()).context("no signals can be caught")?;
+        let stop_with_stdin = arguments.stop_with_stdin;
+        let stop = async move {
+            tokio::select! {
+                _ = terminate.recv() => {}
+                _ = interrupt.recv() => {}
+                () = stdin_closed(), if stop_with_stdin => {}
+            }
+        };
+        serve::serve(config, counted, admin_runtime.handle(), stop)
+            .await
+            .map_err(anyhow::Error::from)
+    });
+    // The tasks have the last references to the databases, and dropping these closes them.
+    member_runtime.shutdown_timeout(CLOSE_TIMEOUT);
+    admin_runtime.shutdown_timeout(CLOSE_TIMEOUT);
+    // In text format, the line that `run` prints has the same content.
+    if let Err(error) = &served
+        && json
+    {
+        tracing::error!(event = events::FAILED, cause = ops_daemon::error::chain(error.as_ref()));
+    }
+    match served? {
+        Ended::Stopped => Ok(()),
+        Ended::Again => start_again(),
+    }
+}
+
+/// Returns a runtime with one thread. Messages between members go through several tasks, and waking
+/// another thread for each would cost more than running them one after the other.
+fn runtime(name: &str) -> Result<Runtime> {
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let built = builder.worker_threads(1).thread_name(name).enable_all().build();
+    built.context("no threads can be started")
+}
+
+/// Replaces this process by the same program with the same arguments, so that all files and ports
+/// of the old run are closed.
+fn start_again() -> Result<()> {
+    // The new program needs descriptors before it can raise the limit itself.
+    ops_daemon::process::descriptors::reserve();
+    let program = std::env::current_exe().context("this program does not find itself")?;
+    let failed = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
+    Err(failed).context("the member cannot start itself again; start it by hand")
+}
+
+/// Waits until standard input is closed. The thread that reads it is abandoned at exit.
+async fn stdin_closed() {
+    let (closed, received) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || {
+        let _ = std::io::copy(&mut std::io::stdin().lock(), &mut std::io::sink());
+        let _ = closed.send(());
+    });
+    let _ = received.await;
+}

@@ -1,0 +1,492 @@
+//! `leasehold setup`: makes a new machine a DHCP server with one command.
+//!
+//! Each step first checks whether it is done already. So the command can be repeated after an
+//! error, and continues from there.
+
+mod first_config;
+mod other_servers;
+
+use super::cluster;
+use super::cluster::backup::{self, RestoreArguments};
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::confirmation::confirm;
+use crate::terminal::secret_input;
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use first_config::{ClientLink, ClientSettings};
+use ops_api::cluster::Cluster;
+use ops_api::config::ConfigOutcome;
+use ops_config::MemberConfig;
+use ops_daemon::data_directory::IDENTITY;
+use replication_ledger::{AddressRange, Prefix};
+use replication_member::{Mode, SilentReason};
+use replication_raft::{Entropy, SystemClock};
+use server_link::{Interface, interfaces};
+use server_rules::{DropReason, advice};
+use std::collections::BTreeMap;
+use std::fs::{self, Permissions};
+use std::net::{IpAddr, Ipv4Addr, ToSocketAddrs, UdpSocket};
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+/// The configuration file in the unit of the package.
+const CONFIG: &str = "/etc/leasehold/member.toml";
+const SERVICE: &str = "leasehold.service";
+/// The time that a member has to answer, and then to serve clients.
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The number of log lines that are shown if the service does not start.
+const LOG_LINES: &str = "5";
+
+#[derive(Debug, Args)]
+pub(crate) struct Arguments {
+    /// The interface whose clients get addresses, such as eth1. Default: the only one with an
+    /// address
+    interface: Option<String>,
+    /// Join the cluster of this member. Reads the token from standard input. Default: a new cluster
+    #[arg(long, value_name = "HOST[:PORT]", requires = "id")]
+    join: Option<String>,
+    /// Number of this member, which no other member has or had. Default: 1
+    #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..=u64::from(u32::MAX)))]
+    id: Option<u64>,
+    /// Go on from this file of `cluster backup`, because no member is left
+    #[arg(long, value_name = "FILE", requires = "id", conflicts_with = "join")]
+    restore: Option<PathBuf>,
+    /// File with the password of the backup. Default: ask on the terminal if it has one
+    #[arg(long, value_name = "FILE", requires = "restore")]
+    password_file: Option<PathBuf>,
+    /// Renew leases as the backup has them; right only if no client gave up its lease since
+    #[arg(long, requires = "restore")]
+    renew_known_leases: bool,
+    /// Only store and vote, so that a pair has a majority without one of its servers
+    #[arg(long, requires = "join", conflicts_with = "interface")]
+    witness: bool,
+    /// The member.toml to write. An existing one is not changed
+    #[arg(long, value_name = "FILE", default_value = CONFIG)]
+    config: PathBuf,
+    /// Data directory of the new member
+    #[arg(long, value_name = "DIR", default_value = "/var/lib/leasehold")]
+    data: PathBuf,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    let interfaces = interfaces().context("cannot list the interfaces of this machine")?;
+    let join = arguments.join.as_deref().map(first_config::peer_address);
+    let path = &arguments.config;
+    if path.exists() {
+        println!("{}: is there already, and stays as it is", path.display());
+    } else {
+        write_config(arguments, &interfaces, join.as_deref())?;
+    }
+    let text = fs::read_to_string(path).with_context(|| unreadable(path))?;
+    let config = ops_config::member(&path.display().to_string(), &text)?;
+    if let Some(file) = &arguments.restore
+        && !config.data_dir.join(IDENTITY).exists()
+    {
+        backup::make_member(&RestoreArguments {
+            file: file.clone(),
+            password_file: arguments.password_file.clone(),
+            config: Some(path.clone()),
+            check: false,
+            longest_lease: 0,
+            renew_known_leases: arguments.renew_known_leases,
+            yes: arguments.yes,
+        })?;
+    }
+    let api = start(arguments, &config)?;
+    let cluster: Cluster = api.get("/v1/cluster")?;
+    match (cluster.cluster, join) {
+        (Some(name), _) => println!("{} is in cluster {name} already", config.name),
+        (None, Some(peer)) => cluster::join(&api, peer, secret_input::from_stdin("join token")?)?,
+        (None, None) => {
+            let _: Cluster = api.post("/v1/cluster/init", &serde_json::json!({}))?;
+        }
+    }
+    let (api, cluster) = wait_until_ready(path, &config)?;
+    if cluster.config_revision == 0 {
+        apply_network(&api, &config, &interfaces)?;
+    }
+    println!("{}", result(&config, &cluster));
+    Ok(())
+}
+
+fn unreadable(path: &Path) -> String {
+    format!("cannot read {}", path.display())
+}
+
+/// Asks for confirmation, and writes member.toml.
+fn write_config(
+    arguments: &Arguments,
+    interfaces: &BTreeMap<String, Interface>,
+    join: Option<&str>,
+) -> Result<()> {
+    let link = match arguments.witness {
+        true => None,
+        false => Some(choose_link(interfaces, arguments.interface.as_deref())?),
+    };
+    let peer: IpAddr = match (join, &link) {
+        (Some(member), _) => own_address_towards(member)?,
+        (None, Some(link)) => link.address.into(),
+        (None, None) => bail!("--witness: needs --join"),
+    };
+    let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+    let name = name.trim().split('.').next().unwrap_or_default();
+    let id = arguments.id.unwrap_or(1);
+    let name = if name.is_empty() { format!("member-{id}") } else { name.to_owned() };
+    if let (Some(link), None, None) = (&link, join, &arguments.restore) {
+        let settings = client_settings(link);
+        let (_, pools) =
+            first_config::network_toml(link, &settings).with_context(|| no_room(link))?;
+        confirm_clients(arguments.yes, &interfaces[&link.interface], link, &settings, &pools)?;
+    }
+    let text = first_config::member_toml(id, &name, &arguments.data, peer, link.as_ref());
+    let path = &arguments.config;
+    write_readable(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
+    println!("{}: written", path.display());
+    Ok(())
+}
+
+fn no_room(link: &ClientLink) -> String {
+    format!("{} has no room for clients in {}", link.interface, link.prefix)
+}
+
+/// Writes a file without secrets. The service has another user, which must read it.
+fn write_readable(path: &Path, text: &str) -> std::io::Result<()> {
+    if let Some(folder) = path.parent().filter(|folder| !folder.exists()) {
+        fs::create_dir_all(folder)?;
+        fs::set_permissions(folder, Permissions::from_mode(0o755))?;
+    }
+    fs::write(path, text)?;
+    fs::set_permissions(path, Permissions::from_mode(0o644))
+}
+
+/// Returns the named link, or the only one that can have clients.
+fn choose_link(
+    interfaces: &BTreeMap<String, Interface>,
+    named: Option<&str>,
+) -> Result<ClientLink> {
+    let links: Vec<ClientLink> =
+        interfaces.iter().filter_map(|(name, interface)| link_of(name, interface)).collect();
+    let list: Vec<String> =
+        links.iter().map(|link| format!("{} ({})", link.interface, link.address)).collect();
+    let list = list.join(", ");
+    match (named, &links[..]) {
+        (Some(name), _) => {
+            let link = links.iter().find(|link| link.interface == name).cloned();
+            link.with_context(|| match interfaces.contains_key(name) {
+                true => format!(
+                    "{name} is not up, or has no IPv4 address. The server needs one in the network \
+                     of its clients: `ip link set {name} up; ip address add 192.168.5.1/24 dev {name}`"
+                ),
+                false => format!("there is no interface {name}; ready for clients are: {list}"),
+            })
+        }
+        (None, [link]) => Ok(link.clone()),
+        (None, []) => bail!(
+            "no interface is up and has an IPv4 address; the server needs one in the network of its \
+             clients"
+        ),
+        (None, _) => bail!("name the interface of your clients: {list}"),
+    }
+}
+
+fn link_of(name: &str, interface: &Interface) -> Option<ClientLink> {
+    let mut addresses = interface.addresses.iter();
+    let own = addresses.find(|own| !own.address.is_link_local())?;
+    let len = u32::from(own.mask).leading_ones() as u8;
+    let address = Ipv4Addr::from(u32::from(own.address) & u32::from(own.mask));
+    let (interface_name, prefix) = (name.to_owned(), Prefix { address, len });
+    (interface.is_up && interface.is_ethernet).then_some(ClientLink {
+        interface: interface_name,
+        address: own.address,
+        prefix,
+    })
+}
+
+/// Returns the address from which this machine reaches a member.
+fn own_address_towards(member: &str) -> Result<IpAddr> {
+    let unreachable = || format!("--join: cannot find a way to {member}");
+    let address = member.to_socket_addrs().with_context(unreachable)?.next();
+    let address = address.with_context(unreachable)?;
+    let any: IpAddr = match address.is_ipv4() {
+        true => Ipv4Addr::UNSPECIFIED.into(),
+        false => std::net::Ipv6Addr::UNSPECIFIED.into(),
+    };
+    // This sends nothing. The kernel only chooses the route.
+    let socket = UdpSocket::bind((any, 0)).with_context(unreachable)?;
+    socket.connect(address).with_context(unreachable)?;
+    Ok(socket.local_addr().with_context(unreachable)?.ip())
+}
+
+/// Returns the settings that this machine uses itself on the link.
+fn client_settings(link: &ClientLink) -> ClientSettings {
+    let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
+    // With systemd-resolved, the other file names only loopback.
+    let files = ["/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"];
+    let resolvers = files.map(|path| first_config::resolver(&read(path)));
+    let known = resolvers.into_iter().find(|(servers, _)| !servers.is_empty());
+    let (name_servers, domain) = known.unwrap_or_default();
+    let routes = read("/proc/net/route");
+    let is_router = read("/proc/sys/net/ipv4/ip_forward").trim() == "1";
+    let router = first_config::router(&routes, &link.interface, is_router.then_some(link.address));
+    ClientSettings { router, name_servers, domain }
+}
+
+fn confirm_clients(
+    yes: bool,
+    interface: &Interface,
+    link: &ClientLink,
+    settings: &ClientSettings,
+    pools: &[AddressRange],
+) -> Result<()> {
+    let name = &link.interface;
+    println!("Looking for other DHCP servers on {name} ...");
+    // Any bits of a random number are random, too.
+    let xid = SystemClock.draw().context("the system has no random numbers")? as u32;
+    let others = other_servers::find(interface, xid).with_context(|| {
+        format!("cannot send on {name}; run this as root, and check that the interface is up")
+    })?;
+    let others: Vec<String> = others.iter().map(Ipv4Addr::to_string).collect();
+    let mut text = plan(link, settings, pools);
+    if !others.is_empty() {
+        let others = others.join(" and ");
+        if yes {
+            bail!("{others} answers DHCP clients on {name} already; switch that server off first");
+        }
+        text.push_str(&format!(
+            "\nWARNING: {others} ANSWERS DHCP CLIENTS ON {name} ALREADY. Switch that server off first, \
+             or clients get addresses of\nboth. `leasehold import` can take its configuration and \
+             leases over."
+        ));
+    }
+    if yes {
+        println!("{text}");
+    }
+    confirm(yes, &text)
+}
+
+/// Returns the settings for clients of the link, as a text for the operator.
+fn plan(link: &ClientLink, settings: &ClientSettings, pools: &[AddressRange]) -> String {
+    let name_servers: Vec<String> = settings.name_servers.iter().map(Ipv4Addr::to_string).collect();
+    let name_servers = match name_servers.is_empty() {
+        true => "none, so that they cannot look up names".to_owned(),
+        false => name_servers.join(", "),
+    };
+    let router = match settings.router {
+        Some(router) => router.to_string(),
+        None => "none, so that they reach only this link".to_owned(),
+    };
+    let pools: Vec<String> = pools.iter().map(AddressRange::to_string).collect();
+    format!(
+        "Clients on {} get\n  an address   {}\n  router       {router}\n  name servers {name_servers}\n\
+         Check that no machine uses one of these addresses already. `leasehold config` changes all \
+         of this later.",
+        link.interface,
+        pools.join(", "),
+    )
+}
+
+/// Starts the service if the member does not run, and waits until it answers.
+fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
+    let target = AdminTarget::local(&config.data_dir);
+    if let Ok(api) = AdminClient::new(&target) {
+        return Ok(api);
+    }
+    let path = arguments.config.display();
+    if arguments.config != Path::new(CONFIG) || !sd_notify::booted().unwrap_or(false) {
+        bail!(
+            "the member does not run, and systemd does not start it here. Start `leasehold serve \
+             --config {path}`, then repeat this command: it continues from there"
+        );
+    }
+    let started = Command::new("systemctl").args(["enable", "--now", SERVICE]).status();
+    if !started.context("cannot run systemctl")?.success() {
+        let log = Command::new("journalctl")
+            .args(["--unit", SERVICE, "--lines", LOG_LINES, "--output", "cat", "--no-pager"])
+            .output();
+        let log = log.map(|log| String::from_utf8_lossy(&log.stdout).into_owned());
+        bail!(
+            "the service does not start. Correct what its log says, and repeat this command:\n{}",
+            log.unwrap_or_default().trim_end()
+        );
+    }
+    let until = Instant::now() + START_TIMEOUT;
+    loop {
+        match AdminClient::new(&target) {
+            Err(error) if Instant::now() >= until => return Err(error),
+            Err(_) => std::thread::sleep(LOOK_EVERY),
+            api => return api,
+        }
+    }
+}
+
+/// Waits until the member serves clients. In a new cluster its admin port may have another
+/// certificate.
+fn wait_until_ready(path: &Path, config: &MemberConfig) -> Result<(AdminClient, Cluster)> {
+    let target = AdminTarget::local(&config.data_dir);
+    let until = Instant::now() + START_TIMEOUT;
+    loop {
+        let answer = AdminClient::new(&target).and_then(|api| {
+            let cluster: Cluster = api.get("/v1/cluster")?;
+            Ok((api, cluster))
+        });
+        let is_over = Instant::now() >= until;
+        match answer {
+            Ok((api, cluster)) if cluster.mode != "silent" => return Ok((api, cluster)),
+            Ok((_, cluster)) if is_over || never_serves_again(&cluster) => {
+                bail!(not_serving(path, config, &cluster))
+            }
+            Err(error) if is_over => return Err(error),
+            _ => std::thread::sleep(LOOK_EVERY),
+        }
+    }
+}
+
+fn never_serves_again(cluster: &Cluster) -> bool {
+    let reasons = [SilentReason::Replaced, SilentReason::StateDiffers];
+    reasons.iter().any(|reason| cluster.reason.as_deref() == Some(reason.as_str()))
+}
+
+/// Returns the text for the operator about a member that serves no clients.
+fn not_serving(path: &Path, config: &MemberConfig, cluster: &Cluster) -> String {
+    let name = &config.name;
+    let shown = cluster.reason.as_deref().unwrap_or_default();
+    if shown != SilentReason::Replaced.as_str() {
+        let advice = Mode::ALL.into_iter().find_map(|mode| match mode {
+            Mode::Silent(reason) if reason.as_str() == shown => {
+                Some(advice(DropReason::Silent(reason).as_str()))
+            }
+            _ => None,
+        });
+        return format!("{name} serves no clients: {shown}. {}", advice.unwrap_or_default());
+    }
+    format!(
+        "cluster {} continues without {name}, which was lost or removed. To join again, get a \
+         token with `leasehold cluster token` on another member. Then, on this machine:\n\
+         \x20 leasehold cluster join --peer MEMBER    hands over the leases of {name}\n\
+         \x20 systemctl stop leasehold\n\
+         \x20 rm -r {}/*\n\
+         Write a new `id` into {}. Then:\n\
+         \x20 leasehold setup --join MEMBER --id ID   with the same token",
+        cluster.cluster.as_deref().unwrap_or_default(),
+        config.data_dir.display(),
+        path.display(),
+    )
+}
+
+/// Puts the first configuration in force, for the link in member.toml.
+fn apply_network(
+    api: &AdminClient,
+    config: &MemberConfig,
+    interfaces: &BTreeMap<String, Interface>,
+) -> Result<()> {
+    let names = config.dhcp.iter().flat_map(|dhcp| &dhcp.interfaces);
+    let mut links =
+        names.filter_map(|name| interfaces.get(name).and_then(|found| link_of(name, found)));
+    let Some(link) = links.next() else {
+        println!(
+            "next: `leasehold config apply network.toml`; until then no client gets an address"
+        );
+        return Ok(());
+    };
+    let settings = client_settings(&link);
+    let (text, _) = first_config::network_toml(&link, &settings).with_context(|| no_room(&link))?;
+    let _: ConfigOutcome = api.put_toml("/v1/config?message=leasehold%20setup", &text)?;
+    Ok(())
+}
+
+fn result(config: &MemberConfig, cluster: &Cluster) -> String {
+    let name = &config.name;
+    let Some(dhcp) = &config.dhcp else { return format!("{name} votes and stores") };
+    let mut text = format!(
+        "{name} answers DHCP clients on {}\n\
+         next:  leasehold lease list      who has which address\n\
+         \x20      leasehold config show     what clients get; change it with `leasehold config apply`",
+        dhcp.interfaces.join(", ")
+    );
+    let next = match cluster.members.len() {
+        1 => "a second server, so that clients notice nothing if this one fails",
+        2 => "a witness, so that the other server serves in full if one fails",
+        _ => return text,
+    };
+    text.push_str(&format!("\n       leasehold cluster token   for {next}"));
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use server_link::LinkAddress;
+
+    fn interface(address: [u8; 4], is_up: bool) -> Interface {
+        let mask = Ipv4Addr::new(255, 255, 255, 0);
+        let addresses = vec![LinkAddress { address: address.into(), mask }];
+        Interface { is_up, is_ethernet: true, addresses, ..Interface::default() }
+    }
+
+    #[test]
+    fn the_link_is_the_named_one_or_the_only_one() {
+        let all = [
+            ("eth0", interface([192, 0, 2, 7], true)),
+            ("eth1", interface([10, 0, 0, 1], true)),
+            ("eth2", interface([10, 0, 1, 1], false)),
+            ("eth3", interface([169, 254, 0, 1], true)),
+            ("lo", Interface { is_ethernet: false, ..interface([127, 0, 0, 1], true) }),
+        ];
+        let check = |count: usize, named: Option<&str>, expected: Result<&str, &str>| {
+            let some = all.iter().rev().take(count);
+            let some = some.map(|(name, interface)| ((*name).to_owned(), interface.clone()));
+            let found = choose_link(&some.collect(), named);
+            match (found, expected) {
+                (Ok(link), Ok(expected)) => {
+                    assert_eq!(format!("{} {}", link.interface, link.prefix), expected);
+                }
+                (Err(error), Err(words)) => {
+                    let error = error.to_string();
+                    assert!(error.contains(words), "{error}");
+                }
+                (found, _) => panic!("{named:?} of {count}: {found:?}"),
+            }
+        };
+        check(5, Some("eth0"), Ok("eth0 192.0.2.0/24"));
+        check(4, None, Ok("eth1 10.0.0.0/24"));
+        check(5, None, Err("eth0 (192.0.2.7), eth1 (10.0.0.1)"));
+        check(3, None, Err("no interface is up"));
+        check(5, Some("eth2"), Err("eth2 is not up"));
+        check(5, Some("eth9"), Err("there is no interface eth9"));
+    }
+
+    #[test]
+    fn a_member_that_serves_no_clients_has_a_reason_and_advice() {
+        let text =
+            first_config::member_toml(1, "dhcp-a", Path::new("/d"), [10, 0, 0, 1].into(), None);
+        let config = ops_config::member("m.toml", &text).expect("the text is valid");
+        let check = |reason: SilentReason, is_final: bool, parts: &[&str]| {
+            let cluster = Cluster {
+                cluster: Some("office".to_owned()),
+                reason: Some(reason.as_str().to_owned()),
+                ..Cluster::default()
+            };
+            assert_eq!(never_serves_again(&cluster), is_final, "{reason:?}");
+            let text = not_serving(Path::new("m.toml"), &config, &cluster);
+            assert!(parts.iter().all(|part| text.contains(part)), "{text}");
+        };
+        let advice = "dhcp-a serves no clients: no quorum. The member has had no contact";
+        check(SilentReason::NoQuorum, false, &[advice]);
+        let steps = ["cluster office continues without dhcp-a", "rm -r /d/*", "`id` into m.toml"];
+        check(SilentReason::Replaced, true, &steps);
+    }
+
+    #[test]
+    fn a_way_to_this_machine_begins_at_its_own_address() {
+        let own = own_address_towards("127.0.0.1:6747").expect("there is loopback");
+        assert_eq!(own, IpAddr::from([127, 0, 0, 1]));
+        let error = own_address_towards("nowhere.invalid:1").expect_err("there is none");
+        assert_eq!(error.to_string(), "--join: cannot find a way to nowhere.invalid:1");
+    }
+}

@@ -1,0 +1,150 @@
+//! `leasehold token`: the tokens of a member's admin API.
+
+use crate::client::profile::Profile;
+use crate::client::{AdminClient, AdminTarget, escape};
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::{Context, Result, bail};
+use clap::{Args, Subcommand};
+use ops_api::cluster::Cluster;
+use ops_api::tokens::{NewToken, Permission, TokenEntry, TokenPage, TokenSecret};
+use ops_daemon::private_file;
+use std::io;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Make a token and print its secret, which nobody can read again
+    New(NewArguments),
+    /// List the tokens, without secrets
+    List(ListArguments),
+    /// Remove a token; its next call is refused
+    Remove(RemoveArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NewArguments {
+    /// Name in listings and in the log
+    name: String,
+    /// Its role; each role includes those before it
+    #[arg(long, value_enum)]
+    role: Permission,
+    /// Write a profile instead: a file with address, token and authority, with which `leasehold`
+    /// commands on another machine need no arguments
+    #[arg(long, value_name = "FILE")]
+    profile: Option<PathBuf>,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArguments {
+    /// The name of the token
+    name: String,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::New(arguments) => {
+            let api = AdminClient::new(&arguments.target)?;
+            let body = NewToken { name: arguments.name, role: arguments.role };
+            let make = || api.post("/v1/tokens", &body).map(|made: TokenSecret| made.secret);
+            match &arguments.profile {
+                None => println!("{}", make()?),
+                Some(path) => write_profile(&api, path, make)?,
+            }
+        }
+        Command::List(arguments) => {
+            let page: TokenPage = AdminClient::new(&arguments.target)?.get("/v1/tokens")?;
+            let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
+            listing.page(&page.items)?;
+            listing.finish()?;
+        }
+        Command::Remove(arguments) => {
+            let path = format!("/v1/tokens/{}", escape(&arguments.name));
+            AdminClient::new(&arguments.target)?.delete(&path)?;
+        }
+    }
+    Ok(())
+}
+
+fn write_profile(
+    api: &AdminClient,
+    path: &Path,
+    make: impl FnOnce() -> Result<String>,
+) -> Result<()> {
+    let shown = path.display();
+    let admin = url_from_elsewhere(api.base(), &api.get("/v1/cluster")?)?;
+    let mut authority = Vec::new();
+    api.copy("/v1/cluster/authority", &mut authority)?;
+    let authority = Some(String::from_utf8(authority)?);
+    let profile = Profile { admin, token: make()?, authority };
+    private_file::write(path, &profile.to_toml())
+        .with_context(|| format!("cannot write {shown}; remove the token and try again"))?;
+    println!("{shown}: copy it to ~/.config/leasehold/profile.toml on the other machine");
+    Ok(())
+}
+
+/// Returns the URL of a member's admin port for callers on other machines.
+fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
+    let Some(address) = base.strip_prefix("https://") else {
+        bail!(
+            "{base} is for this machine only; set `admin.listen` in member.toml to \"0.0.0.0:6780\" \
+             and restart the member"
+        );
+    };
+    let Some(local) =
+        address.parse().ok().filter(|address: &SocketAddr| address.ip().is_loopback())
+    else {
+        return Ok(base.to_owned());
+    };
+    // The port listens on all addresses, and the other members use one of them.
+    let own = cluster.members.iter().find(|member| member.id == cluster.member);
+    let own = own.and_then(|own| own.address.parse::<SocketAddr>().ok());
+    let own = own.context("the member has no cluster yet; begin with `leasehold cluster init`")?;
+    Ok(format!("https://{}", SocketAddr::new(own.ip(), local.port())))
+}
+
+impl Row for TokenEntry {
+    const COLUMNS: &'static [&'static str] = &["name", "role"];
+
+    fn cells(&self) -> Vec<String> {
+        vec![self.name.clone(), self.role.to_string()]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ops_api::cluster::Member;
+
+    #[test]
+    fn others_call_an_address_that_they_can_reach() {
+        let check = |base: &str, expected: Option<&str>| {
+            let members: Vec<Member> = ["192.0.2.1:6747", "192.0.2.2:6747"]
+                .into_iter()
+                .zip(1..)
+                .map(|(address, id)| {
+                    let address = address.to_owned();
+                    Member { id, address, ..Member::default() }
+                })
+                .collect();
+            let cluster = Cluster { member: 2, members, ..Cluster::default() };
+            assert_eq!(url_from_elsewhere(base, &cluster).ok().as_deref(), expected, "{base}");
+        };
+        check("https://127.0.0.1:6780", Some("https://192.0.2.2:6780"));
+        check("https://198.51.100.1:1", Some("https://198.51.100.1:1"));
+        check("https://dhcp-a:6780", Some("https://dhcp-a:6780"));
+        check("http://127.0.0.1:6780", None);
+    }
+}

@@ -1,0 +1,32 @@
+//! Asks the operator to confirm the consequences of a command.
+
+use anyhow::{Result, bail};
+use std::io::{self, IsTerminal, Write};
+
+/// Prints the consequences of a harmless command. Asks for confirmation only on a terminal and
+/// without `--yes`.
+pub(crate) fn explain(yes: bool, consequences: &str) -> Result<()> {
+    if !yes && io::stdin().is_terminal() {
+        return confirm(yes, consequences);
+    }
+    eprintln!("{consequences}");
+    Ok(())
+}
+
+/// Prints the consequences and asks for confirmation, unless `--yes` is given.
+pub(crate) fn confirm(yes: bool, consequences: &str) -> Result<()> {
+    if yes {
+        return Ok(());
+    }
+    if !io::stdin().is_terminal() {
+        bail!("there is no terminal to confirm; add --yes to do this:\n{consequences}");
+    }
+    print!("{consequences}\nGo on? [y/N] ");
+    io::stdout().flush()?;
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    match answer.trim() {
+        "y" | "Y" | "yes" => Ok(()),
+        _ => bail!("nothing was changed"),
+    }
+}

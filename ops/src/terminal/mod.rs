@@ -1,0 +1,6 @@
+//! Input and output of commands: tables, progress, confirmation and passwords.
+
+pub(crate) mod confirmation;
+pub(crate) mod output;
+pub(crate) mod progress;
+pub(crate) mod secret_input;
