@@ -65,3 +65,16 @@ fn unsafe_code_stands_only_where_sockets_are() {
         assert!(allowed || !found, "{path} allows unsafe code");
     }
 }
+
+/// With the path of its module as target, an audit line would disappear at the level `warn`.
+#[test]
+fn every_log_line_of_the_daemon_names_its_target() {
+    for (path, text) in rust_files().iter().filter(|(path, _)| path.starts_with("ops/daemon/")) {
+        for level in ["error", "warn", "info", "debug", "trace"] {
+            for arguments in text.split(&format!("tracing::{level}!(")).skip(1) {
+                let has_target = arguments.trim_start().starts_with("target: targets::");
+                assert!(has_target, "{path}: a log line needs a target of process/targets.rs");
+            }
+        }
+    }
+}

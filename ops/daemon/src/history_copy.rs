@@ -3,6 +3,7 @@
 //! A member that got a snapshot asks the other servers since when their history is complete. It
 //! copies the records from the one with the longest history, in batches.
 
+use crate::process::targets;
 use crate::questions::ServerQuestion;
 use crate::running_member::RunningMember;
 use replication_ledger::{MemberId, Timestamp};
@@ -44,7 +45,7 @@ pub(crate) async fn run(member: RunningMember) {
         // After a failure of its disk, the member stops. Failed questions to another member are
         // repeated.
         if let Err(cause) = copy(&member).await {
-            tracing::debug!(event = "history_not_copied", cause);
+            tracing::debug!(target: targets::HISTORY_COPY, event = "history_not_copied", cause);
         }
     }
 }

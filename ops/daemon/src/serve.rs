@@ -16,7 +16,7 @@ use crate::http::state::Api;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
 use crate::process::reload::Reload;
-use crate::process::{descriptors, events, service_manager};
+use crate::process::{descriptors, events, service_manager, targets};
 use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
@@ -158,17 +158,20 @@ pub async fn serve(
     ];
     let version = env!("CARGO_PKG_VERSION");
     let member = config.id;
-    tracing::info!(event = events::STARTED, %member, version, admin = %config.admin.listen);
+    tracing::info!(
+        target: targets::SERVE, event = events::STARTED, %member, version,
+        admin = %config.admin.listen
+    );
     let ended = tokio::select! {
         () = stop => Ended::Stopped,
         () = running.member.wants_restart() => Ended::Again,
         () = lacks_descriptors(&running, started) => Ended::Again,
     };
-    tracing::info!(event = events::STOPPING, %member);
+    tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
     watchers.iter().for_each(JoinHandle::abort);
     drop(directory);
-    tracing::info!(event = events::STOPPED, %member);
+    tracing::info!(target: targets::SERVE, event = events::STOPPED, %member);
     Ok(ended)
 }
 
@@ -265,7 +268,7 @@ pub fn set_test_version() {
     let given = std::env::var("LEASEHOLD_PRETEND_VERSION").ok();
     if let Some(version) = given.and_then(|text| text.parse().ok()) {
         storage::encoding::pretend_newest(Version(version));
-        tracing::warn!(event = events::TEST_VERSION_SET, version);
+        tracing::warn!(target: targets::SERVE, event = events::TEST_VERSION_SET, version);
     }
 }
 
@@ -372,8 +375,12 @@ async fn within<T, E: std::fmt::Display>(
 ) {
     match tokio::time::timeout(deadline, stopped).await {
         Ok(Ok(_)) => {}
-        Ok(Err(error)) => tracing::warn!(event = events::STOP_OVERDUE, part, cause = %error),
-        Err(_) => tracing::warn!(event = events::STOP_OVERDUE, part, cause = "deadline"),
+        Ok(Err(error)) => tracing::warn!(
+            target: targets::SERVE, event = events::STOP_OVERDUE, part, cause = %error
+        ),
+        Err(_) => tracing::warn!(
+            target: targets::SERVE, event = events::STOP_OVERDUE, part, cause = "deadline"
+        ),
     }
 }
 
@@ -412,7 +419,7 @@ async fn watch_leader(running: RunningMember) {
         if leader != known {
             known = leader;
             let leader = leader.map_or("none".to_owned(), |id| id.to_string());
-            tracing::info!(event = events::LEADER_CHANGED, leader);
+            tracing::info!(target: targets::SERVE, event = events::LEADER_CHANGED, leader);
         }
     }
 }

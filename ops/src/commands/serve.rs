@@ -5,7 +5,7 @@ use clap::Args;
 use ops_config::LogFormat;
 use ops_daemon::error::ServeError;
 use ops_daemon::metrics;
-use ops_daemon::process::{events, logging, panics, service_manager};
+use ops_daemon::process::{events, logging, panics, service_manager, targets};
 use ops_daemon::serve::{self, Ended};
 use std::io::ErrorKind;
 use std::os::unix::process::CommandExt;
@@ -88,7 +88,10 @@ fn serve_member(arguments: Arguments) -> Result<()> {
     if let Err(error) = &served
         && json
     {
-        tracing::error!(event = events::FAILED, cause = ops_daemon::error::chain(error.as_ref()));
+        tracing::error!(
+            target: targets::SERVE_COMMAND, event = events::FAILED,
+            cause = ops_daemon::error::chain(error.as_ref())
+        );
     }
     match served? {
         Ended::Stopped => Ok(()),

@@ -2,7 +2,7 @@
 
 use super::event_reader::EventReader;
 use crate::admin_backend::AdminBackend;
-use crate::process::events;
+use crate::process::{events, targets};
 use replication_ledger::EventKind;
 
 /// Writes the lines as long as the member runs, if member.toml enables them.
@@ -25,10 +25,12 @@ pub(crate) async fn run<R: AdminBackend>(backend: R, is_wanted: bool) {
             let giaddr = lease.giaddr.map(tracing::field::display);
             match entry.reason {
                 None => tracing::info!(
+                    target: targets::LEASE_LOG,
                     event = events::LEASE_BEGAN,
                     id, %ip, vpn, mac, client_id, hostname, circuit_id, remote_id, giaddr, begin, end
                 ),
                 Some(reason) => tracing::info!(
+                    target: targets::LEASE_LOG,
                     event = events::LEASE_ENDED,
                     id, %ip, vpn, mac, client_id, hostname, circuit_id, remote_id, giaddr, begin, end,
                     reason

@@ -13,7 +13,7 @@
 
 use super::event_reader::EventReader;
 use crate::admin_backend::AdminBackend;
-use crate::process::events;
+use crate::process::{events, targets};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac::{Hmac, Mac};
 use metrics::{Gauge, gauge};
@@ -131,7 +131,10 @@ async fn deliver(hook: &Hook, key: &[u8], entries: Vec<EventEntry>) {
         };
         failed.add();
         let seconds = retry.as_secs();
-        tracing::warn!(event = events::HOOK_FAILED, url = hook.url, cause, retry_seconds = seconds);
+        tracing::warn!(
+            target: targets::WEBHOOKS, event = events::HOOK_FAILED, url = hook.url, cause,
+            retry_seconds = seconds
+        );
         tokio::time::sleep(retry).await;
         retry = (retry * 2).min(RETRY_MAX);
     }

@@ -3,7 +3,7 @@
 //! If the member itself fails, only its log has the cause. The caller gets a general text.
 
 use crate::error::chain;
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -186,7 +186,9 @@ impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let (status, _) = self.kind();
         if status == StatusCode::INTERNAL_SERVER_ERROR {
-            tracing::error!(event = events::ADMIN_FAILED, cause = chain(&self));
+            tracing::error!(
+                target: targets::API_ERROR, event = events::ADMIN_FAILED, cause = chain(&self)
+            );
         }
         let mut response = (status, Json(self.document())).into_response();
         let headers = response.headers_mut();

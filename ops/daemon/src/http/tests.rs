@@ -36,6 +36,7 @@ use storage::EventPage;
 
 const NETWORK: &str = "[[subnet]]\nprefix = \"10.0.0.0/24\"\npools = [\"10.0.0.10-10.0.0.99\"]\n";
 
+mod audit;
 mod backend;
 mod cluster;
 mod config;

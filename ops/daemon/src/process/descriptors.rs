@@ -3,7 +3,7 @@
 //! Without a descriptor, the storage cannot open its next file, and the member stops serving
 //! clients. So connections must never use the descriptors of the storage.
 
-use super::events;
+use super::{events, targets};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// The descriptors of the three databases, including those that RocksDB does not count in
@@ -32,6 +32,7 @@ pub fn reserve() -> usize {
     if missing > 0 {
         let needed = available + missing;
         tracing::warn!(
+            target: targets::DESCRIPTORS,
             event = events::FEW_DESCRIPTORS,
             available,
             needed,

@@ -1,5 +1,6 @@
 //! Writes the log to standard error.
 
+use super::targets;
 use crate::error::ServeError;
 use ops_config::{LogConfig, LogFormat};
 use std::io::IsTerminal;
@@ -8,8 +9,6 @@ use tracing_subscriber::EnvFilter;
 /// openraft logs each step of each vote, and several warnings a second about an unreachable member.
 /// Its log is written only if LEASEHOLD_LOG or `log.level` names it.
 const QUIET: &str = "openraft";
-/// The admin API logs the author of each change. These lines are written at every level.
-const AUDIT: &str = "ops::api";
 
 /// Writes events from now on, in this format. The environment variable `LEASEHOLD_LOG` overrides
 /// the level.
@@ -28,9 +27,10 @@ pub fn install(config: &LogConfig) -> Result<(), ServeError> {
     installed.map_err(|_| ServeError::InstalledTwice { what: "the writer of events" })
 }
 
-fn filter(level: &str) -> EnvFilter {
+/// Returns the filter for a level, with exceptions for openraft and the audit log.
+pub(crate) fn filter(level: &str) -> EnvFilter {
     let mut filter = level.to_owned();
-    for (target, lowest) in [(QUIET, "error"), (AUDIT, "info")] {
+    for (target, lowest) in [(QUIET, "error"), (targets::API, "info")] {
         if !level.contains(target) {
             filter.push_str(&format!(",{target}={lowest}"));
         }

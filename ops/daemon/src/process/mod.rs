@@ -6,3 +6,4 @@ pub mod logging;
 pub mod panics;
 pub(crate) mod reload;
 pub mod service_manager;
+pub mod targets;

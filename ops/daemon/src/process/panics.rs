@@ -5,7 +5,7 @@
 //! intact, so the process kills itself and a supervisor starts it again. An orderly exit would run
 //! the destructors of RocksDB. These wait for the disk, which may hang.
 
-use super::events;
+use super::{events, targets};
 use std::panic::PanicHookInfo;
 
 /// Source paths whose panics end the process: our own crates as the compiler names them, and
@@ -21,7 +21,9 @@ pub fn install() {
         let reason = reason(panic);
         let thread = std::thread::current();
         let thread = thread.name().unwrap_or("unnamed");
-        tracing::error!(event = events::INTERNAL_ERROR, location, reason, thread);
+        tracing::error!(
+            target: targets::PANICS, event = events::INTERNAL_ERROR, location, reason, thread
+        );
         if is_fatal(&location) || FATAL_THREADS.contains(&thread) {
             end_at_once();
         }

@@ -1,7 +1,7 @@
 //! Reads the tokens and all certificates again after SIGHUP. If one of them has a problem, none is
 //! replaced.
 
-use super::events;
+use super::{events, targets};
 use crate::error::{ServeError, chain};
 use crate::http::auth::token_store::TokenStore;
 use crate::tls::certificates::Certificates;
@@ -37,11 +37,16 @@ impl Reload {
         while hangup.recv().await.is_some() {
             let this = shared.clone();
             match tokio::task::spawn_blocking(move || this.read_again()).await {
-                Ok(Ok(())) => tracing::info!(event = events::RELOADED),
+                Ok(Ok(())) => tracing::info!(target: targets::RELOAD, event = events::RELOADED),
                 Ok(Err(error)) => {
-                    tracing::error!(event = events::RELOAD_FAILED, cause = chain(&error));
+                    tracing::error!(
+                        target: targets::RELOAD, event = events::RELOAD_FAILED,
+                        cause = chain(&error)
+                    );
                 }
-                Err(panic) => tracing::error!(event = events::RELOAD_FAILED, cause = %panic),
+                Err(panic) => tracing::error!(
+                    target: targets::RELOAD, event = events::RELOAD_FAILED, cause = %panic
+                ),
             }
         }
     }

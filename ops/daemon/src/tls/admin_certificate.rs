@@ -7,7 +7,7 @@
 use super::certificates::Certificates;
 use super::{host_names, pem};
 use crate::error::{ServeError, chain};
-use crate::process::events;
+use crate::process::{events, targets};
 use ops_config::MemberConfig;
 use replication_ledger::Fingerprint;
 use replication_raft::transport::Transport;
@@ -98,7 +98,10 @@ impl AdminCertificateRenewal {
                 && !has_failed
             {
                 let cause = chain(error);
-                tracing::error!(event = events::CERTIFICATE_NOT_RENEWED, cause);
+                tracing::error!(
+                    target: targets::ADMIN_CERTIFICATE, event = events::CERTIFICATE_NOT_RENEWED,
+                    cause
+                );
             }
             has_failed = renewed.is_err();
         }

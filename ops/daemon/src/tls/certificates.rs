@@ -2,7 +2,7 @@
 //! certificates, so operators are warned weeks before.
 
 use super::pem;
-use crate::process::events;
+use crate::process::{events, targets};
 use metrics::gauge;
 use ops_config::{MemberConfig, TlsFiles};
 use replication_raft::AdminCertificate;
@@ -97,7 +97,10 @@ impl Certificates {
             for PortCertificate { port, file, end, .. } in self.list() {
                 if is_near(end, now()) {
                     let file = file.map(|file| file.display().to_string());
-                    tracing::warn!(event = events::CERTIFICATE_ENDS, port, file, end = date(end));
+                    tracing::warn!(
+                        target: targets::CERTIFICATES, event = events::CERTIFICATE_ENDS, port,
+                        file, end = date(end)
+                    );
                 }
             }
             tokio::time::sleep(WARNING_INTERVAL).await;

@@ -6,7 +6,7 @@ use super::token_store::TokenStore;
 use super::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::port::{self, CallerConnection};
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::Extension;
 use axum::extract::{Request, State};
 use axum::http::header;
@@ -70,5 +70,8 @@ fn record_refusal(
     drop(refusals);
     let path: String = request.uri().path().chars().take(LOGGED_PATH_LEN).collect();
     let what = format!("{} {path}", request.method());
-    tracing::warn!(event = events::ADMIN_REFUSED, %caller, what, reason = %refusal, count);
+    tracing::warn!(
+        target: targets::API, event = events::ADMIN_REFUSED, %caller, what, reason = %refusal,
+        count
+    );
 }

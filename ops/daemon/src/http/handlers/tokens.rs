@@ -4,7 +4,7 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::{Body, Path};
 use crate::http::state::Api;
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json};
@@ -18,7 +18,10 @@ pub(crate) async fn make<R>(
     let token = name.clone();
     let secret = blocking(move || api.tokens.make(name, role)).await?;
     let what = "token new";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, token, %role);
+    tracing::info!(
+        target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what, token,
+        %role
+    );
     Ok(Json(TokenSecret { secret }))
 }
 
@@ -36,7 +39,9 @@ pub(crate) async fn remove<R>(
     let token = name.clone();
     blocking(move || api.tokens.remove(&name)).await?;
     let what = "token remove";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, token);
+    tracing::info!(
+        target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what, token
+    );
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -6,7 +6,7 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Query;
 use crate::http::state::Api;
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
@@ -47,7 +47,10 @@ pub(crate) async fn send<R: AdminBackend>(
     })
     .await;
     let file = made.map_err(|error| ReplicationError::Stopped { reason: error.to_string() })??;
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster backup");
+    tracing::info!(
+        target: targets::API_BACKUP, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "cluster backup"
+    );
     let (sender, receiver) = mpsc::channel(CHUNKS_AHEAD);
     drop(tokio::task::spawn_blocking(move || read_all(file, &sender)));
     let chunks = stream::unfold(receiver, async |mut receiver: mpsc::Receiver<_>| {

@@ -9,7 +9,7 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Body;
 use crate::http::state::Api;
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::cluster::{
@@ -53,7 +53,10 @@ pub(crate) async fn address<R: AdminBackend>(
     }
     api.backend.redirect(MemberId(member), address.clone()).await?;
     let what = "cluster address";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, member, address);
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
+        member, address
+    );
     Ok(show(State(api)).await)
 }
 
@@ -62,7 +65,10 @@ pub(crate) async fn init<R: AdminBackend>(
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<Cluster>, ApiError> {
     api.backend.init().await?;
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster init");
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "cluster init"
+    );
     Ok(show(State(api)).await)
 }
 
@@ -71,7 +77,10 @@ pub(crate) async fn token<R: AdminBackend>(
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<JoinToken>, ApiError> {
     let token = api.backend.token().await?;
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster token");
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "cluster token"
+    );
     Ok(Json(JoinToken { token }))
 }
 
@@ -82,7 +91,10 @@ pub(crate) async fn join<R: AdminBackend>(
 ) -> Result<Json<Joined>, ApiError> {
     let handed_over = api.backend.join(join.peer.clone(), join.token).await?;
     let peer = join.peer;
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "cluster join", peer);
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "cluster join", peer
+    );
     let Json(cluster) = show(State(api)).await;
     let handed_over = handed_over
         .map(|handed| HandedOver { records: handed.records, conflicts: handed.conflicts });
@@ -102,7 +114,10 @@ pub(crate) async fn transfer<R: AdminBackend>(
     }
     let leader = api.backend.transfer(target.member.map(MemberId)).await?;
     let what = "cluster transfer";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %leader);
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
+        %leader
+    );
     Ok(Json(Transferred { leader: leader.0 }))
 }
 
@@ -114,7 +129,10 @@ pub(crate) async fn drain<R: AdminBackend>(
     let member = target_or_me(&api, &target)?;
     api.backend.drain(member).await?;
     let what = "cluster drain";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %member);
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
+        %member
+    );
     Ok(show(State(api)).await)
 }
 
@@ -126,7 +144,10 @@ pub(crate) async fn undrain<R: AdminBackend>(
     let member = target_or_me(&api, &target)?;
     api.backend.undrain(member).await?;
     let what = "cluster undrain";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %member);
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
+        %member
+    );
     Ok(show(State(api)).await)
 }
 
@@ -152,6 +173,9 @@ pub(crate) async fn remove<R: AdminBackend>(
     })?;
     api.backend.remove(member).await?;
     let what = "cluster remove";
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, %member);
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
+        %member
+    );
     Ok(show(State(api)).await)
 }

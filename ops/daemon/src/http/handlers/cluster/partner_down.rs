@@ -5,7 +5,7 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Body;
 use crate::http::state::Api;
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::partner_down::{PartnerDown, PartnerDownCase};
@@ -27,6 +27,9 @@ pub(crate) async fn assert<R: AdminBackend>(
     let PartnerDown { epoch, lossy, entries_behind, renew_known_leases } = confirmed;
     api.backend.assert_partner_down(epoch, lossy, entries_behind, renew_known_leases).await?;
     let what = "cluster partner-down";
-    tracing::warn!(event = events::ADMIN_CHANGE, caller = caller.0, what, epoch, lossy);
+    tracing::warn!(
+        target: targets::API_PARTNER_DOWN, event = events::ADMIN_CHANGE, caller = caller.0, what,
+        epoch, lossy
+    );
     Ok(Json(PartnerDownCase::from_member(&case)))
 }

@@ -12,7 +12,7 @@ use crate::http::auth::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::request::Query;
 use crate::http::state::{Api, blocking, commit};
-use crate::process::events;
+use crate::process::{events, targets};
 use crate::secrets::{encrypt_secrets, with_secrets};
 use axum::extract::State;
 use axum::extract::rejection::StringRejection;
@@ -180,7 +180,9 @@ pub(crate) async fn change<R: AdminBackend>(
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
             let (what, revision) = (new.what, after.number);
-            tracing::info!(event = events::ADMIN_CHANGE, caller, what, revision);
+            tracing::info!(
+                target: targets::API_CONFIG, event = events::ADMIN_CHANGE, caller, what, revision
+            );
             let tag = ops_config::revision_tag(&after);
             Ok(tagged(&tag, ConfigOutcome { revision, applied: true, effect }))
         }

@@ -5,7 +5,7 @@ use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::state::{Api, blocking};
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
@@ -123,6 +123,9 @@ pub(crate) async fn rollback<R: AdminBackend>(
     let origin = origin(&api, &caller, &format!("as in revision {revision}"));
     let outcome = change(&api, origin, vec![entry], true).await?;
     let (caller, what) = (caller.0, "host rollback");
-    tracing::info!(event = events::ADMIN_CHANGE, caller, what, name, revision);
+    tracing::info!(
+        target: targets::API_HOST_HISTORY, event = events::ADMIN_CHANGE, caller, what, name,
+        revision
+    );
     Ok(outcome)
 }

@@ -8,7 +8,7 @@ use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::state::{Api, commit};
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
@@ -88,7 +88,10 @@ pub(crate) async fn put<R: AdminBackend>(
         )));
     }
     let outcome = change(&api, origin(&api, &caller, ""), vec![entry], true).await?;
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "host set", name);
+    tracing::info!(
+        target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "host set", name
+    );
     Ok(outcome)
 }
 
@@ -106,7 +109,9 @@ pub(crate) async fn post<R: AdminBackend>(
         true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
         false => (change(&api, origin, entries, query.replace).await?, "host import"),
     };
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what, count);
+    tracing::info!(
+        target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0, what, count
+    );
     Ok(outcome)
 }
 
@@ -126,7 +131,10 @@ pub(crate) async fn remove<R: AdminBackend>(
     let replaces = replaced(query.version.as_deref(), epoch).unwrap_or(Ok(ReplacedHost::Any))?;
     let removal = HostChange { name: name.as_str().into(), replaces, host: None };
     let outcome = commit_changes(&api, origin(&api, &caller, ""), vec![removal]).await?;
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "host remove", name);
+    tracing::info!(
+        target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "host remove", name
+    );
     Ok(outcome)
 }
 

@@ -5,7 +5,7 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Body;
 use crate::http::state::{Api, commit};
-use crate::process::events;
+use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::hosts::CHANGES_LEN_MAX;
@@ -63,7 +63,10 @@ pub(crate) async fn post<R: AdminBackend>(
         });
         left_out.extend(explained);
     }
-    tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "lease import", count);
+    tracing::info!(
+        target: targets::API_LEASE_IMPORT, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "lease import", count
+    );
     Ok(Json(LeaseImport { imported: count, left_out }))
 }
 

@@ -7,7 +7,7 @@ use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::{Path, Query};
 use crate::http::state::{Api, commit};
-use crate::process::events;
+use crate::process::{events, targets};
 use crate::usage::{SCAN_LEN, following};
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -126,7 +126,10 @@ pub(crate) async fn release<R: AdminBackend>(
         Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(&api, address)),
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
-            tracing::info!(event = events::ADMIN_CHANGE, caller = caller.0, what = "lease release", %address);
+            tracing::info!(
+                target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0,
+                what = "lease release", %address
+            );
             Ok(StatusCode::NO_CONTENT)
         }
     }
