@@ -13,7 +13,7 @@ const OURS: &[(&str, &[&str])] = &[
     ("ops-console", &[]),
     ("ops-config", &["ops-config-file", "server-wire", "server-rules", "replication-ledger"]),
     ("ops-api", &["ops-config", "replication-ledger", "replication-member"]),
-    ("ops-import", &["server-wire", "ops-config-file"]),
+    ("ops-import", &["server-wire", "ops-config", "ops-config-file"]),
     (
         "server-relay",
         &["server-wire", "server-link", "server-requestor", "server-guard", "ops-config-file"],

@@ -1,6 +1,6 @@
 //! Conditions for clients, and their text in the language of docs/reference/classes.md.
 
-use crate::limits::{EXPRESSION_DEPTH_MAX, EXPRESSION_LEN_MAX, EXPRESSION_QUESTIONS_MAX};
+use ops_config::limits::{EXPRESSION_DEPTH_MAX, EXPRESSION_LEN_MAX, EXPRESSION_QUESTIONS_MAX};
 use std::net::Ipv4Addr;
 
 /// A condition for a client.

@@ -9,15 +9,5 @@ pub const INCLUDE_DEPTH_MAX: usize = 16;
 /// The most levels of nested blocks, lists and expressions.
 pub const DEPTH_MAX: usize = 64;
 
-/// The most classes in network.toml.
-pub const CLASSES_MAX: usize = 256;
-/// The most comparisons in an expression of network.toml.
-pub const EXPRESSION_QUESTIONS_MAX: usize = 256;
-/// The most levels of an expression in network.toml.
-pub const EXPRESSION_DEPTH_MAX: usize = 32;
-/// The longest expression in network.toml, in octets.
-pub const EXPRESSION_LEN_MAX: usize = 64 << 10;
-/// The most reservations by expression in a subnet.
-pub const EXPRESSION_RESERVATIONS_MAX: usize = 64;
 /// The most hardware addresses in the expression of a class. If there are more, they become hosts.
 pub const CLASS_ADDRESSES_MAX: usize = 1000;

@@ -3,10 +3,10 @@
 
 use crate::condition::Condition;
 use crate::hosts::Host;
-use crate::limits::CLASSES_MAX;
 use crate::network::{Class, Network, Pool, SharedNetwork, Subnet};
 use crate::parameters::{LeaseTimes, Parameters};
 use crate::report::{FileLine, ImportReport};
+use ops_config::limits::CLASSES_MAX;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 

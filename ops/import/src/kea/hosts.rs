@@ -6,11 +6,11 @@ use super::object::KeaObject;
 use super::parameters::boot;
 use crate::condition::{Condition, Field, Kind};
 use crate::hosts::{Host, KeyKind};
-use crate::limits::EXPRESSION_RESERVATIONS_MAX;
 use crate::network::Reservation;
 use crate::option_type::hexadecimal;
 use crate::parameters::Parameters;
 use crate::prefix::Prefix;
+use ops_config::limits::EXPRESSION_RESERVATIONS_MAX;
 use std::net::Ipv4Addr;
 
 impl Importer<'_> {
