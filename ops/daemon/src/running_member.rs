@@ -5,7 +5,7 @@ use crate::questions::ServerQuestion;
 use crate::restore;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use replication_ledger::{
-    Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, MemberId, Outcome, Role,
+    Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, MemberId, Outcome,
     Timestamp, VpnAddress,
 };
 use replication_member::{MemberView, Mode, PartnerDownCase};
@@ -78,17 +78,6 @@ impl RunningMember {
     /// Returns the time with which this member counts leases.
     pub(crate) fn lease_time(&self) -> Timestamp {
         self.member.lease_time()
-    }
-
-    /// Returns the member that should lead next: a voter in contact that is not drained. Servers
-    /// come before witnesses, then the member that lacks the fewest log entries.
-    pub(crate) fn heir(&self) -> Option<MemberId> {
-        let status = self.member.status();
-        let others = status.members.iter().filter(|member| Some(member.id) != status.leader);
-        others
-            .filter(|member| member.voter && member.in_contact && member.drain.is_none())
-            .min_by_key(|member| (member.role == Role::Witness, member.lag_entries, member.id))
-            .map(|member| member.id)
     }
 }
 
@@ -234,11 +223,11 @@ impl AdminBackend for RunningMember {
     }
 
     async fn transfer(&self, to: Option<MemberId>) -> Result<MemberId, ReplicationError> {
-        let heir = to.or_else(|| self.heir());
-        let heir = heir.ok_or(ReplicationError::NoQuorum { what: "finding another leader" })?;
-        self.call(move |member| async move { member.transfer_leader(heir).await })
-            .await
-            .map(|()| self.member.leader().unwrap_or(heir))
+        let Some(to) = to else {
+            return self.call(|member| async move { member.transfer_to_heir().await }).await;
+        };
+        self.call(move |member| async move { member.transfer_leader(to).await }).await?;
+        Ok(self.member.leader().unwrap_or(to))
     }
 
     async fn drain(&self, member: MemberId) -> Result<(), ReplicationError> {

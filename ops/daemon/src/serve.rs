@@ -347,11 +347,7 @@ async fn stop_in_order(
     stop_admin: watch::Sender<bool>,
 ) {
     let cluster = &running.member;
-    if cluster.leader() == Some(cluster.member_id())
-        && let Some(heir) = running.heir()
-    {
-        within("the hand-over", HAND_OVER_DEADLINE, cluster.hand_over_lead(heir)).await;
-    }
+    within("the hand-over", HAND_OVER_DEADLINE, cluster.hand_over_lead()).await;
     let dhcp = tokio::task::spawn_blocking(move || packets.map(server_net::PacketThreads::stop));
     let leasequery = tokio::task::spawn_blocking(move || requestors.map(LeasequeryThread::stop));
     within("DHCP", STOP_DEADLINE, dhcp).await;

@@ -206,6 +206,12 @@ pub enum ReplicationError {
     /// A membership change that would leave the cluster without a voter.
     #[error("a cluster needs at least one voter")]
     LastVoter,
+    /// No voter can take over the leadership.
+    #[error(
+        "no other voter can lead now: each is unreachable, drained or behind, or has a slow disk; \
+         see `cluster status`"
+    )]
+    NoHeir,
     /// The peer did not answer.
     #[error("no answer from {address}")]
     Unreachable {
@@ -268,6 +274,7 @@ impl ReplicationError {
             ReplicationError::NotLeader { leader: None }
             | ReplicationError::NoQuorum { .. }
             | ReplicationError::ChangeInProgress
+            | ReplicationError::NoHeir
             | ReplicationError::NotCaughtUp { .. }
             | ReplicationError::Unreachable { .. } => ErrorClass::Retry,
             _ => ErrorClass::Refuse,

@@ -13,7 +13,7 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::context::{Context, stopped};
 use crate::error::ReplicationError;
 use crate::limits;
-use crate::peers::leader_request::{LeaderRequest, decode_result, encode_result};
+use crate::peers::leader_request::{ANY_HEIR, LeaderRequest, decode_result, encode_result};
 use crate::peers::transport::{Lane, kind};
 use bytes::Bytes;
 use openraft::errors::{ChangeMembershipError, ClientWriteError, RaftError};
@@ -168,6 +168,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             match request {
                 LeaderRequest::Admit(newcomer) => self.enroll(newcomer).await,
                 LeaderRequest::Remove(member) => self.remove(*member).await,
+                LeaderRequest::Transfer(ANY_HEIR) => {
+                    let heir = self.wait_for_heir().await.filter(|heir| !self.is_draining(*heir));
+                    self.transfer(heir.ok_or(ReplicationError::NoHeir)?).await
+                }
                 LeaderRequest::Transfer(member) if self.is_draining(*member) => {
                     Err(ReplicationError::Drained { member: *member })
                 }
@@ -229,6 +233,30 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         self.raft.change_membership(change, false).await.map_err(write_error)?;
         tracing::info!(event = "member_removed", member = member.0);
         Ok(())
+    }
+
+    /// Lets the leader hand over to its heir. Returns the new leader.
+    pub(crate) async fn transfer_to_heir(&self) -> Result<MemberId, ReplicationError> {
+        let (former, request) = (self.leader(), LeaderRequest::Transfer(ANY_HEIR));
+        let what = request.what();
+        match self.ask_leader(request).await {
+            // During an upgrade the leader may be too old to choose. This member volunteers then.
+            Err(ReplicationError::NoSuchMember { member: ANY_HEIR }) => {
+                self.ask_leader(LeaderRequest::Transfer(self.me())).await?;
+            }
+            done => done?,
+        }
+        // A follower may hear of the new leader later than the former one does.
+        let successor = async {
+            loop {
+                match self.leader() {
+                    Some(leader) if Some(leader) != former => return leader,
+                    _ => RT::sleep(PAUSE).await,
+                }
+            }
+        };
+        let successor = RT::timeout(limits::LEADER_REQUEST_TIMEOUT, successor).await;
+        successor.map_err(|_| ReplicationError::NoQuorum { what })
     }
 
     /// Returns the member to which this leader would hand over the lead.

@@ -45,13 +45,31 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.ask_leader(LeaderRequest::Transfer(to)).await
     }
 
-    /// Hands over the lead of this member before it stops. Unlike [`Self::transfer_leader`], this
-    /// is no request of an operator, so a witness may do it too.
+    /// Hands the leadership over to the voter that the leader finds best, and returns the new
+    /// leader. May be called at any member.
     ///
     /// # Errors
-    /// If `to` is not a voter or is not caught up.
-    pub async fn hand_over_lead(&self, to: MemberId) -> Result<(), ReplicationError> {
-        self.context.transfer(to).await
+    /// If no other voter can lead, or if no quorum answers.
+    pub async fn transfer_to_heir(&self) -> Result<MemberId, ReplicationError> {
+        self.context.transfer_to_heir().await
+    }
+
+    /// Hands over the leadership before this member stops, if it leads and another voter can.
+    /// This is no request of an operator, so a witness may do it too.
+    ///
+    /// # Errors
+    /// If the heir falls behind meanwhile.
+    pub async fn hand_over_lead(&self) -> Result<(), ReplicationError> {
+        let context = &self.context;
+        // A member that is alone must not delay its stop by waiting for an heir.
+        let mut others = context.others().into_iter().map(|(id, _)| id);
+        if context.leads()
+            && others.any(|id| context.is_voter(id) && context.is_in_contact(id))
+            && let Some(heir) = context.wait_for_heir().await
+        {
+            return context.transfer(heir).await;
+        }
+        Ok(())
     }
 
     /// Connects to a member at another address from now on. Members record their new addresses by

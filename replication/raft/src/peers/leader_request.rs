@@ -53,6 +53,10 @@ pub(crate) fn decode_join(body: Bytes) -> Result<(u128, JoinRequest), Malformed>
     reader.finish((token, newcomer))
 }
 
+/// Stands for the heir in a request to transfer the leadership. No member has this id, so a leader
+/// that cannot choose refuses the request, and does not drop it as malformed.
+pub(crate) const ANY_HEIR: MemberId = MemberId(0);
+
 /// A request that only the leader can carry out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum LeaderRequest {
@@ -189,6 +193,9 @@ pub(crate) fn encode_result<T>(
             ReplicationError::NotReached { from, member, address, reason } => {
                 writer.u8(17).u64(from.0).u64(member.0).text(address).text(reason);
             }
+            ReplicationError::NoHeir => {
+                writer.u8(18);
+            }
             other => {
                 writer.u8(255).text(&other.to_string());
             }
@@ -234,6 +241,7 @@ pub(crate) fn decode_result<T>(
             address: reader.text()?,
             reason: reader.text()?,
         },
+        18 => ReplicationError::NoHeir,
         _ => ReplicationError::Stopped { reason: reader.text()? },
     };
     Err(error)
@@ -299,6 +307,7 @@ mod tests {
         check(ReplicationError::NotReplaced);
         check(ReplicationError::WrongCertificate { member: MemberId(3) });
         check(ReplicationError::AskServer);
+        check(ReplicationError::NoHeir);
         check(ReplicationError::NotReached {
             from: MemberId(1),
             member: MemberId(3),
