@@ -8,13 +8,13 @@
 //! - Decisions of the DHCP protocol belong into `server-rules`. RocksDB and openraft are not used
 //!   directly.
 
-mod admin_backend;
 mod answers;
 pub mod data_directory;
 pub mod error;
 mod feed;
 mod history_copy;
 pub mod http;
+mod measurements;
 pub mod metrics;
 pub mod private_file;
 pub mod process;

@@ -1,6 +1,5 @@
-//! The running member of a cluster as backend of the admin API.
+//! The running member, as the admin API and the consumers of events use it.
 
-use crate::admin_backend::{AdminBackend, RelaySubOption};
 use crate::questions::ServerQuestion;
 use crate::restore;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
@@ -15,7 +14,7 @@ use replication_raft::{
 use storage::{BackupOrigin, EventPage, HistoryKey, IndexKey, encoding};
 use tokio::runtime::Handle;
 
-/// A member of a cluster in production.
+/// A member of a cluster, or of none yet.
 #[derive(Clone)]
 pub(crate) struct RunningMember {
     pub(crate) member: ProductionMember,
@@ -79,16 +78,22 @@ impl RunningMember {
     pub(crate) fn lease_time(&self) -> Timestamp {
         self.member.lease_time()
     }
-}
 
-impl AdminBackend for RunningMember {
-    type View<'a> = MemberView<'a, storage::Table>;
-
-    fn read<R>(&self, read: impl for<'a> FnOnce(&MemberView<'a, storage::Table>) -> R) -> R {
+    /// Reads the ledger of this member, including its own promises without a quorum. No log entry
+    /// is applied while `read` runs, so it must be short.
+    pub(crate) fn read<R>(
+        &self,
+        read: impl for<'a> FnOnce(&MemberView<'a, storage::Table>) -> R,
+    ) -> R {
         self.member.with_view(read)
     }
 
-    fn addresses_by(
+    /// Returns the addresses of all bindings with this sub-option of option 82, ascending. This may
+    /// take long, so tasks that serve callers must not run it themselves.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn addresses_by(
         &self,
         sub_option: RelaySubOption,
         value: &[u8],
@@ -103,7 +108,12 @@ impl AdminBackend for RunningMember {
         Ok(ledger.addresses_by(index, value)?)
     }
 
-    fn holdings(
+    /// Returns ended holdings with this key that ended at or after `from`, and the time since which
+    /// none is missing. This may take long, like [`Self::addresses_by`].
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn holdings(
         &self,
         key: &HistoryKey,
         from: Timestamp,
@@ -114,7 +124,12 @@ impl AdminBackend for RunningMember {
         Ok((history.find(key, from, limit)?, since))
     }
 
-    fn events_after(
+    /// Returns the events after this one, at most `limit`. Most events about single leases are left
+    /// out if `leases` is false. Like `addresses_by`, this may take long.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn events_after(
         &self,
         id: EventId,
         limit: usize,
@@ -123,7 +138,12 @@ impl AdminBackend for RunningMember {
         Ok(self.member.ledger().store().events_after(id, limit, leases)?)
     }
 
-    fn config_changes(
+    /// Returns the numbers and origins of the revisions of the configuration before `number`, the
+    /// newest first, at most `limit`. Like `addresses_by`, this may take long.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn config_changes(
         &self,
         number: u64,
         limit: usize,
@@ -131,11 +151,24 @@ impl AdminBackend for RunningMember {
         Ok(self.member.ledger().config_changes(number, limit)?)
     }
 
-    fn config_revision(&self, number: u64) -> Result<Option<ConfigRevision>, ReplicationError> {
+    /// Returns a revision of the configuration, if it is still kept. Like `addresses_by`, this may
+    /// take long.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn config_revision(
+        &self,
+        number: u64,
+    ) -> Result<Option<ConfigRevision>, ReplicationError> {
         Ok(self.member.ledger().config_revision(number)?)
     }
 
-    fn host_revisions(
+    /// Returns the changes of the host with this name up to the log index `through`, the newest
+    /// first, at most `limit`. Like `addresses_by`, this may take long.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn host_revisions(
         &self,
         name: &str,
         through: u64,
@@ -144,7 +177,12 @@ impl AdminBackend for RunningMember {
         Ok(self.member.ledger().store().host_revisions(name, through, limit)?)
     }
 
-    fn host_revision_after(
+    /// Returns the first change of the host with this name after a log index. Like `addresses_by`,
+    /// this may take long.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub(crate) fn host_revision_after(
         &self,
         name: &str,
         index: u64,
@@ -152,19 +190,30 @@ impl AdminBackend for RunningMember {
         Ok(self.member.ledger().store().host_revision_after(name, index)?)
     }
 
-    fn mode(&self) -> Mode {
+    /// Returns the mode of this member.
+    pub(crate) fn mode(&self) -> Mode {
         self.member.mode()
     }
 
-    fn status(&self) -> ClusterStatus {
+    /// Returns the state of the cluster as this member sees it.
+    pub(crate) fn status(&self) -> ClusterStatus {
         self.member.status()
     }
 
-    fn cluster_key(&self) -> Result<ClusterKey, ReplicationError> {
+    /// Returns the key that encrypts the secrets of the configuration.
+    ///
+    /// # Errors
+    /// If this member belongs to no cluster yet, or is a witness.
+    pub(crate) fn cluster_key(&self) -> Result<ClusterKey, ReplicationError> {
         self.member.cluster_key()
     }
 
-    async fn propose(&self, commands: Vec<Command>) -> Result<Vec<Outcome>, ProposeError> {
+    /// Commits commands and waits until they are applied here. The outcomes are in the order of the
+    /// commands.
+    pub(crate) async fn propose(
+        &self,
+        commands: Vec<Command>,
+    ) -> Result<Vec<Outcome>, ProposeError> {
         let (done, received) = tokio::sync::oneshot::channel();
         self.member.propose_many(
             commands,
@@ -179,17 +228,21 @@ impl AdminBackend for RunningMember {
         }
     }
 
-    async fn init(&self) -> Result<(), ReplicationError> {
+    /// Makes a cluster that has only this member.
+    pub(crate) async fn init(&self) -> Result<(), ReplicationError> {
         self.call(|member| async move { member.init().await.map(drop) }).await?;
         self.renew_certificate();
         Ok(())
     }
 
-    async fn token(&self) -> Result<String, ReplicationError> {
+    /// Returns a new token with which one member may join once.
+    pub(crate) fn token(&self) -> Result<String, ReplicationError> {
         self.member.mint_join_token()
     }
 
-    async fn join(
+    /// Joins the cluster of the member whose peer address is `peer`. If this member was replaced by
+    /// a newer epoch of that cluster, it hands over its promises instead, and returns how many.
+    pub(crate) async fn join(
         &self,
         peer: String,
         token: String,
@@ -205,11 +258,17 @@ impl AdminBackend for RunningMember {
         Ok(joined)
     }
 
-    fn partner_down_case(&self) -> Result<PartnerDownCase, ReplicationError> {
+    /// Returns the consequences of asserting now that the other members are down.
+    ///
+    /// # Errors
+    /// If another member answers, or there is no other member.
+    pub(crate) fn partner_down_case(&self) -> Result<PartnerDownCase, ReplicationError> {
         self.member.partner_down_case()
     }
 
-    async fn assert_partner_down(
+    /// Asserts that the other members are down. The arguments are the case that the operator
+    /// confirmed. The process then starts again.
+    pub(crate) async fn assert_partner_down(
         &self,
         epoch: u64,
         lossy: bool,
@@ -222,7 +281,11 @@ impl AdminBackend for RunningMember {
         self.call(assert).await
     }
 
-    async fn transfer(&self, to: Option<MemberId>) -> Result<MemberId, ReplicationError> {
+    /// Makes another member the leader. With `None` the cluster chooses one.
+    pub(crate) async fn transfer(
+        &self,
+        to: Option<MemberId>,
+    ) -> Result<MemberId, ReplicationError> {
         let Some(to) = to else {
             return self.call(|member| async move { member.transfer_to_heir().await }).await;
         };
@@ -230,31 +293,57 @@ impl AdminBackend for RunningMember {
         Ok(self.member.leader().unwrap_or(to))
     }
 
-    async fn drain(&self, member: MemberId) -> Result<(), ReplicationError> {
+    /// Starts to drain a server. [`Self::status`] shows the progress.
+    pub(crate) async fn drain(&self, member: MemberId) -> Result<(), ReplicationError> {
         self.call(move |this| async move { this.drain(member).await }).await
     }
 
-    async fn undrain(&self, member: MemberId) -> Result<(), ReplicationError> {
+    /// Brings a drained server back.
+    pub(crate) async fn undrain(&self, member: MemberId) -> Result<(), ReplicationError> {
         self.call(move |this| async move { this.undrain(member).await }).await
     }
 
-    async fn redirect(&self, member: MemberId, address: String) -> Result<(), ReplicationError> {
+    /// Connects to another member at this address until the cluster has a leader, which records the
+    /// new addresses.
+    pub(crate) async fn redirect(
+        &self,
+        member: MemberId,
+        address: String,
+    ) -> Result<(), ReplicationError> {
         self.call(move |this| async move { this.redirect(member, &address).await }).await
     }
 
-    async fn ask_servers(&self, question: Vec<u8>) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+    /// Sends every server the same question, including this one. Returns the answer of each, or the
+    /// reason why there is none. [`crate::http::handlers::why::answer`] makes the answers.
+    pub(crate) async fn ask_servers(
+        &self,
+        question: Vec<u8>,
+    ) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
         self.ask_all(&ServerQuestion::Why(question)).await
     }
 
-    async fn replies_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+    /// Requests the replies of the last day from every server, including this one.
+    /// [`crate::http::handlers::console::data::answer`] makes the answers.
+    pub(crate) async fn replies_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
         self.ask_all(&ServerQuestion::Replies).await
     }
 
-    async fn consoles_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
+    /// Requests the URL of the admin port from every server, including this one.
+    pub(crate) async fn consoles_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
         self.ask_all(&ServerQuestion::ConsoleUrl).await
     }
 
-    fn backup(&self, has_keys: bool, has_history: bool) -> Result<std::fs::File, ReplicationError> {
+    /// Returns a backup of the applied ledger, with the keys of the cluster if `has_keys`, and with
+    /// the ended leases if `has_history`. The file is positioned at its start. This may take long,
+    /// so tasks that serve callers must not run it themselves.
+    ///
+    /// # Errors
+    /// This member belongs to no cluster, or the disk fails. A witness has no keys.
+    pub(crate) fn backup(
+        &self,
+        has_keys: bool,
+        has_history: bool,
+    ) -> Result<std::fs::File, ReplicationError> {
         let cluster = self.member.cluster_id().ok_or(ReplicationError::NotInitialized)?;
         let origin = BackupOrigin {
             cluster: cluster.0,
@@ -266,7 +355,33 @@ impl AdminBackend for RunningMember {
         Ok(self.member.ledger().backup(&origin, has_history)?)
     }
 
-    async fn remove(&self, member: MemberId) -> Result<(), ReplicationError> {
+    /// Removes a member from the cluster for ever.
+    pub(crate) async fn remove(&self, member: MemberId) -> Result<(), ReplicationError> {
         self.call(move |this| async move { this.remove(member).await }).await
+    }
+}
+
+/// The sub-options of option 82 that bindings can be found by.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RelaySubOption {
+    /// RFC 3046 §3.1.
+    CircuitId,
+    /// RFC 3046 §3.2.
+    RemoteId,
+    /// RFC 3993.
+    SubscriberId,
+    /// RFC 6925.
+    RelayId,
+}
+
+impl RelaySubOption {
+    /// Returns its code.
+    pub(crate) fn code(self) -> u8 {
+        match self {
+            RelaySubOption::CircuitId => 1,
+            RelaySubOption::RemoteId => 2,
+            RelaySubOption::SubscriberId => 6,
+            RelaySubOption::RelayId => 12,
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! Counts the used and free addresses of every pool.
 
-use crate::admin_backend::AdminBackend;
+use crate::running_member::RunningMember;
 use ops_config::vpn_text;
 use replication_ledger::{BindingState, LedgerView, MemberId, Prefix, VpnAddress, VpnRange};
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ pub(crate) struct PoolUsage {
 
 /// Counts the addresses of every pool. With many bindings this takes long, so tasks that serve
 /// callers must not run it themselves.
-pub(crate) fn usage<R: AdminBackend>(backend: &R) -> Vec<PoolUsage> {
+pub(crate) fn usage(backend: &RunningMember) -> Vec<PoolUsage> {
     let mut pools = backend.read(|view| {
         let globals = view.globals();
         let servers: Vec<MemberId> =
@@ -47,7 +47,7 @@ pub(crate) fn usage<R: AdminBackend>(backend: &R) -> Vec<PoolUsage> {
     pools
 }
 
-fn count<R: AdminBackend>(backend: &R, usage: &mut PoolUsage) {
+fn count(backend: &RunningMember, usage: &mut PoolUsage) {
     let mut next = Some(usage.pool.first_address());
     let end = usage.pool.last_address();
     while let Some(first) = next {

@@ -2,7 +2,6 @@
 
 use super::event_reader::{EventReader, POLL_INTERVAL};
 use super::recent_events::RecentEvents;
-use crate::admin_backend::AdminBackend;
 use crate::restore::now;
 use crate::running_member::RunningMember;
 use ops_api::console::ClusterEvent;
@@ -62,7 +61,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// Counts the addresses of each pool that new clients can get.
-pub(crate) fn free_addresses<R: AdminBackend>(backend: &R) -> Vec<(VpnRange, u64)> {
+pub(crate) fn free_addresses(backend: &RunningMember) -> Vec<(VpnRange, u64)> {
     backend.read(|view| {
         let globals = view.globals();
         let servers = globals.servers().filter(|(_, member)| !member.removed);

@@ -1,6 +1,6 @@
 //! Reads the events of the cluster in their order, for each listener.
 
-use crate::admin_backend::AdminBackend;
+use crate::running_member::RunningMember;
 use ops_api::events::EventEntry;
 use replication_ledger::{EventId, EventKind, LedgerView};
 use replication_raft::ReplicationError;
@@ -13,16 +13,20 @@ pub(crate) const BATCH_LEN: usize = 100;
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A listener. It reads the disk at its own speed, so it never delays clients or other listeners.
-pub(crate) struct EventReader<R> {
-    backend: R,
+pub(crate) struct EventReader {
+    backend: RunningMember,
     /// The selected kinds. Empty for all.
     kinds: Vec<EventKind>,
     last: EventId,
 }
 
-impl<R: AdminBackend> EventReader<R> {
+impl EventReader {
     /// Reads the events after `after`. Without it, only new ones.
-    pub(crate) fn new(backend: R, kinds: Vec<EventKind>, after: Option<EventId>) -> EventReader<R> {
+    pub(crate) fn new(
+        backend: RunningMember,
+        kinds: Vec<EventKind>,
+        after: Option<EventId>,
+    ) -> EventReader {
         let last = after.unwrap_or_else(|| {
             backend.read(|view| {
                 let globals = view.globals();

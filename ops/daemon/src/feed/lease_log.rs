@@ -1,15 +1,15 @@
 //! Writes one log line for each lease that begins or ends, for archives of logs.
 
 use super::event_reader::EventReader;
-use crate::admin_backend::AdminBackend;
 use crate::process::{events, targets};
+use crate::running_member::RunningMember;
 use replication_ledger::EventKind;
 
 /// Writes the lines as long as the member runs, if member.toml enables them.
 ///
 /// While a member is stopped, it writes nothing. All members write the same lines with the same
 /// ids. So an archive with the lines of two members is complete.
-pub(crate) async fn run<R: AdminBackend>(backend: R, is_wanted: bool) {
+pub(crate) async fn run(backend: RunningMember, is_wanted: bool) {
     if !is_wanted {
         return;
     }

@@ -12,8 +12,8 @@
 //!   followed, and its answer is not read.
 
 use super::event_reader::EventReader;
-use crate::admin_backend::AdminBackend;
 use crate::process::{events, targets};
+use crate::running_member::RunningMember;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use hmac::{Hmac, Mac};
 use metrics::{Gauge, gauge};
@@ -49,7 +49,7 @@ struct Delivery {
 }
 
 /// Sends events as long as the member runs.
-pub(crate) async fn run<R: AdminBackend>(backend: R) {
+pub(crate) async fn run(backend: RunningMember) {
     let mut tasks: BTreeMap<String, (Hook, AbortHandle)> = BTreeMap::new();
     loop {
         let status = backend.status();
@@ -76,7 +76,7 @@ pub(crate) async fn run<R: AdminBackend>(backend: R) {
 }
 
 /// Serves one hook until the task is aborted.
-async fn serve<R: AdminBackend>(backend: R, hook: Hook) {
+async fn serve(backend: RunningMember, hook: Hook) {
     let Some(mut recorded) = taken(&backend, &hook) else { return };
     let Ok(key) = backend.cluster_key() else { return };
     let key = match key.decrypt_hook(&hook) {
@@ -111,7 +111,7 @@ async fn serve<R: AdminBackend>(backend: R, hook: Hook) {
     }
 }
 
-fn taken<R: AdminBackend>(backend: &R, hook: &Hook) -> Option<EventId> {
+fn taken(backend: &RunningMember, hook: &Hook) -> Option<EventId> {
     backend.read(|view| view.globals().hooks.get(&hook.url).copied())
 }
 

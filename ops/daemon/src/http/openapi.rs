@@ -191,7 +191,7 @@ fn path_parameter(name: &str) -> Parameter {
 }
 
 /// Returns the description of the routes in `operations.rs`.
-pub(super) fn document<R>(routes: &Routes<R>) -> OpenApi {
+pub(super) fn document(routes: &Routes) -> OpenApi {
     let mut paths = Paths::new();
     let mut components = ComponentsBuilder::new()
         .security_scheme(
@@ -213,7 +213,7 @@ pub(super) fn document<R>(routes: &Routes<R>) -> OpenApi {
         components = components.response(*name, response);
     }
     for mut operation in operations() {
-        let is_route = |(path, endpoint): &&(&str, super::routes::Endpoint<R>)| {
+        let is_route = |(path, endpoint): &&(&str, super::routes::Endpoint)| {
             (*path, &endpoint.method) == (operation.path, &operation.method)
         };
         let Some((path, endpoint)) = routes.0.iter().find(is_route) else { continue };
@@ -245,7 +245,7 @@ pub(super) fn document<R>(routes: &Routes<R>) -> OpenApi {
 }
 
 /// Returns the description as JSON.
-pub(super) fn text<R>(routes: &Routes<R>) -> String {
+pub(super) fn text(routes: &Routes) -> String {
     // These values always have a JSON form.
     document(routes).to_pretty_json().unwrap_or_default() + "\n"
 }

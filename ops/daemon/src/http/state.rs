@@ -2,9 +2,9 @@
 
 use super::auth::token_store::TokenStore;
 use super::error::ApiError;
-use crate::admin_backend::AdminBackend;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::pool_gauges::PoolGauges;
+use crate::running_member::RunningMember;
 use crate::tls::certificates::Certificates;
 use metrics_exporter_prometheus::PrometheusHandle;
 use replication_ledger::{Command, Outcome, Timestamp};
@@ -15,9 +15,9 @@ use tokio::sync::watch;
 
 /// The state that all handlers share.
 #[derive(Clone)]
-pub(crate) struct Api<R> {
+pub(crate) struct Api {
     /// The member.
-    pub(crate) backend: R,
+    pub(crate) backend: RunningMember,
     /// The recorded metrics.
     pub(crate) metrics: PrometheusHandle,
     /// The records that the member keeps for the console.
@@ -32,7 +32,7 @@ pub(crate) struct Api<R> {
     pub(crate) stopping: watch::Receiver<bool>,
 }
 
-impl<R> Api<R> {
+impl Api {
     /// Returns the time of day, for remaining times.
     pub(crate) fn now(&self) -> Timestamp {
         let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -51,10 +51,7 @@ pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send 
 }
 
 /// Commits one command.
-pub(crate) async fn commit<R: AdminBackend>(
-    api: &Api<R>,
-    command: Command,
-) -> Result<Outcome, ApiError> {
+pub(crate) async fn commit(api: &Api, command: Command) -> Result<Outcome, ApiError> {
     if api.backend.status().cluster.is_none() {
         return Err(ApiError::Replication(ReplicationError::NotInitialized));
     }

@@ -1,48 +1,39 @@
-//! The tests call the API over a real socket.
+//! The tests call the API of a real member over a real socket.
 
-use crate::admin_backend::{AdminBackend, RelaySubOption};
-use crate::feed::console_records::ConsoleRecords;
-use crate::http::auth::gate::REFUSAL_DELAY;
-use crate::http::auth::token_store::{AUTHORIZATION, TokenStore, read_secret};
-use crate::http::port::serve;
-use crate::http::router::{BODY_LEN_MAX, router, routes};
-use crate::http::state::Api;
+use super::auth::gate::REFUSAL_DELAY;
+use super::auth::token_store::{AUTHORIZATION, TokenStore, read_secret};
+use super::error::ApiError;
+use super::port::serve;
+use super::router::{BODY_LEN_MAX, router};
+use super::state::Api;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::tls::certificates::Certificates;
 use axum::http::HeaderMap;
-use backend::TestBackend;
+use member::TestMember;
 use metrics_exporter_prometheus::PrometheusBuilder;
 use ops_api::config::ConfigOutcome;
 use ops_api::leases::LeasePage;
 use ops_api::problem::ProblemDocument;
 use ops_api::tokens::Permission;
 use replication_ledger::{
-    Batch, Bind, ClientKey, Command, ConfigChange, ConfigRevision, EventId, HardwareAddress,
-    HostRevision, JournalKind, JournalRecord, LedgerView, LogTime, MemberId, Merge, Outcome,
-    Proposal, ReferenceTable, RequestedNames, Role, RunningTime, Session, Settings, Timestamp,
-    VpnAddress, VpnNumber, apply,
+    ClientKey, Command, HardwareAddress, JournalKind, JournalRecord, LedgerView, MemberId, Merge,
+    Outcome, RequestedNames, RunningTime, Session, Settings, Timestamp, VpnAddress, VpnNumber,
 };
-use replication_member::{DrainProgress, Mode, PartnerDownCase, SilentReason};
-use replication_raft::{
-    ClusterId, ClusterKey, ClusterStatus, HandedOver, MemberStatus, ProposeError, ReplicationError,
-    SystemClock,
-};
-use server_net::RecentClientTable;
+use replication_member::Mode;
+use replication_raft::{ProposeError, ReplicationError, SystemClock};
 use std::net::Ipv4Addr;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
-use storage::EventPage;
+use std::time::Instant;
 
 const NETWORK: &str = "[[subnet]]\nprefix = \"10.0.0.0/24\"\npools = [\"10.0.0.10-10.0.0.99\"]\n";
 
 mod audit;
-mod backend;
 mod cluster;
 mod config;
 mod history;
 mod hosts;
 mod leases;
+mod member;
 mod openapi;
 mod sign_in;
 mod tokens;
@@ -51,45 +42,40 @@ mod why;
 
 /// A running API.
 struct Called {
-    backend: TestBackend,
+    member: TestMember,
     base: String,
     agent: ureq::Agent,
     /// The secret of an administrator.
     secret: String,
     tokens: Arc<TokenStore>,
-    _runtime: tokio::runtime::Runtime,
-    _directory: tempfile::TempDir,
 }
 
 impl Called {
+    /// Returns the API of the only member of a new cluster.
     fn new() -> Called {
-        let runtime = tokio::runtime::Runtime::new().expect("threads can be started");
-        let backend = TestBackend::new();
-        let metrics = PrometheusBuilder::new().build_recorder().handle();
-        let directory = tempfile::tempdir().expect("a temporary directory");
-        let tokens = TokenStore::open(directory.path(), None, Arc::new(SystemClock));
-        let tokens = Arc::new(tokens.expect("the directory is empty"));
-        let secret = read_secret(&directory.path().join(AUTHORIZATION)).expect("it was made");
-        let certificates = Certificates::default();
-        let stopping = tokio::sync::watch::channel(false).1;
+        Called::of(TestMember::founder())
+    }
+
+    fn of(member: TestMember) -> Called {
+        let tokens = TokenStore::open(member.directory(), None, Arc::new(SystemClock));
+        let tokens = Arc::new(tokens.expect("the directory has no tokens yet"));
+        let secret = read_secret(&member.directory().join(AUTHORIZATION)).expect("it was made");
         let api = Api {
-            backend: backend.clone(),
-            metrics,
-            records: backend.records.clone(),
+            backend: member.running.clone(),
+            metrics: PrometheusBuilder::new().build_recorder().handle(),
+            records: member.records.clone(),
             pools: PoolGauges::default(),
             tokens: tokens.clone(),
-            certificates,
-            stopping,
+            certificates: Certificates::default(),
+            stopping: tokio::sync::watch::channel(false).1,
         };
-        let socket = runtime
-            .block_on(tokio::net::TcpListener::bind("127.0.0.1:0"))
-            .expect("loopback has a free port");
+        let socket = member.runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"));
+        let socket = socket.expect("loopback has a free port");
         let base = format!("http://{}", socket.local_addr().expect("it is bound"));
         let tls = tokio::sync::watch::channel(None).1;
-        runtime.spawn(serve(socket, tls, 1, router(api), std::future::pending()));
-        let config = ureq::Agent::config_builder().http_status_as_error(false).build();
-        let (agent, _runtime, _directory) = (config.into(), runtime, directory);
-        Called { backend, base, agent, secret, tokens, _runtime, _directory }
+        member.runtime.spawn(serve(socket, tls, 1, router(api), std::future::pending()));
+        let agent = ureq::Agent::config_builder().http_status_as_error(false).build().into();
+        Called { member, base, agent, secret, tokens }
     }
 
     /// Returns status and body of an administrator's call.
@@ -214,29 +200,18 @@ fn problems_say_what_to_do() {
         "state: `gone` is not a state; the states are active, expired, released, declined, reset, \
          free",
     );
+    let cluster = called.member.running.member.cluster_id().expect("it has a cluster");
     check(
         ("POST", "/v1/cluster/init", json, ""),
         409,
         "refused",
-        "this member already belongs to cluster 00000000000000000000000000000007",
-    );
-    check(
-        ("POST", "/v1/cluster/join", json, r#"{"peer":"127.0.0.1:1","token":"x"}"#),
-        409,
-        "refused",
-        "the join token is not valid: it is wrong, was used already, or has expired",
+        &format!("this member already belongs to cluster {cluster}"),
     );
     check(
         ("POST", "/v1/cluster/transfer", json, "{}"),
         400,
         "bad-request",
         "this member is the only voter, and no other one can lead; add a member first",
-    );
-    check(
-        ("POST", "/v1/cluster/transfer", json, r#"{"member":2}"#),
-        421,
-        "not-leader",
-        "this member is not the leader; member 2 is",
     );
     check(
         ("POST", "/v1/cluster/remove", json, "{}"),
@@ -265,28 +240,58 @@ fn problems_say_what_to_do() {
     );
 }
 
+/// Members forward most calls to the leader, so only a race leads to this answer.
+#[test]
+fn a_follower_names_the_leader() {
+    let error = ReplicationError::NotLeader { leader: Some(MemberId(2)) };
+    let problem = ApiError::from(error).document();
+    assert_eq!((problem.status, problem.leader), (421, Some(2)));
+    assert_eq!(problem.kind, "urn:leasehold:problem:not-leader");
+    assert_eq!(problem.detail, "this member is not the leader; member 2 is");
+}
+
 #[test]
 fn a_member_of_no_cluster_says_so() {
-    let called = Called::configured();
-    called.backend.founded.store(false, Ordering::Relaxed);
-    let (status, body) = called.call("PUT", "/v1/config", "text/toml", NETWORK);
-    assert_eq!(status, 409);
-    assert!(body.contains("run `cluster init` or `cluster join`"), "{body}");
+    let called = Called::of(TestMember::unjoined());
+    let check = |method: &str, path: &str, media_type: &str, body: &str, expected: &str| {
+        let (status, answer) = called.call(method, path, media_type, body);
+        assert_eq!(status, 409, "{path}: {answer}");
+        assert!(answer.contains(expected), "{path}: {answer}");
+    };
+    let (json, advice) = ("application/json", "run `cluster init` or `cluster join`");
+    check("PUT", "/v1/config", "text/toml", NETWORK, advice);
+    check("POST", "/v1/cluster/drain", json, "{}", advice);
+    check("GET", "/v1/cluster/backup", json, "", advice);
+    let invalid = "the join token is not valid: it is wrong, was used already, or has expired";
+    check("POST", "/v1/cluster/join", json, r#"{"peer":"127.0.0.1:1","token":"x"}"#, invalid);
 }
 
 #[test]
 fn readiness_follows_the_mode_and_life_does_not() {
-    let called = Called::configured();
-    assert_eq!(called.get("/readyz"), (200, "quorum\n".to_owned()));
-    *called.backend.mode.lock().expect("nobody panicked") = Mode::Silent(SilentReason::NoQuorum);
-    assert_eq!(called.get("/readyz"), (503, "silent (no quorum)\n".to_owned()));
+    let called = Called::of(TestMember::unjoined());
+    assert_eq!(called.get("/readyz"), (503, "silent (starting)\n".to_owned()));
     assert_eq!(called.get("/livez").0, 200);
-    let (status, body) = called.put_config("", Some("*"), "");
-    assert_eq!(status, 503);
-    assert!(
-        body.contains("the change may still happen; check the result before you repeat it"),
-        "{body}"
-    );
+    assert_eq!(called.call("POST", "/v1/cluster/init", "application/json", "").0, 200);
+    called.member.wait_for(Mode::Quorum);
+    assert_eq!(called.get("/readyz"), (200, "quorum\n".to_owned()));
+}
+
+#[test]
+fn a_change_needs_a_quorum() {
+    let (first, second) = TestMember::pair();
+    let called = Called::of(first);
+    drop(second);
+    // The status depends on whether the member has become isolated or silent.
+    let (status, body) = called.put_config("", Some("*"), NETWORK);
+    assert!([409, 503].contains(&status) && body.contains("quorum"), "{body}");
+    assert_eq!(called.member.running.read(|view| view.globals().settings.revision), 0);
+}
+
+#[test]
+fn a_change_that_lost_its_quorum_may_still_happen() {
+    let problem = ApiError::from(ProposeError::NoQuorum).document();
+    let advice = "the change may still happen; check the result before you repeat it";
+    assert_eq!((problem.status, problem.detail.ends_with(advice)), (503, true), "{problem:?}");
 }
 
 #[test]

@@ -4,8 +4,9 @@
 
 pub(crate) mod pool_gauges;
 
-use crate::admin_backend::{AdminBackend, Measurements, own_settled_index};
 use crate::error::ServeError;
+use crate::measurements::{Measurements, own_settled_index};
+use crate::running_member::RunningMember;
 use crate::usage::usage;
 use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
@@ -134,7 +135,7 @@ fn describe() {
 
 /// Sets the gauges. With many bindings this takes long, so tasks that serve callers must not run it
 /// themselves.
-pub fn refresh<R: AdminBackend>(backend: &R, pools: &PoolGauges) {
+pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
     gauge!("leasehold_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
     let status = backend.status();
     for mode in ["quorum", "isolated", "silent", "sole"] {

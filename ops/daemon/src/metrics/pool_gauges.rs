@@ -23,7 +23,7 @@ type Gauges = BTreeMap<(Prefix, VpnRange, Count), Gauge>;
 
 /// The gauges that were set last. Clones share them.
 #[derive(Clone, Default)]
-pub struct PoolGauges(Arc<Mutex<Gauges>>);
+pub(crate) struct PoolGauges(Arc<Mutex<Gauges>>);
 
 impl PoolGauges {
     /// Shows the use of all pools.

@@ -5,7 +5,6 @@
 //! `Authorization` need no such check.
 
 use super::token_store::TokenStore;
-use crate::admin_backend::AdminBackend;
 use crate::http::error::ApiError;
 use crate::http::port::CallerConnection;
 use crate::http::request::Body;
@@ -62,18 +61,12 @@ fn session(tokens: &TokenStore, headers: &HeaderMap) -> Option<(String, Permissi
 
 /// Returns the signed-in user. Without a cookie, returns only the name of this member, for the
 /// sign-in page.
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
-    headers: HeaderMap,
-) -> Json<SignedInUser> {
+pub(crate) async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<SignedInUser> {
     let session = session(&api.tokens, &headers);
     Json(reader(&api, session))
 }
 
-fn reader<R: AdminBackend>(
-    api: &Api<R>,
-    session: Option<(String, Permission, u64)>,
-) -> SignedInUser {
+fn reader(api: &Api, session: Option<(String, Permission, u64)>) -> SignedInUser {
     let status = api.backend.status();
     let me = status.members.into_iter().find(|member| member.id == status.me);
     let member = me.map_or_else(|| format!("member {}", status.me), |me| me.name);
@@ -88,8 +81,8 @@ fn reader<R: AdminBackend>(
 type SignedIn = ([(HeaderName, String); 1], Json<SignedInUser>);
 
 /// Sets the cookie for the token of this call.
-pub(crate) async fn begin<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn begin(
+    State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
     headers: HeaderMap,
 ) -> Result<SignedIn, ApiError> {
@@ -99,8 +92,8 @@ pub(crate) async fn begin<R: AdminBackend>(
 }
 
 /// Makes a link with which a browser gets the cookie for the token of this call.
-pub(crate) async fn make_link<R>(
-    State(api): State<Api<R>>,
+pub(crate) async fn make_link(
+    State(api): State<Api>,
     headers: HeaderMap,
 ) -> Result<Json<SignInLink>, ApiError> {
     let (name, _) = api.tokens.admit(&headers, Permission::Read)?;
@@ -110,8 +103,8 @@ pub(crate) async fn make_link<R>(
 
 /// Sets the cookie for a link. No foreign page can make this call: browsers would ask this port for
 /// its permission first.
-pub(crate) async fn open_link<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn open_link(
+    State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
     Body(link): Body<OpenedLink>,
 ) -> Result<SignedIn, ApiError> {
@@ -120,8 +113,8 @@ pub(crate) async fn open_link<R: AdminBackend>(
     sign_in(&api, &connection, name, role)
 }
 
-fn sign_in<R: AdminBackend>(
-    api: &Api<R>,
+fn sign_in(
+    api: &Api,
     connection: &CallerConnection,
     name: String,
     role: Permission,
@@ -133,15 +126,15 @@ fn sign_in<R: AdminBackend>(
 }
 
 /// Deletes the cookie.
-pub(crate) async fn end<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn end(
+    State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
 ) -> (StatusCode, [(HeaderName, String); 1]) {
     (StatusCode::NO_CONTENT, cookie(&api, &connection, "", 0))
 }
 
-fn cookie<R: AdminBackend>(
-    api: &Api<R>,
+fn cookie(
+    api: &Api,
     connection: &CallerConnection,
     value: &str,
     seconds: u64,

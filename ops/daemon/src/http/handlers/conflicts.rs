@@ -1,14 +1,13 @@
 //! `/v1/conflicts`: addresses that were promised to two clients. This happens only after a
 //! partner-down while the partner still served, or with a broken clock.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::state::Api;
 use axum::Json;
 use axum::extract::State;
 use ops_api::conflicts::{Conflict, Conflicts};
 use replication_ledger::LedgerView;
 
-pub(crate) async fn list<R: AdminBackend>(State(api): State<Api<R>>) -> Json<Conflicts> {
+pub(crate) async fn list(State(api): State<Api>) -> Json<Conflicts> {
     Json(api.backend.read(|view| {
         let globals = view.globals();
         let newest_first = globals.conflict_events.iter().rev();

@@ -1,9 +1,9 @@
 //! `/v1/dns`: the names of clients in DNS, and pending updates.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::error::ApiError;
 use crate::http::request::Query;
 use crate::http::state::Api;
+use crate::running_member::RunningMember;
 use crate::usage::{SCAN_LEN, following};
 use axum::Json;
 use axum::extract::State;
@@ -31,8 +31,8 @@ pub(crate) struct NameQuery {
     limit: Option<usize>,
 }
 
-pub(crate) async fn list<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn list(
+    State(api): State<Api>,
     Query(query): Query<NameQuery>,
 ) -> Result<Json<NamePage>, ApiError> {
     let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
@@ -48,8 +48,8 @@ pub(crate) async fn list<R: AdminBackend>(
     }
 }
 
-fn page<R: AdminBackend>(
-    backend: &R,
+fn page(
+    backend: &RunningMember,
     only_waiting: bool,
     first: Option<VpnAddress>,
     limit: usize,

@@ -1,6 +1,5 @@
 //! `/v1/events`: the events of the cluster, as server-sent events.
 
-use crate::admin_backend::AdminBackend;
 use crate::feed::event_reader::EventReader;
 use crate::http::error::ApiError;
 use crate::http::state::Api;
@@ -30,8 +29,8 @@ pub(crate) struct EventsQuery {
     kind: Option<String>,
 }
 
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn show(
+    State(api): State<Api>,
     headers: HeaderMap,
     query: Result<Query<EventsQuery>, QueryRejection>,
 ) -> Result<Response, ApiError> {
@@ -57,7 +56,7 @@ pub(crate) async fn show<R: AdminBackend>(
 }
 
 /// Returns the next octets of the answer.
-async fn chunk<R: AdminBackend>(reader: &mut EventReader<R>) -> Result<String, io::Error> {
+async fn chunk(reader: &mut EventReader) -> Result<String, io::Error> {
     let Ok(entries) = tokio::time::timeout(KEEP_ALIVE, reader.next()).await else {
         return Ok(":\n\n".to_owned());
     };

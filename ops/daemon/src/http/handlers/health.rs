@@ -1,6 +1,5 @@
 //! `/livez`, `/readyz`, `/metrics`.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::state::Api;
 use crate::metrics;
 use axum::extract::State;
@@ -13,7 +12,7 @@ pub(crate) async fn livez() -> &'static str {
 }
 
 /// Returns 200 if the member serves clients. A witness is ready if it has contact with a quorum.
-pub(crate) async fn readyz<R: AdminBackend>(State(api): State<Api<R>>) -> (StatusCode, String) {
+pub(crate) async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
     let mode = api.backend.mode();
     let status = match mode.serves() {
         true => StatusCode::OK,
@@ -22,7 +21,7 @@ pub(crate) async fn readyz<R: AdminBackend>(State(api): State<Api<R>>) -> (Statu
     (status, format!("{mode}\n"))
 }
 
-pub(crate) async fn metrics<R: AdminBackend>(State(api): State<Api<R>>) -> impl IntoResponse {
+pub(crate) async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let backend = api.backend.clone();
     let rendered = tokio::task::spawn_blocking(move || {
         metrics::refresh(&backend, &api.pools);

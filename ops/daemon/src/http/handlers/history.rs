@@ -1,9 +1,9 @@
 //! `/v1/history`: the clients that had an address, and the times.
 
-use crate::admin_backend::{AdminBackend, RelaySubOption};
 use crate::http::error::ApiError;
 use crate::http::request::Query;
 use crate::http::state::{Api, blocking};
+use crate::running_member::{RelaySubOption, RunningMember};
 use axum::Json;
 use axum::extract::State;
 use ops_api::history::{HeldLease, History};
@@ -60,8 +60,8 @@ struct HistoryCursor {
     shown: usize,
 }
 
-pub(crate) async fn list<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn list(
+    State(api): State<Api>,
     Query(query): Query<HistoryQuery>,
 ) -> Result<Json<History>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
@@ -117,8 +117,8 @@ fn key(query: &HistoryQuery, vpn: VpnNumber) -> Result<HistoryKey, String> {
     }
 }
 
-fn find<R: AdminBackend>(
-    backend: &R,
+fn find(
+    backend: &RunningMember,
     key: &HistoryKey,
     at: Option<Timestamp>,
     cursor: HistoryCursor,
@@ -146,7 +146,7 @@ fn find<R: AdminBackend>(
 }
 
 /// Returns the holdings that have not ended.
-fn present<R: AdminBackend>(backend: &R, key: &HistoryKey) -> Result<Vec<Holding>, ApiError> {
+fn present(backend: &RunningMember, key: &HistoryKey) -> Result<Vec<Holding>, ApiError> {
     let by_relay = match key {
         HistoryKey::CircuitId(value) => {
             Some(backend.addresses_by(RelaySubOption::CircuitId, value)?)

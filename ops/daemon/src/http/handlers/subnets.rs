@@ -1,6 +1,5 @@
 //! `/v1/subnets`: the use of every pool.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::state::Api;
 use crate::usage::{PoolUsage, usage};
 use axum::Json;
@@ -9,7 +8,7 @@ use ops_api::subnets::{Pool, Subnet, SubnetPage};
 use ops_config::vpn_text;
 use replication_ledger::{BindingState, LedgerView};
 
-pub(crate) async fn list<R: AdminBackend>(State(api): State<Api<R>>) -> Json<SubnetPage> {
+pub(crate) async fn list(State(api): State<Api>) -> Json<SubnetPage> {
     let backend = api.backend.clone();
     let counted = tokio::task::spawn_blocking(move || usage(&backend)).await;
     let pools = match counted {

@@ -10,8 +10,8 @@ use axum::http::StatusCode;
 use axum::{Extension, Json};
 use ops_api::tokens::{NewToken, TokenEntry, TokenPage, TokenSecret};
 
-pub(crate) async fn make<R>(
-    State(api): State<Api<R>>,
+pub(crate) async fn make(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(NewToken { name, role }): Body<NewToken>,
 ) -> Result<Json<TokenSecret>, ApiError> {
@@ -25,14 +25,14 @@ pub(crate) async fn make<R>(
     Ok(Json(TokenSecret { secret }))
 }
 
-pub(crate) async fn list<R>(State(api): State<Api<R>>) -> Json<TokenPage> {
+pub(crate) async fn list(State(api): State<Api>) -> Json<TokenPage> {
     let tokens = api.tokens.list().into_iter();
     let items = tokens.map(|(name, role)| TokenEntry { name, role }).collect();
     Json(TokenPage { items, next: None })
 }
 
-pub(crate) async fn remove<R>(
-    State(api): State<Api<R>>,
+pub(crate) async fn remove(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Path(name): Path<String>,
 ) -> Result<StatusCode, ApiError> {

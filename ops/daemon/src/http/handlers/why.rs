@@ -3,10 +3,10 @@
 //! Each server remembers the messages that it received. The member that is called asks all servers,
 //! and each one answers with [`answer`].
 
-use crate::admin_backend::AdminBackend;
 use crate::http::error::ApiError;
 use crate::http::request::Query;
 use crate::http::state::Api;
+use crate::running_member::RunningMember;
 use axum::Json;
 use axum::extract::State;
 use ops_api::why::{AskedServer, ClientExchange, Why};
@@ -55,8 +55,8 @@ struct ServerAnswer {
     exchanges: Vec<ClientExchange>,
 }
 
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn show(
+    State(api): State<Api>,
     Query(query): Query<WhyQuery>,
 ) -> Result<Json<Why>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
@@ -87,11 +87,11 @@ pub(crate) async fn show<R: AdminBackend>(
 }
 
 /// Answers the question of a member with the data of this one, `member`.
-pub(crate) fn answer<R: AdminBackend>(
+pub(crate) fn answer(
     question: &[u8],
     member: MemberId,
     recent: &RecentClientTable,
-    backend: &R,
+    backend: &RunningMember,
 ) -> Vec<u8> {
     let query = serde_json::from_slice::<WhyQuery>(question).map_err(|error| error.to_string());
     let search = query.and_then(|query| backend.read(|view| search(&query, view)));

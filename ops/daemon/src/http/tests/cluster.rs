@@ -3,30 +3,58 @@
 use super::*;
 use ops_api::cluster::{Cluster, Drain, Removed};
 use ops_api::conflicts::{CommittedBinding, Conflict, Conflicts};
+use ops_api::partner_down::PartnerDownCase;
 use ops_api::subnets::SubnetPage;
+use replication_ledger::Octets;
+use sha2::{Digest, Sha256};
+use std::time::Duration;
+
+/// Repeats a call for up to a minute, until the members are ready for it. Returns its answer.
+fn until_accepted(call: impl Fn() -> (u16, String)) -> String {
+    let deadline = Instant::now() + Duration::from_secs(60);
+    loop {
+        match call() {
+            (200, body) => return body,
+            (_, body) => assert!(Instant::now() < deadline, "{body}"),
+        }
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
 
 #[test]
 fn a_partner_is_asserted_to_be_down_only_in_the_case_that_was_shown() {
-    let called = Called::new();
+    let (first, second) = TestMember::pair();
+    let called = Called::of(first);
     let path = "/v1/cluster/partner-down";
-    let (status, _) = called.get(path);
-    assert_eq!(status, 409, "the other one answers");
-    *called.backend.mode.lock().expect("no test panics while it holds the lock") = Mode::Isolated;
-    let (status, case) = called.get(path);
-    assert_eq!(status, 200, "{case}");
+    assert_eq!(called.get(path).0, 409, "the other one answers");
+    drop(second);
+    let case = until_accepted(|| called.get(path));
+    let case: PartnerDownCase = serde_json::from_str(&case).expect("a case");
+    assert_eq!((case.epoch, case.lossy, case.entries_behind), (1, false, 0));
     let check = |body: &str, expected: u16| {
         let (status, answer) = called.call("POST", path, "application/json", body);
         assert_eq!(status, expected, "{body}: {answer}");
     };
-    check(r#"{"epoch":1,"lossy":false,"entries_behind":17}"#, 409);
-    check(r#"{"epoch":1,"lossy":true}"#, 400);
-    check(r#"{"epoch":1,"lossy":true,"entries_behind":17}"#, 200);
+    check(r#"{"epoch":1,"lossy":true,"entries_behind":0}"#, 409);
+    check(r#"{"epoch":1,"lossy":false}"#, 400);
+    check(r#"{"epoch":1,"lossy":false,"entries_behind":0}"#, 200);
+}
+
+#[test]
+fn the_leader_chooses_its_successor_whichever_member_is_asked() {
+    let (first, _second) = TestMember::pair();
+    let called = Called::of(first);
+    // Member 1 is asked as the leader, and then as a follower.
+    for successor in [2, 1] {
+        let transfer = || called.call("POST", "/v1/cluster/transfer", "application/json", "{}");
+        assert_eq!(until_accepted(transfer), format!(r#"{{"leader":{successor}}}"#));
+    }
 }
 
 #[test]
 fn subnets_and_members_count_free_addresses() {
     let called = Called::configured();
-    called.backend.bind(3);
+    called.member.bind(3);
     let (_, body) = called.get("/v1/subnets");
     let subnets: SubnetPage = serde_json::from_str(&body).expect("subnets");
     let pool = &subnets.items[0].pools[0];
@@ -47,23 +75,24 @@ fn a_drain_is_begun_shown_and_taken_back() {
     let (status, body) = post("drain", "{}");
     assert_eq!(status, 409);
     assert!(body.contains("it is the last server that serves"), "{body}");
-    called.backend.pair();
+    called.member.enroll_another();
     // Without a member in the body, the call is about the member that answers. Repeating it changes
     // nothing.
     for body in ["{}", r#"{"member":1}"#] {
         let (status, text) = post("drain", body);
         let cluster: Cluster = serde_json::from_str(&text).expect("a cluster");
         let member = &cluster.members[0];
+        let drain = member.drain.expect("it is drained");
+        // The other fields change when the leader first looks at the drain.
         let expected = Drain {
             done: false,
-            leads: true,
             buckets: 256,
             owned_addresses: 90,
             moving_addresses: 0,
-            unsettled_members: 0,
             vote_needed: true,
+            ..drain
         };
-        assert_eq!((status, member.drain), (200, Some(expected)));
+        assert_eq!((status, drain), (200, expected));
         assert_eq!((member.buckets, member.mode.as_deref()), (256, Some("quorum")));
     }
     let (status, text) = post("undrain", "{}");
@@ -71,21 +100,17 @@ fn a_drain_is_begun_shown_and_taken_back() {
     assert_eq!((status, cluster.members[0].drain), (200, None));
     let (status, body) = post("drain", r#"{"member":9}"#);
     assert_eq!(status, 409);
-    assert!(body.contains("there is no such member"), "{body}");
-    called.backend.founded.store(false, Ordering::Relaxed);
-    let (status, body) = post("drain", "{}");
-    assert_eq!(status, 409);
-    assert!(body.contains("run `cluster init` or `cluster join`"), "{body}");
+    assert!(body.contains("there is no member 9 in this cluster"), "{body}");
 }
 
 #[test]
 fn a_removed_server_is_shown_while_it_is_waited_for() {
     let called = Called::configured();
-    called.backend.pair();
-    called.backend.apply(vec![Command::Remove { member: MemberId(2) }]);
+    called.member.enroll_another();
+    called.member.commit(vec![Command::Remove { member: MemberId(2) }]);
     let (_, body) = called.get("/v1/cluster");
     let cluster: Cluster = serde_json::from_str(&body).expect("a cluster");
-    let settings = called.backend.read(|view| view.globals().settings.clone());
+    let settings = called.member.running.read(|view| view.globals().settings.clone());
     let wait = u64::from(settings.mclt_seconds + settings.margin_seconds);
     let removed = 1_000_000;
     // Clocks may drift, so a thousandth is added.
@@ -97,16 +122,16 @@ fn a_removed_server_is_shown_while_it_is_waited_for() {
 #[test]
 fn a_conflict_names_both_clients() {
     let called = Called::configured();
-    called.backend.pair();
-    called.backend.bind(2);
+    called.member.bind(2);
+    called.member.enroll_another();
     let none = (200, r#"{"items":[],"next":null,"total":0}"#.to_owned());
     assert_eq!(called.get("/v1/conflicts"), none);
     let address = VpnAddress::global(Ipv4Addr::new(10, 0, 0, 11));
-    let merged = called.backend.apply(vec![promise_to_another(address)]);
+    let merged = called.member.commit(vec![promise_to_another(address)]);
     assert_eq!(merged, [Outcome::Merged(replication_ledger::Merged::Conflict)]);
     let (_, body) = called.get("/v1/conflicts");
     let found: Conflicts = serde_json::from_str(&body).expect("conflicts");
-    let index = called.backend.read(|view| view.globals().applied_index);
+    let index = called.member.running.read(|view| view.globals().applied_index);
     let expected = Conflict {
         ip: Ipv4Addr::new(10, 0, 0, 11),
         vpn: None,
@@ -136,8 +161,18 @@ fn a_conflict_names_both_clients() {
 #[test]
 fn a_backup_is_sent_whole_to_administrators() {
     let called = Called::configured();
-    let (status, body) = called.get("/v1/cluster/backup");
-    assert_eq!((status, body), (200, "0123456789".repeat(50_000)));
-    called.backend.founded.store(false, Ordering::Relaxed);
-    assert_eq!(called.get("/v1/cluster/backup").0, 409);
+    // The hashes cannot be compressed, so the file is longer than the part that is sent at once.
+    let host = |number: u32| {
+        let id = Octets::from(&Sha256::digest(number.to_be_bytes())[..]);
+        format!(r#"{{"name":"{number}","client-id":"{id}"}}"#)
+    };
+    let hosts = format!("[{}]", (0..2000).map(host).collect::<Vec<_>>().join(","));
+    assert_eq!(called.call("POST", "/v1/hosts", "application/json", &hosts).0, 200);
+    let request = called.agent.get(format!("{}/v1/cluster/backup", called.base));
+    let response = request.header("authorization", format!("Bearer {}", called.secret)).call();
+    let backup = response.expect("the server answers").body_mut().read_to_vec().expect("it ends");
+    assert!(backup.len() > 64 << 10, "{} bytes", backup.len());
+    let file = called.member.directory().join("backup");
+    std::fs::write(&file, backup).expect("it is writable");
+    storage::check_backup(&file).expect("it is whole");
 }

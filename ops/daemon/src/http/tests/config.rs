@@ -92,7 +92,7 @@ fn a_file_that_was_shown_keeps_its_secrets() {
 #[test]
 fn a_change_says_which_leases_end() {
     let called = Called::configured();
-    called.backend.bind(5);
+    called.member.bind(5);
     let check = |network: &str| -> ConfigEffect {
         let (status, body) = called.put_config("?dry_run=true", None, network);
         assert_eq!(status, 200, "{body}");
@@ -142,7 +142,7 @@ fn secrets_of_the_configuration_are_shown_on_request_to_those_who_may_set_them()
     let text = "[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"open sesame\"\n";
     called.configure(text, 1);
     // The log and the ledger have them encrypted, and the same each time.
-    let settings = || called.backend.read(|view| view.globals().settings.clone());
+    let settings = || called.member.running.read(|view| view.globals().settings.clone());
     let first = settings();
     let stored = ops_config::stored_text(&first.source).expect("it is whole");
     assert!(!stored.contains("open sesame"), "{stored}");

@@ -2,26 +2,29 @@
 
 use super::*;
 use ops_api::history::History;
-use replication_ledger::{Event, Holding, LeaseEnd, LedgerTable};
+use replication_ledger::{Event, EventId, Holding, LeaseEnd};
 
 const DAY: u64 = 86_400;
 
 #[test]
 fn holders_are_listed_page_by_page_and_found_by_what_is_shown() {
     let called = Called::configured();
-    called.backend.bind(3);
+    called.member.bind(3);
     // Client 1 had its address five times before: twice on one day, three times on the next.
-    {
-        let mut table = called.backend.table.lock().expect("nobody panicked");
-        let address = VpnAddress { vpn: VpnNumber::GLOBAL, ip: Ipv4Addr::new(10, 0, 0, 11) };
-        let binding = table.1.binding(address).expect("it was bound").clone();
-        let clock = table.1.globals().wall_clock.clone();
-        let ends = [DAY, DAY + 5, 2 * DAY, 2 * DAY + 1, 3 * DAY - 1];
-        for end in ends {
-            let holding = Holding::of(&binding, Timestamp::from_seconds(end), &clock);
-            table.1.record_event(Event::LeaseEnded(holding, LeaseEnd::Expired));
-        }
-    }
+    let running = &called.member.running;
+    let (version, events) = running.read(|view| {
+        let address = VpnAddress::global(Ipv4Addr::new(10, 0, 0, 11));
+        let (binding, globals) = (view.binding(address).expect("it was bound"), view.globals());
+        let ends = [9 * DAY, 9 * DAY + 5, 10 * DAY, 10 * DAY + 1, 11 * DAY - 1];
+        let events = ends.map(Timestamp::from_seconds).map(|end| {
+            let holding = Holding::of(binding, end, &globals.wall_clock);
+            let holding = Holding { begin: end.plus_millis(-1000), ..holding };
+            (EventId::after(end, 0), Event::LeaseEnded(holding, LeaseEnd::Expired))
+        });
+        (globals.version, events)
+    });
+    let history = running.member.ledger().store().history().expect("it can be opened");
+    history.add(version, &events).expect("it is writable");
     let page = |query: &str| -> History {
         let (status, body) = called.get(&format!("/v1/history?{query}"));
         assert_eq!(status, 200, "{query}: {body}");

@@ -6,7 +6,7 @@ use ops_api::leases::Lease;
 #[test]
 fn leases_are_found_by_every_key_and_page_by_page() {
     let called = Called::configured();
-    called.backend.bind(5);
+    called.member.bind(5);
     let check = |query: &str, expected: &[&str], next: Option<&str>| {
         let (found, after) = called.addresses(&format!("/v1/leases?{query}"));
         assert_eq!(found, expected, "{query}");
@@ -33,7 +33,7 @@ fn leases_are_found_by_every_key_and_page_by_page() {
 #[test]
 fn a_lease_shows_everything_that_is_known() {
     let called = Called::configured();
-    called.backend.bind(2);
+    called.member.bind(2);
     let (status, body) = called.get("/v1/leases/10.0.0.11");
     let lease: Lease = serde_json::from_str(&body).expect("it is a lease");
     let expected = Lease {
@@ -65,7 +65,7 @@ fn a_lease_shows_everything_that_is_known() {
 #[test]
 fn a_released_lease_is_reset_once() {
     let called = Called::configured();
-    called.backend.bind(1);
+    called.member.bind(1);
     let delete = || called.call("DELETE", "/v1/leases/10.0.0.10", "text/plain", "");
     assert_eq!(delete(), (204, String::new()));
     assert_eq!(called.addresses("/v1/leases?state=reset").0, ["10.0.0.10"]);

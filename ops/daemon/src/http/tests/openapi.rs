@@ -1,19 +1,20 @@
 //! The description of the API is complete, and `docs/reference/openapi.json` is the same.
 
 use super::*;
+use crate::http::router::routes;
 use crate::http::{openapi, operations};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 fn document() -> Value {
-    serde_json::to_value(openapi::document(&routes::<TestBackend>())).expect("it is JSON")
+    serde_json::to_value(openapi::document(&routes())).expect("it is JSON")
 }
 
 #[test]
 fn each_route_is_described_once_and_nothing_else_is() {
     let name = |path: &str, method| format!("{path} {}", openapi::method_name(method));
-    let routes = routes::<TestBackend>().0;
+    let routes = routes().0;
     let routed: Vec<_> = routes.iter().map(|(path, e)| name(path, &e.method)).collect();
     let described = operations::operations();
     let described: Vec<_> = described.iter().map(|o| name(o.path, &o.method)).collect();
@@ -28,7 +29,7 @@ fn each_route_is_described_once_and_nothing_else_is() {
 #[test]
 fn docs_have_the_description() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/openapi.json");
-    let text = openapi::text(&routes::<TestBackend>());
+    let text = openapi::text(&routes());
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(&path, &text).expect("docs can be written");
     }

@@ -103,9 +103,9 @@ fn a_link_signs_one_browser_in() {
 }
 
 #[test]
-fn pools_and_replies_are_listed_for_the_console() {
+fn pools_are_listed_for_the_console() {
     let called = Called::configured();
-    called.backend.bind(5);
+    called.member.bind(5);
     let pools = |query: &str| -> PoolTrendPage {
         let (status, body) = called.get(&format!("/v1/pools?{query}"));
         assert_eq!(status, 200, "{body}");
@@ -117,6 +117,12 @@ fn pools_and_replies_are_listed_for_the_console() {
     assert_eq!((pool.range.as_str(), pool.size, pool.growth), ("10.0.0.10-10.0.0.99", 90, None));
     assert!(pool.free <= 85, "{pool:?}");
     assert_eq!(pools("search=north").total, 0);
+}
+
+#[test]
+fn replies_and_consoles_are_listed_for_each_server() {
+    let (first, _second) = TestMember::pair();
+    let called = Called::of(first);
     let (_, series) = called.get("/v1/series");
     let series: ReplySeriesPage = serde_json::from_str(&series).expect("a page of series");
     let answered: Vec<_> =
@@ -130,7 +136,7 @@ fn pools_and_replies_are_listed_for_the_console() {
 #[test]
 fn clients_and_hosts_are_found_by_the_beginning_of_their_names() {
     let called = Called::configured();
-    called.backend.bind(2);
+    called.member.bind(2);
     let count = |start: &str| called.addresses(&format!("/v1/leases?hostname={start}")).0.len();
     assert_eq!([count("HOs"), count("host"), count("ost"), count("hosts-and-more")], [2, 2, 0, 0]);
     let hosts = r#"[{"name":"ab","mac":"02:00:00:00:01:01"},{"name":"abc","mac":"02:00:00:00:01:02"},

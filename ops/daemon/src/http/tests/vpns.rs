@@ -1,13 +1,14 @@
 //! One address that is leased in several VPNs. Each lease is found, shown and released only in its
 //! own VPN.
 
+use super::member::lease_of;
 use super::*;
 use ops_api::conflicts::Conflicts;
 use ops_api::dns::NamePage;
 use ops_api::leases::{Lease, LeasePage};
 use ops_api::problem::ProblemDocument;
 use ops_api::subnets::SubnetPage;
-use replication_ledger::{DnsNames, Vpn};
+use replication_ledger::{Bind, DnsNames, Vpn};
 
 /// The number of the VPN-ID is lower than that of "red", and the global VPN has the lowest.
 const THREE: &str = r#"
@@ -43,7 +44,7 @@ fn called() -> Called {
     let called = Called::new();
     called.configure(THREE, 1);
     for vpn in [VpnNumber::GLOBAL, red(), of_id()] {
-        called.backend.bind_in(vpn, 3);
+        called.member.bind_in(vpn, 3);
     }
     called
 }
@@ -172,7 +173,7 @@ fn of_two_names_with_one_number_the_newer_one_counts() {
     let called = Called::new();
     let text = |name: &str| format!("{NETWORK}vpn = \"{name}\"\n");
     called.configure(&text(one), 1);
-    called.backend.bind_in(number(format!("\0{one}").as_bytes()), 1);
+    called.member.bind_in(number(format!("\0{one}").as_bytes()), 1);
     assert_eq!(called.leases(&format!("vpn={one}")).0, [(10, Some(one.to_owned()))]);
     assert_eq!(called.get(&format!("/v1/leases?vpn={other}")).0, 404);
     called.configure(&text(other), 2);
@@ -183,7 +184,7 @@ fn of_two_names_with_one_number_the_newer_one_counts() {
 #[test]
 fn pools_and_their_metrics_are_counted_by_vpn() {
     let called = called();
-    called.backend.bind_in(red(), 5);
+    called.member.bind_in(red(), 5);
     let (_, body) = called.get("/v1/subnets");
     let subnets: SubnetPage = serde_json::from_str(&body).expect("subnets");
     let shown: Vec<_> = subnets
@@ -200,7 +201,7 @@ fn pools_and_their_metrics_are_counted_by_vpn() {
     assert_eq!(subnets.items[2].pools[0].free["1"], 85);
     let recorder = PrometheusBuilder::new().build_recorder();
     ::metrics::with_local_recorder(&recorder, || {
-        crate::metrics::refresh(&called.backend, &PoolGauges::default())
+        crate::metrics::refresh(&called.member.running, &PoolGauges::default())
     });
     let text = recorder.handle().render();
     let value = |vpn: &str, subnet: &str| {
@@ -230,19 +231,8 @@ fn names_and_conflicts_say_their_vpn() {
             forward: true,
             reverse: false,
         };
-        let client = ClientKey::from_identifier(&[0, 1]);
-        let entry = replication_ledger::NameEntry {
-            address,
-            requested: Some(replication_ledger::ClientDnsNames { client, records }),
-            maybe_in_dns: Vec::new(),
-            serial: 1,
-            due: Some(Timestamp(0)),
-            tries: 0,
-            result: None,
-        };
-        let mut table =
-            called.backend.table.lock().expect("no test panics while it holds the lock");
-        replication_ledger::LedgerTable::set_names(&mut table.1, address, Some(entry));
+        let names = RequestedNames::Names(Box::new(records));
+        called.member.promise(Bind { names, ..lease_of(vpn, 1) });
         address
     });
     let (_, body) = called.get("/v1/dns?limit=1");
@@ -252,8 +242,8 @@ fn names_and_conflicts_say_their_vpn() {
     let (_, body) = called.get("/v1/dns?limit=1&after=10.0.0.11");
     let second: NamePage = serde_json::from_str(&body).expect("a page");
     assert_eq!((second.items[0].vpn.as_deref(), second.next), (Some("red"), None));
-    called.backend.pair();
-    called.backend.apply(vec![promise_to_another(red)]);
+    called.member.enroll_another();
+    called.member.commit(vec![promise_to_another(red)]);
     let (_, body) = called.get("/v1/conflicts");
     let found: Conflicts = serde_json::from_str(&body).expect("conflicts");
     let conflict = &found.items[0];

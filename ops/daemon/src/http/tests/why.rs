@@ -10,7 +10,7 @@ const RELAY: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
 impl Called {
     /// Returns a DHCPDISCOVER of client `number` through the relay agent.
     fn discovered(&self, number: u8) -> ClientMessage {
-        let table = &self.backend.recent;
+        let table = &self.member.recent;
         let mut octets = Vec::new();
         let mut header = Header { giaddr: RELAY, ..Header::new(Op::BootRequest) };
         header.set_chaddr(1, &[2, 0, 0, 0, 0, number]);
@@ -36,13 +36,13 @@ impl Called {
 #[test]
 fn a_client_is_found_by_each_key_with_the_reason_for_its_silence() {
     let called = Called::configured();
-    called.backend.bind(2);
+    called.member.bind(2);
     let mut refused = called.discovered(1);
     refused.set_silence(DropReason::NoAddress.as_str());
     let offered = Ipv4Addr::new(10, 0, 0, 77);
     let mut served = called.discovered(9);
     served.set_reply(Some(MessageType::Offer), offered, "");
-    called.backend.recent.add(&mut vec![refused, refused, served]);
+    called.member.recent.add(&mut vec![refused, refused, served]);
     let why = called.why("mac=0200.0000.0001");
     let [exchange] = &why.items[..] else { panic!("{why:?}") };
     let text = |text: &str| Some(text.to_owned());
@@ -51,8 +51,6 @@ fn a_client_is_found_by_each_key_with_the_reason_for_its_silence() {
     assert_eq!((&exchange.circuit_id, &exchange.remote_id), (&text("port 7"), &None));
     assert_eq!((&exchange.reply, &exchange.reason), (&None, &text("no_address")));
     assert!(exchange.advice.as_ref().is_some_and(|advice| advice.contains("Add a pool")));
-    let servers: Vec<_> = why.servers.iter().map(|s| (s.member, &s.name[..], &s.problem)).collect();
-    assert_eq!(servers, [(1, "a", &None), (2, "2", &text("timeout"))]);
     // The keys have the form in which they are shown.
     let check = |query: &str, expected: usize| {
         assert_eq!(called.why(query).items.len(), expected, "{query}");
@@ -66,6 +64,15 @@ fn a_client_is_found_by_each_key_with_the_reason_for_its_silence() {
     check("ip=10.0.0.99", 0);
     // Only the first client got no address.
     check("unserved=true", 1);
+}
+
+#[test]
+fn a_server_that_does_not_answer_is_listed_with_the_reason() {
+    let (first, _second) = TestMember::pair();
+    let why = Called::of(first).why("unserved=true");
+    let servers: Vec<_> =
+        why.servers.iter().map(|s| (s.member, &s.name[..], s.problem.is_some())).collect();
+    assert_eq!(servers, [(1, "a", false), (2, "b", true)]);
 }
 
 #[test]

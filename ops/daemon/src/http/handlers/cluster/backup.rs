@@ -1,7 +1,6 @@
 //! `/v1/cluster/backup`: the whole ledger as a file. With `?keys=true` it also has the keys of the
 //! cluster, for a caller that encrypts the file. So only administrators may call it.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Query;
@@ -36,8 +35,8 @@ pub(crate) struct BackupQuery {
     history: Option<bool>,
 }
 
-pub(crate) async fn send<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn send(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<BackupQuery>,
 ) -> Result<Response, ApiError> {

@@ -4,7 +4,6 @@ pub(crate) mod backup;
 pub(crate) mod partner_down;
 mod status;
 
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Body;
@@ -19,7 +18,7 @@ use replication_ledger::{LedgerView, MemberId};
 use replication_raft::ReplicationError;
 use status::{all_certificates, from_status};
 
-pub(crate) async fn show<R: AdminBackend>(State(api): State<Api<R>>) -> Json<Cluster> {
+pub(crate) async fn show(State(api): State<Api>) -> Json<Cluster> {
     let status = api.backend.status();
     let cluster = api.backend.read(|view| {
         let globals = view.globals();
@@ -34,13 +33,13 @@ pub(crate) async fn show<R: AdminBackend>(State(api): State<Api<R>>) -> Json<Clu
 }
 
 /// Sends the authority that callers of this port must trust, as a PEM text.
-pub(crate) async fn authority<R>(State(api): State<Api<R>>) -> Result<String, ApiError> {
+pub(crate) async fn authority(State(api): State<Api>) -> Result<String, ApiError> {
     let what = "authority: `admin.tls` names the certificate of this port, or it needs none";
     api.certificates.authority().ok_or_else(|| ApiError::NotFound { what: what.to_owned() })
 }
 
-pub(crate) async fn address<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn address(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(NewAddress { member, address }): Body<NewAddress>,
 ) -> Result<Json<Cluster>, ApiError> {
@@ -60,8 +59,8 @@ pub(crate) async fn address<R: AdminBackend>(
     Ok(show(State(api)).await)
 }
 
-pub(crate) async fn init<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn init(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<Cluster>, ApiError> {
     api.backend.init().await?;
@@ -72,11 +71,11 @@ pub(crate) async fn init<R: AdminBackend>(
     Ok(show(State(api)).await)
 }
 
-pub(crate) async fn token<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn token(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<JoinToken>, ApiError> {
-    let token = api.backend.token().await?;
+    let token = api.backend.token()?;
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster token"
@@ -84,8 +83,8 @@ pub(crate) async fn token<R: AdminBackend>(
     Ok(Json(JoinToken { token }))
 }
 
-pub(crate) async fn join<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn join(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(join): Body<Join>,
 ) -> Result<Json<Joined>, ApiError> {
@@ -101,8 +100,8 @@ pub(crate) async fn join<R: AdminBackend>(
     Ok(Json(Joined { cluster, handed_over }))
 }
 
-pub(crate) async fn transfer<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn transfer(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
 ) -> Result<Json<Transferred>, ApiError> {
@@ -121,8 +120,8 @@ pub(crate) async fn transfer<R: AdminBackend>(
     Ok(Json(Transferred { leader: leader.0 }))
 }
 
-pub(crate) async fn drain<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn drain(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
 ) -> Result<Json<Cluster>, ApiError> {
@@ -136,8 +135,8 @@ pub(crate) async fn drain<R: AdminBackend>(
     Ok(show(State(api)).await)
 }
 
-pub(crate) async fn undrain<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn undrain(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
 ) -> Result<Json<Cluster>, ApiError> {
@@ -152,10 +151,7 @@ pub(crate) async fn undrain<R: AdminBackend>(
 }
 
 /// Returns the member that the body names, or this member if it names none.
-fn target_or_me<R: AdminBackend>(
-    api: &Api<R>,
-    target: &TargetMember,
-) -> Result<MemberId, ApiError> {
+fn target_or_me(api: &Api, target: &TargetMember) -> Result<MemberId, ApiError> {
     let status = api.backend.status();
     if status.cluster.is_none() {
         return Err(ApiError::Replication(ReplicationError::NotInitialized));
@@ -163,8 +159,8 @@ fn target_or_me<R: AdminBackend>(
     Ok(target.member.map_or(status.me, MemberId))
 }
 
-pub(crate) async fn remove<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn remove(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
 ) -> Result<Json<Cluster>, ApiError> {

@@ -1,6 +1,5 @@
 //! `/v1/cluster/partner-down`: shows the consequences of a partner-down, and carries it out.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Body;
@@ -10,16 +9,14 @@ use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::partner_down::{PartnerDown, PartnerDownCase};
 
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
-) -> Result<Json<PartnerDownCase>, ApiError> {
+pub(crate) async fn show(State(api): State<Api>) -> Result<Json<PartnerDownCase>, ApiError> {
     Ok(Json(PartnerDownCase::from_member(&api.backend.partner_down_case()?)))
 }
 
 /// Carries out a partner-down. The body repeats the case that the operator has confirmed. If the
 /// case has changed since, the call is refused.
-pub(crate) async fn assert<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn assert(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(confirmed): Body<PartnerDown>,
 ) -> Result<Json<PartnerDownCase>, ApiError> {

@@ -1,6 +1,6 @@
 //! Converts the status of the cluster to its JSON form.
 
-use crate::admin_backend::{Measurements, own_settled_index};
+use crate::measurements::{Measurements, own_settled_index};
 use crate::tls::certificates::PortCertificate;
 use ops_api::certificates::Certificate;
 use ops_api::cluster::{Cluster, Drain, Member, Removed};

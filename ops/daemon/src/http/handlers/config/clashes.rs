@@ -1,7 +1,6 @@
 //! Conflicts between hosts and the reservations of network.toml.
 
 use super::FILE;
-use crate::admin_backend::AdminBackend;
 use crate::http::error::ApiError;
 use crate::http::state::Api;
 use ops_config::InvalidFile;
@@ -12,8 +11,8 @@ use std::collections::BTreeMap;
 const PORTION_LEN: usize = 4096;
 
 /// Refuses a configuration that has a reservation for the key or the address of a host.
-pub(crate) fn check_reservations<R: AdminBackend>(
-    api: &Api<R>,
+pub(crate) fn check_reservations(
+    api: &Api,
     text: &str,
     settings: &Settings,
 ) -> Result<(), ApiError> {

@@ -1,6 +1,6 @@
 //! The effect of a new configuration on the clients with present leases.
 
-use crate::admin_backend::AdminBackend;
+use crate::running_member::RunningMember;
 use crate::usage::SCAN_LEN;
 use ops_api::config::{ConfigEffect, PoolEffect};
 use ops_config::vpn_text;
@@ -15,7 +15,7 @@ type PoolPosition = (VpnNumber, Prefix, Option<AddressRange>);
 
 /// Counts the leases that a new configuration ends, by the pools of the present one. With many
 /// leases this takes long, so tasks that serve callers must not run it themselves.
-pub(crate) fn effect<R: AdminBackend>(backend: &R, after: &Settings) -> ConfigEffect {
+pub(crate) fn effect(backend: &RunningMember, after: &Settings) -> ConfigEffect {
     let preview = backend.read(|view| ConfigPreview::new(view, after));
     let mut pools = BTreeMap::new();
     // The next range is the last one.

@@ -1,7 +1,6 @@
 //! `/v1/config/history` and `/v1/config/rollback`: earlier revisions of the configuration.
 
 use super::{NewConfig, Tagged, change, earlier, if_match, readable_text};
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::{Body, Query};
@@ -36,8 +35,8 @@ pub(crate) struct RollbackQuery {
     dry_run: bool,
 }
 
-pub(crate) async fn list<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn list(
+    State(api): State<Api>,
     Query(query): Query<HistoryQuery>,
 ) -> Result<Json<ConfigHistory>, ApiError> {
     let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
@@ -51,8 +50,8 @@ pub(crate) async fn list<R: AdminBackend>(
 
 /// Puts the text of an earlier revision in force again, as a new revision. The text is parsed with
 /// the present rules.
-pub(crate) async fn rollback<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn rollback(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<RollbackQuery>,
     headers: HeaderMap,

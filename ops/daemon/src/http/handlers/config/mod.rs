@@ -7,7 +7,6 @@ pub(crate) mod clashes;
 mod effect;
 pub(crate) mod history;
 
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::request::Query;
@@ -73,8 +72,8 @@ pub(crate) fn tagged<T>(tag: &str, body: T) -> Tagged<T> {
     ([(header::ETAG, format!("\"{tag}\""))], Json(body))
 }
 
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn show(
+    State(api): State<Api>,
     Extension(CallerPermission(held)): Extension<CallerPermission>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<ShowQuery>,
@@ -96,8 +95,8 @@ pub(crate) async fn show<R: AdminBackend>(
     Ok(tagged(&tag, Config { entry, tag: tag.clone(), source }))
 }
 
-pub(crate) async fn put<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn put(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<PutQuery>,
     headers: HeaderMap,
@@ -117,10 +116,7 @@ pub(crate) async fn put<R: AdminBackend>(
 }
 
 /// Checks a configuration and puts it in force, unless it is only to be checked.
-pub(crate) async fn change<R: AdminBackend>(
-    api: &Api<R>,
-    new: NewConfig,
-) -> Result<Tagged<ConfigOutcome>, ApiError> {
+pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOutcome>, ApiError> {
     if new.message.chars().count() > MESSAGE_LEN_MAX || new.message.contains(char::is_control) {
         let reason = format!("message: must be one line of at most {MESSAGE_LEN_MAX} characters");
         return Err(ApiError::BadRequest { reason });
@@ -226,15 +222,12 @@ pub(crate) fn if_match(headers: &HeaderMap) -> Option<String> {
     headers.get(header::IF_MATCH).and_then(|value| value.to_str().ok()).map(str::to_owned)
 }
 
-fn in_force<R: AdminBackend>(api: &Api<R>) -> ConfigRevision {
+fn in_force(api: &Api) -> ConfigRevision {
     api.backend.read(|view| view.globals().settings.as_revision())
 }
 
 /// Reads a revision of the history.
-pub(crate) async fn earlier<R: AdminBackend>(
-    api: &Api<R>,
-    number: u64,
-) -> Result<ConfigRevision, ApiError> {
+pub(crate) async fn earlier(api: &Api, number: u64) -> Result<ConfigRevision, ApiError> {
     let backend = api.backend.clone();
     let found = blocking(move || backend.config_revision(number)).await?;
     let what = || format!("revision {number} of the configuration, or it is not kept any more");
@@ -250,10 +243,7 @@ fn stored_text(source: &Octets) -> Result<String, ApiError> {
 }
 
 /// Returns the text of a revision as the operator wrote it.
-pub(crate) fn readable_text<R: AdminBackend>(
-    api: &Api<R>,
-    source: &Octets,
-) -> Result<String, ApiError> {
+pub(crate) fn readable_text(api: &Api, source: &Octets) -> Result<String, ApiError> {
     let text = stored_text(source)?;
     with_secrets(&text, &api.backend.cluster_key()?).ok_or_else(|| {
         let reason = "the secrets cannot be decrypted: the cluster was restored from a backup \

@@ -1,6 +1,5 @@
 //! `/v1/series`, `/v1/pools` and `/v1/cluster/events`: the member's records for the console.
 
-use crate::admin_backend::AdminBackend;
 use crate::feed::console_records::{ConsoleRecords, free_addresses};
 use crate::http::request::Query;
 use crate::http::state::{Api, blocking};
@@ -32,7 +31,7 @@ pub(crate) struct PoolQuery {
     limit: Option<usize>,
 }
 
-pub(crate) async fn series<R: AdminBackend>(State(api): State<Api<R>>) -> Json<ReplySeriesPage> {
+pub(crate) async fn series(State(api): State<Api>) -> Json<ReplySeriesPage> {
     let answers = api.backend.replies_of_servers().await.into_iter();
     let items = answers.map(|(member, answer)| ReplySeries {
         member: member.0,
@@ -48,7 +47,7 @@ pub(crate) fn answer(records: &ConsoleRecords) -> Vec<u8> {
     serde_json::to_vec(&intervals.collect::<Vec<_>>()).unwrap_or_default()
 }
 
-pub(crate) async fn consoles<R: AdminBackend>(State(api): State<Api<R>>) -> Json<ConsolePage> {
+pub(crate) async fn consoles(State(api): State<Api>) -> Json<ConsolePage> {
     let answers = api.backend.consoles_of_servers().await.into_iter();
     let items = answers.map(|(member, url)| Console {
         member: member.0,
@@ -58,19 +57,19 @@ pub(crate) async fn consoles<R: AdminBackend>(State(api): State<Api<R>>) -> Json
     Json(ConsolePage { items: items.collect(), next: None })
 }
 
-pub(crate) async fn events<R>(State(api): State<Api<R>>) -> Json<ClusterEventPage> {
+pub(crate) async fn events(State(api): State<Api>) -> Json<ClusterEventPage> {
     Json(ClusterEventPage { items: api.records.events(), next: None })
 }
 
-pub(crate) async fn pools<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn pools(
+    State(api): State<Api>,
     Query(query): Query<PoolQuery>,
 ) -> Json<PoolTrendPage> {
     // With thousands of pools this takes some milliseconds.
     Json(blocking(move || find(&api, &query)).await)
 }
 
-fn find<R: AdminBackend>(api: &Api<R>, query: &PoolQuery) -> PoolTrendPage {
+fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
     let free: BTreeMap<_, _> = free_addresses(&api.backend).into_iter().collect();
     let search = query.search.to_lowercase();
     let mut items: Vec<PoolTrend> = api.backend.read(|view| {

@@ -1,7 +1,6 @@
 //! `/v1/hosts/{name}/history` and `/v1/hosts/{name}/rollback`: earlier revisions of a host.
 
 use super::{change, origin};
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::state::{Api, blocking};
@@ -30,8 +29,8 @@ pub(crate) struct HistoryQuery {
     limit: Option<usize>,
 }
 
-pub(crate) async fn list<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn list(
+    State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
     query: Result<Query<HistoryQuery>, QueryRejection>,
 ) -> Result<Json<HostHistory>, ApiError> {
@@ -55,11 +54,7 @@ pub(crate) async fn list<R: AdminBackend>(
     Ok(Json(HostHistory { items, next }))
 }
 
-fn entry<R: AdminBackend>(
-    api: &Api<R>,
-    revision: HostRevision,
-    after: Option<Arc<Host>>,
-) -> HostRevisionEntry {
+fn entry(api: &Api, revision: HostRevision, after: Option<Arc<Host>>) -> HostRevisionEntry {
     let HostRevision { index, change, before, .. } = revision;
     HostRevisionEntry {
         revision: index,
@@ -73,18 +68,14 @@ fn entry<R: AdminBackend>(
 }
 
 /// Returns a host without its version, because an old version can replace nothing.
-fn old_entry<R: AdminBackend>(api: &Api<R>, host: &Host) -> HostEntry {
+fn old_entry(api: &Api, host: &Host) -> HostEntry {
     let entry = api.backend.read(|view| ops_config::host_entry(host, view.globals()));
     HostEntry { version: None, ..entry }
 }
 
 /// Returns the host with this name at a log index that is applied already. `None` if there was
 /// none.
-async fn host_at<R: AdminBackend>(
-    api: &Api<R>,
-    name: &str,
-    index: u64,
-) -> Result<Option<Arc<Host>>, ApiError> {
+async fn host_at(api: &Api, name: &str, index: u64) -> Result<Option<Arc<Host>>, ApiError> {
     // This must come first. If there is no later change after it, this is the host at `index`.
     let present = api.backend.read(|view| view.hosts().get(name).cloned());
     let (backend, name) = (api.backend.clone(), name.to_owned());
@@ -93,11 +84,7 @@ async fn host_at<R: AdminBackend>(
 }
 
 /// Returns a revision of a host.
-pub(crate) async fn earlier<R: AdminBackend>(
-    api: &Api<R>,
-    name: &str,
-    revision: u64,
-) -> Result<HostEntry, ApiError> {
+pub(crate) async fn earlier(api: &Api, name: &str, revision: u64) -> Result<HostEntry, ApiError> {
     let host = host_at(api, name, revision).await?;
     let host = host.filter(|host| host.changed_index == revision);
     host.map(|host| old_entry(api, &host)).ok_or_else(|| {
@@ -110,8 +97,8 @@ pub(crate) async fn earlier<R: AdminBackend>(
 
 /// Restores an earlier revision of a host, as a new change. The old host is parsed with the present
 /// rules.
-pub(crate) async fn rollback<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn rollback(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     name: Result<Path<String>, PathRejection>,
     body: Result<Json<HostRollback>, JsonRejection>,

@@ -1,9 +1,9 @@
 //! `GET /v1/hosts`: lists hosts, also those with a text or of a kind.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::error::ApiError;
 use crate::http::request::Query;
 use crate::http::state::{Api, blocking};
+use crate::running_member::RunningMember;
 use axum::Json;
 use axum::extract::State;
 use ops_api::hosts::HostPage;
@@ -62,8 +62,8 @@ enum HostKind {
     Blocked,
 }
 
-pub(crate) async fn list<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn list(
+    State(api): State<Api>,
     Query(query): Query<HostQuery>,
 ) -> Result<Json<HostPage>, ApiError> {
     let key = key(&query)?;
@@ -99,8 +99,8 @@ fn key(query: &HostQuery) -> Result<Option<ReservationKey>, ApiError> {
 }
 
 /// Returns the first hosts of a query, by name.
-fn find<R: AdminBackend>(
-    backend: &R,
+fn find(
+    backend: &RunningMember,
     query: &HostQuery,
     key: Option<&ReservationKey>,
     limit: usize,
@@ -130,7 +130,7 @@ fn find<R: AdminBackend>(
 }
 
 /// Returns the next hosts whose names begin with `start`, by name.
-fn named<R: AdminBackend>(backend: &R, start: &str, after: Option<&str>) -> Vec<Arc<Host>> {
+fn named(backend: &RunningMember, start: &str, after: Option<&str>) -> Vec<Arc<Host>> {
     backend.read(|view| {
         let table = view.hosts();
         // `after` excludes the host with exactly this name.

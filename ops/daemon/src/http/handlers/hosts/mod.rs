@@ -4,7 +4,6 @@ pub(crate) mod history;
 pub(crate) mod list;
 
 use super::config::clashes::place_of_reservation;
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::state::{Api, commit};
@@ -54,8 +53,8 @@ fn bad_request(reason: impl ToString) -> ApiError {
     ApiError::BadRequest { reason: reason.to_string() }
 }
 
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn show(
+    State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
     query: Result<Query<ShowQuery>, QueryRejection>,
 ) -> Result<Json<HostEntry>, ApiError> {
@@ -70,8 +69,8 @@ pub(crate) async fn show<R: AdminBackend>(
     entry.map(Json).ok_or_else(|| ApiError::NotFound { what: format!("host {name}") })
 }
 
-pub(crate) async fn put<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn put(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     name: Result<Path<String>, PathRejection>,
     entry: Result<Json<HostEntry>, JsonRejection>,
@@ -95,8 +94,8 @@ pub(crate) async fn put<R: AdminBackend>(
     Ok(outcome)
 }
 
-pub(crate) async fn post<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn post(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     query: Result<Query<PostQuery>, QueryRejection>,
     entries: Result<Json<Vec<HostEntry>>, JsonRejection>,
@@ -115,8 +114,8 @@ pub(crate) async fn post<R: AdminBackend>(
     Ok(outcome)
 }
 
-pub(crate) async fn remove<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn remove(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     name: Result<Path<String>, PathRejection>,
     query: Result<Query<RemoveQuery>, QueryRejection>,
@@ -139,14 +138,14 @@ pub(crate) async fn remove<R: AdminBackend>(
 }
 
 /// Returns the origin of a change that starts now.
-pub(crate) fn origin<R>(api: &Api<R>, caller: &CallerName, message: &str) -> Box<ConfigChange> {
+pub(crate) fn origin(api: &Api, caller: &CallerName, message: &str) -> Box<ConfigChange> {
     let (caller, at_seconds) = (caller.0.clone(), api.now().seconds());
     Box::new(ConfigChange { caller, at_seconds, message: message.to_owned() })
 }
 
 /// Makes either all of these changes or none.
-pub(crate) async fn change<R: AdminBackend>(
-    api: &Api<R>,
+pub(crate) async fn change(
+    api: &Api,
     origin: Box<ConfigChange>,
     entries: Vec<HostEntry>,
     replace: bool,
@@ -169,8 +168,8 @@ pub(crate) async fn change<R: AdminBackend>(
 }
 
 /// Removes either all of these hosts or none. Those that are gone already do not count.
-async fn remove_all<R: AdminBackend>(
-    api: &Api<R>,
+async fn remove_all(
+    api: &Api,
     origin: Box<ConfigChange>,
     entries: &[HostEntry],
 ) -> Result<Json<HostOutcome>, ApiError> {
@@ -209,8 +208,8 @@ fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, Ap
     })
 }
 
-async fn commit_changes<R: AdminBackend>(
-    api: &Api<R>,
+async fn commit_changes(
+    api: &Api,
     change: Box<ConfigChange>,
     hosts: Vec<HostChange>,
 ) -> Result<Json<HostOutcome>, ApiError> {
@@ -232,7 +231,7 @@ enum Obstacle {
     Reservation(VpnAddress, String),
 }
 
-fn explained<R: AdminBackend>(api: &Api<R>, asked: &[HostChange], refusal: Refusal) -> ApiError {
+fn explained(api: &Api, asked: &[HostChange], refusal: Refusal) -> ApiError {
     let found = api.backend.read(|view| explain(asked, refusal, view));
     let Some((host, obstacle)) = found else { return ApiError::Refused(refusal) };
     let reason = match obstacle {

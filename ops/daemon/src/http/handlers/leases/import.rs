@@ -1,6 +1,5 @@
 //! `POST /v1/leases`: imports leases of other DHCP servers.
 
-use crate::admin_backend::AdminBackend;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::Body;
@@ -20,8 +19,8 @@ use std::net::Ipv4Addr;
 /// A lease without end (RFC 2131 section 3.3).
 const INFINITE_SECONDS: u32 = u32::MAX;
 
-pub(crate) async fn post<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn post(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(records): Body<Vec<LeaseRecord>>,
 ) -> Result<Json<LeaseImport>, ApiError> {

@@ -2,12 +2,12 @@
 
 pub(crate) mod import;
 
-use crate::admin_backend::{AdminBackend, RelaySubOption};
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::request::{Path, Query};
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
+use crate::running_member::{RelaySubOption, RunningMember};
 use crate::usage::{SCAN_LEN, following};
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -81,8 +81,8 @@ pub(crate) struct VpnQuery {
     vpn: Option<String>,
 }
 
-pub(crate) async fn list<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn list(
+    State(api): State<Api>,
     Query(query): Query<LeaseQuery>,
 ) -> Result<Json<LeasePage>, ApiError> {
     let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
@@ -102,8 +102,8 @@ pub(crate) async fn list<R: AdminBackend>(
     }
 }
 
-pub(crate) async fn show<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn show(
+    State(api): State<Api>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
 ) -> Result<Json<Lease>, ApiError> {
@@ -115,8 +115,8 @@ pub(crate) async fn show<R: AdminBackend>(
     lease.map(Json).ok_or_else(|| no_lease(&api, address))
 }
 
-pub(crate) async fn release<R: AdminBackend>(
-    State(api): State<Api<R>>,
+pub(crate) async fn release(
+    State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
@@ -135,22 +135,18 @@ pub(crate) async fn release<R: AdminBackend>(
     }
 }
 
-fn meant<R: AdminBackend>(
-    api: &Api<R>,
-    ip: &str,
-    vpn: Option<String>,
-) -> Result<VpnAddress, ApiError> {
+fn meant(api: &Api, ip: &str, vpn: Option<String>) -> Result<VpnAddress, ApiError> {
     let ip = value::address(ip).map_err(|reason| ApiError::BadRequest { reason })?;
     let vpn = meant_vpn(api, &vpn.unwrap_or_default())?;
     Ok(VpnAddress { vpn, ip })
 }
 
-fn meant_vpn<R: AdminBackend>(api: &Api<R>, text: &str) -> Result<VpnNumber, ApiError> {
+fn meant_vpn(api: &Api, text: &str) -> Result<VpnNumber, ApiError> {
     let number = api.backend.read(|view| number_of_vpn(view.globals(), text));
     number.map_err(|unknown| ApiError::NotFound { what: unknown.to_string() })
 }
 
-fn no_lease<R: AdminBackend>(api: &Api<R>, address: VpnAddress) -> ApiError {
+fn no_lease(api: &Api, address: VpnAddress) -> ApiError {
     let vpn = api.backend.read(|view| vpn_of_number(view.globals(), address.vpn));
     let vpn = vpn.map(|vpn| format!(" in VPN {vpn}")).unwrap_or_default();
     ApiError::NotFound { what: format!("active lease of {}{vpn}", address.ip) }
@@ -234,10 +230,7 @@ impl Filter {
     }
 
     /// Returns the addresses that can match, ascending, if an index has a key of the filter.
-    fn candidates<R: AdminBackend>(
-        &self,
-        backend: &R,
-    ) -> Result<Option<Vec<VpnAddress>>, ApiError> {
+    fn candidates(&self, backend: &RunningMember) -> Result<Option<Vec<VpnAddress>>, ApiError> {
         if self.ip.is_some() {
             // There is at most one binding of this address in each VPN.
             return Ok(None);
@@ -256,8 +249,8 @@ impl Filter {
     }
 }
 
-fn page<R: AdminBackend>(
-    backend: &R,
+fn page(
+    backend: &RunningMember,
     filter: &Filter,
     first: VpnAddress,
     limit: usize,
@@ -289,8 +282,8 @@ fn page<R: AdminBackend>(
     Ok(LeasePage { items: leases.into_iter().map(|(_, lease)| lease).collect(), next })
 }
 
-fn scan<R: AdminBackend>(
-    backend: &R,
+fn scan(
+    backend: &RunningMember,
     filter: &Filter,
     first: VpnAddress,
     limit: usize,
