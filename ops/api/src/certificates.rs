@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The CA certificate of the admin port.
+pub const AUTHORITY_PATH: &str = "/v1/cluster/authority";
+
 /// The key or certificate with which a member authenticates itself at one of its ports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Certificate {

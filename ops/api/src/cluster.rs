@@ -4,6 +4,27 @@ use crate::certificates::Certificate;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The state of the cluster.
+pub const CLUSTER_PATH: &str = "/v1/cluster";
+/// Sets the address of another member.
+pub const ADDRESS_PATH: &str = "/v1/cluster/address";
+/// Makes a cluster.
+pub const INIT_PATH: &str = "/v1/cluster/init";
+/// Joins a cluster.
+pub const JOIN_PATH: &str = "/v1/cluster/join";
+/// Transfers the leadership.
+pub const TRANSFER_PATH: &str = "/v1/cluster/transfer";
+/// Drains a server.
+pub const DRAIN_PATH: &str = "/v1/cluster/drain";
+/// Ends a drain.
+pub const UNDRAIN_PATH: &str = "/v1/cluster/undrain";
+/// The backup file.
+pub const BACKUP_PATH: &str = "/v1/cluster/backup";
+/// Removes a member.
+pub const REMOVE_PATH: &str = "/v1/cluster/remove";
+/// Makes a [`JoinToken`].
+pub const JOIN_TOKEN_PATH: &str = "/v1/cluster/token";
+
 /// The state of the cluster, as one member sees it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Cluster {

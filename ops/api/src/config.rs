@@ -4,6 +4,13 @@ use replication_ledger::ConfigChange;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The text of network.toml.
+pub const CONFIG_PATH: &str = "/v1/config";
+/// The revisions of network.toml.
+pub const CONFIG_HISTORY_PATH: &str = "/v1/config/history";
+/// Restores an earlier revision of network.toml.
+pub const CONFIG_ROLLBACK_PATH: &str = "/v1/config/rollback";
+
 /// A revision of the configuration, with its text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Config {

@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
+/// The newest conflicts.
+pub const CONFLICTS_PATH: &str = "/v1/conflicts";
+
 /// Answer of `GET /v1/conflicts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflicts {

@@ -4,6 +4,19 @@ use crate::events::EventEntry;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The page of the console.
+pub const CONSOLE_PATH: &str = "/";
+/// A script, style sheet or picture of the console.
+pub const CONSOLE_FILE_PATH: &str = "/console/{file}";
+/// The recent events of the cluster.
+pub const CLUSTER_EVENTS_PATH: &str = "/v1/cluster/events";
+/// The URLs of the consoles of all servers.
+pub const CONSOLES_PATH: &str = "/v1/cluster/consoles";
+/// The pools with their trends.
+pub const POOLS_PATH: &str = "/v1/pools";
+/// The replies of the last day.
+pub const SERIES_PATH: &str = "/v1/series";
+
 /// Answer of `GET /v1/series`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReplySeriesPage {

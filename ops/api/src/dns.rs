@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
+/// The names of clients in DNS.
+pub const DNS_PATH: &str = "/v1/dns";
+
 /// Answer of `GET /v1/dns`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NamePage {

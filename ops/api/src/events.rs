@@ -5,6 +5,9 @@ use replication_ledger::{Event, EventId, Globals, Holding, LeaseEnd};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The stream of events.
+pub const EVENTS_PATH: &str = "/v1/events";
+
 /// An event of the cluster. Only the fields of its kind are present.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]

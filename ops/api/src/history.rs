@@ -7,6 +7,9 @@ use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
+/// The lease history.
+pub const HISTORY_PATH: &str = "/v1/history";
+
 /// The clients that had an address or several, and the times.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct History {

@@ -4,6 +4,15 @@ use ops_config::HostEntry;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// All hosts.
+pub const HOSTS_PATH: &str = "/v1/hosts";
+/// One host.
+pub const HOST_PATH: &str = "/v1/hosts/{name}";
+/// The changes of one host.
+pub const HOST_HISTORY_PATH: &str = "/v1/hosts/{name}/history";
+/// Restores an earlier revision of a host.
+pub const HOST_ROLLBACK_PATH: &str = "/v1/hosts/{name}/rollback";
+
 /// The most hosts or leases in one change. A member applies them together, and serves no client
 /// meanwhile.
 pub const CHANGES_LEN_MAX: usize = 2_000;

@@ -8,6 +8,11 @@ use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
+/// All leases.
+pub const LEASES_PATH: &str = "/v1/leases";
+/// The lease of one address.
+pub const LEASE_PATH: &str = "/v1/leases/{ip}";
+
 /// One binding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Lease {

@@ -1,7 +1,7 @@
 //! # ops-api: the types of the admin API
 //!
 //! The handlers of the daemon and the commands share these types, so both agree on each request and
-//! response. There is one file for each resource.
+//! response. There is one file for each resource, with its paths and types.
 //!
 //! Consider before a change:
 //! - Scripts depend on the JSON form. Fields may be added, but never renamed or removed.
@@ -15,9 +15,11 @@ pub mod conflicts;
 pub mod console;
 pub mod dns;
 pub mod events;
+pub mod health;
 pub mod history;
 pub mod hosts;
 pub mod leases;
+pub mod openapi;
 pub mod partner_down;
 pub mod problem;
 pub mod sign_in;

@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// Shows the consequences of a partner-down, or asserts it.
+pub const PARTNER_DOWN_PATH: &str = "/v1/cluster/partner-down";
+
 /// Answer of `GET` and `POST /v1/cluster/partner-down`: the consequences of a partner-down.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PartnerDownCase {

@@ -4,6 +4,11 @@ use crate::tokens::Permission;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The session of a browser.
+pub const SIGN_IN_PATH: &str = "/sign-in";
+/// Makes a [`SignInLink`].
+pub const SIGN_IN_LINK_PATH: &str = "/sign-in/link";
+
 /// The user that is signed in with a browser.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignedInUser {

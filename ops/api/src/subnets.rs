@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The subnets with the use of their pools.
+pub const SUBNETS_PATH: &str = "/v1/subnets";
+
 /// Answer of `GET /v1/subnets`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubnetPage {

@@ -4,6 +4,11 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use utoipa::ToSchema;
 
+/// All tokens of this member.
+pub const TOKENS_PATH: &str = "/v1/tokens";
+/// One token.
+pub const TOKEN_PATH: &str = "/v1/tokens/{name}";
+
 /// The permission of a token. Each one includes those before it.
 #[derive(
     Clone,

@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
+/// The recent messages of a client.
+pub const WHY_PATH: &str = "/v1/why";
+
 /// The recent messages of a client, and the replies of the servers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Why {

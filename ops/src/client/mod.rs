@@ -348,6 +348,13 @@ impl AdminClient {
     }
 }
 
+/// Returns a path with this value in place of its parameter, such as `{name}`.
+pub(crate) fn fill(path: &str, value: &str) -> String {
+    let (before, rest) = path.split_once('{').unwrap_or((path, ""));
+    let after = rest.split_once('}').map_or("", |(_, after)| after);
+    format!("{before}{}{after}", escape(value))
+}
+
 /// Returns a value for the query of a URL.
 pub(crate) fn escape(text: &str) -> String {
     let plain = |octet: &u8| octet.is_ascii_alphanumeric() || b"-._~:".contains(octet);
@@ -446,6 +453,7 @@ mod tests {
              reason. A new machine needs `leasehold setup INTERFACE` first",
         );
         assert_eq!(escape("a b&c/é"), "a%20b%26c%2F%C3%A9");
+        assert_eq!(fill("/hosts/{name}/history", "a/b"), "/hosts/a%2Fb/history");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use crate::client::{AdminClient, AdminTarget};
 use anyhow::Result;
 use clap::Args;
-use ops_api::sign_in::SignInLink;
+use ops_api::sign_in::{SIGN_IN_LINK_PATH, SignInLink};
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
@@ -13,7 +13,7 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let SignInLink { secret, seconds } = api.post("/sign-in/link", &serde_json::json!({}))?;
+    let SignInLink { secret, seconds } = api.post(SIGN_IN_LINK_PATH, &serde_json::json!({}))?;
     println!("{}/#link?secret={secret}", api.base());
     eprintln!("Open this link in a browser within {seconds} s. It signs in once.");
     Ok(())

@@ -4,7 +4,7 @@ use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ops_api::dns::{Name, NamePage};
+use ops_api::dns::{DNS_PATH, Name, NamePage};
 use std::io;
 
 /// Names requested with one call.
@@ -40,7 +40,7 @@ fn list(arguments: &ListArguments) -> Result<()> {
     let mut listing = Listing::new(out, arguments.output.output);
     let mut after = String::new();
     loop {
-        let page: NamePage = api.get(&format!("/v1/dns?{query}{after}"))?;
+        let page: NamePage = api.get(&format!("{DNS_PATH}?{query}{after}"))?;
         listing.page(&page.items)?;
         match page.next {
             Some(next) => after = format!("&after={}", escape(&next)),

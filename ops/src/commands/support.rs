@@ -5,7 +5,11 @@ use anyhow::{Context, Result};
 use clap::Args;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use ops_api::config::Config;
+use ops_api::cluster::CLUSTER_PATH;
+use ops_api::config::{CONFIG_HISTORY_PATH, CONFIG_PATH, Config};
+use ops_api::conflicts::CONFLICTS_PATH;
+use ops_api::health::METRICS_PATH;
+use ops_api::subnets::SUBNETS_PATH;
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -15,11 +19,11 @@ use tar::{Builder, Header};
 /// The calls of the API, each with its name in the archive and its path. The answers have no
 /// secrets, except perhaps the URLs of webhooks.
 const CALLS: &[(&str, &str)] = &[
-    ("cluster.json", "/v1/cluster"),
-    ("config-history.json", "/v1/config/history"),
-    ("subnets.json", "/v1/subnets"),
-    ("conflicts.json", "/v1/conflicts"),
-    ("metrics.txt", "/metrics"),
+    ("cluster.json", CLUSTER_PATH),
+    ("config-history.json", CONFIG_HISTORY_PATH),
+    ("subnets.json", SUBNETS_PATH),
+    ("conflicts.json", CONFLICTS_PATH),
+    ("metrics.txt", METRICS_PATH),
 ];
 /// The programs of the machine, each with its name in the archive, the program and its arguments.
 const PROGRAMS: &[(&str, &str, &[&str])] = &[
@@ -69,7 +73,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             .map_err(String::clone)
             .and_then(|api| call(api).map_err(|error| format!("{error:#}")))
     };
-    let network = ask(&|api| Ok(api.get::<Config>("/v1/config")?.source.into_bytes()));
+    let network = ask(&|api| Ok(api.get::<Config>(CONFIG_PATH)?.source.into_bytes()));
     archive.add("network.toml", network)?;
     for (name, path) in CALLS {
         archive.add(name, ask(&|api| api.read(path)))?;

@@ -1,12 +1,15 @@
 //! `leasehold token`: the tokens of a member's admin API.
 
 use crate::client::profile::Profile;
-use crate::client::{AdminClient, AdminTarget, escape};
+use crate::client::{AdminClient, AdminTarget, fill};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
-use ops_api::cluster::Cluster;
-use ops_api::tokens::{NewToken, Permission, TokenEntry, TokenPage, TokenSecret};
+use ops_api::certificates::AUTHORITY_PATH;
+use ops_api::cluster::{CLUSTER_PATH, Cluster};
+use ops_api::tokens::{
+    NewToken, Permission, TOKEN_PATH, TOKENS_PATH, TokenEntry, TokenPage, TokenSecret,
+};
 use ops_daemon::private_file;
 use std::io;
 use std::net::SocketAddr;
@@ -58,20 +61,20 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::New(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
             let body = NewToken { name: arguments.name, role: arguments.role };
-            let make = || api.post("/v1/tokens", &body).map(|made: TokenSecret| made.secret);
+            let make = || api.post(TOKENS_PATH, &body).map(|made: TokenSecret| made.secret);
             match &arguments.profile {
                 None => println!("{}", make()?),
                 Some(path) => write_profile(&api, path, make)?,
             }
         }
         Command::List(arguments) => {
-            let page: TokenPage = AdminClient::new(&arguments.target)?.get("/v1/tokens")?;
+            let page: TokenPage = AdminClient::new(&arguments.target)?.get(TOKENS_PATH)?;
             let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
             listing.page(&page.items)?;
             listing.finish()?;
         }
         Command::Remove(arguments) => {
-            let path = format!("/v1/tokens/{}", escape(&arguments.name));
+            let path = fill(TOKEN_PATH, &arguments.name);
             AdminClient::new(&arguments.target)?.delete(&path)?;
         }
     }
@@ -84,9 +87,9 @@ fn write_profile(
     make: impl FnOnce() -> Result<String>,
 ) -> Result<()> {
     let shown = path.display();
-    let admin = url_from_elsewhere(api.base(), &api.get("/v1/cluster")?)?;
+    let admin = url_from_elsewhere(api.base(), &api.get(CLUSTER_PATH)?)?;
     let mut authority = Vec::new();
-    api.copy("/v1/cluster/authority", &mut authority)?;
+    api.copy(AUTHORITY_PATH, &mut authority)?;
     let authority = Some(String::from_utf8(authority)?);
     let profile = Profile { admin, token: make()?, authority };
     private_file::write(path, &profile.to_toml())

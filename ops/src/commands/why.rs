@@ -4,7 +4,7 @@ use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
-use ops_api::why::{AskedServer, ClientExchange, Why};
+use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
 use ops_config::value::display_duration;
 use serde::Serialize;
 use std::io::{self, Write};
@@ -46,7 +46,7 @@ struct ClientArguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let why: Why = api.get(&format!("/v1/why?{}", arguments.client.query()))?;
+    let why: Why = api.get(&format!("{WHY_PATH}?{}", arguments.client.query()))?;
     for server in &why.servers {
         if let Some(problem) = &server.problem {
             let name = &server.name;

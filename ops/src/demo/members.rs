@@ -3,6 +3,7 @@
 
 use crate::client::{AdminClient, AdminTarget};
 use anyhow::{Context, Result, bail};
+use ops_api::health::{LIVEZ_PATH, READYZ_PATH};
 use replication_ledger::Role;
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, SocketAddrV4, TcpListener, UdpSocket};
@@ -77,12 +78,12 @@ impl Process {
 
     /// Waits until the admin port answers.
     pub(super) fn await_alive(&mut self, stop: &AtomicBool) -> Result<AdminClient> {
-        self.await_answer("/livez", stop)
+        self.await_answer(LIVEZ_PATH, stop)
     }
 
     /// Waits until the member serves clients.
     pub(super) fn await_ready(&mut self, stop: &AtomicBool) -> Result<()> {
-        self.await_answer("/readyz", stop).map(drop)
+        self.await_answer(READYZ_PATH, stop).map(drop)
     }
 
     fn await_answer(&mut self, path: &str, stop: &AtomicBool) -> Result<AdminClient> {

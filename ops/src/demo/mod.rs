@@ -16,8 +16,10 @@ use anyhow::{Context, Result, bail, ensure};
 use clients::{DemoClients, Round};
 use concentrator::DemoConcentrator;
 use members::{Members, Process};
-use ops_api::cluster::{Cluster, Join, JoinToken, Joined};
-use ops_api::config::ConfigOutcome;
+use ops_api::cluster::{
+    CLUSTER_PATH, Cluster, INIT_PATH, JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken, Joined,
+};
+use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use replication_ledger::Role;
 use std::io::{IsTerminal, Write};
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -225,14 +227,14 @@ fn start(members: &mut Members, servers: [Ipv4Addr; 2], stop: &AtomicBool) -> Re
     }
     let peer = members.processes[0].peer.to_string();
     let nothing = serde_json::json!({});
-    let cluster: Cluster = apis[0].post("/v1/cluster/init", &nothing)?;
+    let cluster: Cluster = apis[0].post(INIT_PATH, &nothing)?;
     for api in &apis[1..] {
-        let JoinToken { token } = apis[0].post("/v1/cluster/token", &nothing)?;
+        let JoinToken { token } = apis[0].post(JOIN_TOKEN_PATH, &nothing)?;
         let join = Join { peer: peer.clone(), token };
-        let _: Joined = api.post("/v1/cluster/join", &join)?;
+        let _: Joined = api.post(JOIN_PATH, &join)?;
     }
     println!("cluster     {} of a pair and a witness", cluster.cluster.unwrap_or_default());
-    let outcome: ConfigOutcome = apis[0].put_toml("/v1/config", NETWORK)?;
+    let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, NETWORK)?;
     println!("network     10.77.0.0/16 in force as revision {}", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }
@@ -318,7 +320,7 @@ fn kill_leader(
     stop: &AtomicBool,
 ) -> Result<()> {
     let api = AdminClient::new(&AdminTarget::local(&members.processes[0].data()))?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let leader = cluster.leader.context("there is no leader to kill")?;
     let process = members
         .processes

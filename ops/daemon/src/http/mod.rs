@@ -1,11 +1,11 @@
 //! The admin API.
 //!
-//! There is one file for each noun. [`ops_api`] has the JSON shapes, [`error`] the problem documents.
-//! Each member answers all calls. It reads its own ledger, and sends changes to the leader as
-//! proposals.
+//! `handlers` has one file or folder for each resource, [`ops_api`] the paths and JSON types, and
+//! `error` the problem documents. Each member answers all calls. It reads its own ledger, and sends
+//! changes to the leader as proposals.
 //!
 //! Consider before a change:
-//! - Only [`router`] defines the permission of a route.
+//! - The function `routes` in the file of a handler declares its permission and its description.
 //! - A handler must not hold the lock of the ledger while it waits or reads many bindings.
 
 pub mod auth;
@@ -13,7 +13,6 @@ mod connections;
 mod error;
 pub(crate) mod handlers;
 mod openapi;
-mod operations;
 pub mod port;
 mod request;
 pub(crate) mod router;

@@ -1,13 +1,12 @@
 //! `/openapi.json`: the description of the API in OpenAPI 3.1, for programs.
 //!
-//! Paths and permissions come from the routes, parameters and bodies from the types that the
-//! handlers use, the rest from `operations.rs`.
+//! It is made from the routes. Parameters and bodies come from the types that the handlers use.
 
-use super::operations::operations;
-use super::routes::Routes;
+use super::routes::Route;
 use axum::Extension;
 use axum::http::header;
 use axum::response::IntoResponse;
+use ops_api::openapi::OPENAPI_PATH;
 use ops_api::problem::ProblemDocument;
 use ops_api::tokens::Permission;
 use std::sync::Arc;
@@ -43,6 +42,11 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (503, "NotCommitted", "There is no quorum, or the members are busy; try again"),
 ];
 
+/// The refusals of a change that needs a quorum.
+pub(super) const CHANGE: &[u16] = &[409, 503];
+/// The refusals of a change of the members.
+pub(super) const MEMBERSHIP: &[u16] = &[409, 421, 503];
+
 /// The text that `/openapi.json` sends.
 #[derive(Clone)]
 pub(super) struct Description(pub(super) Arc<str>);
@@ -57,7 +61,23 @@ pub(super) struct Operation {
 }
 
 impl Operation {
-    pub(super) fn new(method: HttpMethod, path: &'static str, summary: &str) -> Operation {
+    pub(super) fn get(path: &'static str, summary: &str) -> Operation {
+        Operation::new(HttpMethod::Get, path, summary)
+    }
+
+    pub(super) fn post(path: &'static str, summary: &str) -> Operation {
+        Operation::new(HttpMethod::Post, path, summary)
+    }
+
+    pub(super) fn put(path: &'static str, summary: &str) -> Operation {
+        Operation::new(HttpMethod::Put, path, summary)
+    }
+
+    pub(super) fn delete(path: &'static str, summary: &str) -> Operation {
+        Operation::new(HttpMethod::Delete, path, summary)
+    }
+
+    fn new(method: HttpMethod, path: &'static str, summary: &str) -> Operation {
         let names = path.split(['{', '}']).skip(1).step_by(2);
         let parameters: Vec<Parameter> = names.map(path_parameter).collect();
         let has_parameters = !parameters.is_empty();
@@ -172,7 +192,7 @@ impl Operation {
     }
 }
 
-pub(super) fn method_name(method: &HttpMethod) -> &'static str {
+fn method_name(method: &HttpMethod) -> &'static str {
     match method {
         HttpMethod::Get => "get",
         HttpMethod::Put => "put",
@@ -190,8 +210,8 @@ fn path_parameter(name: &str) -> Parameter {
         .build()
 }
 
-/// Returns the description of the routes in `operations.rs`.
-pub(super) fn document(routes: &Routes) -> OpenApi {
+/// Returns the description of these routes.
+pub(super) fn document(routes: Vec<Route>) -> OpenApi {
     let mut paths = Paths::new();
     let mut components = ComponentsBuilder::new()
         .security_scheme(
@@ -212,12 +232,8 @@ pub(super) fn document(routes: &Routes) -> OpenApi {
         let response = response.content("application/problem+json", content).build();
         components = components.response(*name, response);
     }
-    for mut operation in operations() {
-        let is_route = |(path, endpoint): &&(&str, super::routes::Endpoint)| {
-            (*path, &endpoint.method) == (operation.path, &operation.method)
-        };
-        let Some((path, endpoint)) = routes.0.iter().find(is_route) else { continue };
-        if let Some(permission) = endpoint.permission {
+    for Route { mut operation, permission, .. } in routes {
+        if let Some(permission) = permission {
             let statuses: &[u16] =
                 if permission == Permission::Read { &[401] } else { &[401, 403] };
             operation = operation.refuses(statuses);
@@ -227,10 +243,10 @@ pub(super) fn document(routes: &Routes) -> OpenApi {
         }
         schemas.append(&mut operation.schemas);
         let id = operation.id();
-        let noun = path.split('/').nth(2).filter(|noun| !noun.starts_with('{'));
+        let noun = operation.path.split('/').nth(2).filter(|noun| !noun.starts_with('{'));
         let noun = noun.unwrap_or("member");
         let described = operation.builder.operation_id(Some(id)).tag(noun).build();
-        paths.add_path_operation(path, vec![endpoint.method.clone()], described);
+        paths.add_path_operation(operation.path, vec![operation.method], described);
     }
     components = components.schemas_from_iter(schemas);
     let info = InfoBuilder::new()
@@ -245,13 +261,19 @@ pub(super) fn document(routes: &Routes) -> OpenApi {
 }
 
 /// Returns the description as JSON.
-pub(super) fn text(routes: &Routes) -> String {
+pub(super) fn text(routes: Vec<Route>) -> String {
     // These values always have a JSON form.
     document(routes).to_pretty_json().unwrap_or_default() + "\n"
 }
 
-pub(super) async fn show(
-    Extension(Description(text)): Extension<Description>,
-) -> impl IntoResponse {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(OPENAPI_PATH, "This description")
+            .returns_text(200, "application/json", "OpenAPI 3.1")
+            .public_route(show),
+    ]
+}
+
+async fn show(Extension(Description(text)): Extension<Description>) -> impl IntoResponse {
     ([(header::CONTENT_TYPE, JSON)], text.to_string())
 }

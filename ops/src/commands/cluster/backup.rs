@@ -8,6 +8,7 @@ use crate::terminal::progress::{CommandProgress, CountedReader, CountedWriter};
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
+use ops_api::cluster::BACKUP_PATH;
 use ops_config::MemberConfig;
 use ops_config::value::{display_duration, duration};
 use ops_daemon::restore;
@@ -133,11 +134,11 @@ fn write_part(api: &AdminClient, part: &BackupFile, has_history: bool) -> Result
     let progress = CommandProgress::bytes("writing the backup", None);
     if let Some(key) = &part.key {
         let mut encrypted = EncryptingWriter::new(file, key).with_context(failed)?;
-        let path = format!("/v1/cluster/backup?keys=true&history={has_history}");
+        let path = format!("{BACKUP_PATH}?keys=true&history={has_history}");
         api.copy(&path, &mut CountedWriter::new(&mut encrypted, progress))?;
         file = encrypted.finish().with_context(failed)?;
     } else {
-        let path = format!("/v1/cluster/backup?history={has_history}");
+        let path = format!("{BACKUP_PATH}?history={has_history}");
         api.copy(&path, &mut CountedWriter::new(&mut file, progress))?;
     }
     file.sync_all().with_context(failed)

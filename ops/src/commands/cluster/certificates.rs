@@ -4,8 +4,8 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::Args;
-use ops_api::certificates::Certificate;
-use ops_api::cluster::Cluster;
+use ops_api::certificates::{AUTHORITY_PATH, Certificate};
+use ops_api::cluster::{CLUSTER_PATH, Cluster};
 use ops_daemon::tls::certificates::date;
 use std::io;
 
@@ -23,10 +23,10 @@ pub(crate) struct CertificatesArguments {
 pub(crate) fn run(arguments: &CertificatesArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     if arguments.authority {
-        api.copy("/v1/cluster/authority", &mut io::stdout().lock())?;
+        api.copy(AUTHORITY_PATH, &mut io::stdout().lock())?;
         return Ok(());
     }
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
     listing.page(&cluster.certificates)?;
     Ok(listing.finish()?)

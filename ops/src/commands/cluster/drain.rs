@@ -5,7 +5,7 @@ use crate::terminal::confirmation::explain;
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use ops_api::cluster::{Cluster, Drain, TargetMember};
+use ops_api::cluster::{CLUSTER_PATH, Cluster, DRAIN_PATH, Drain, TargetMember, UNDRAIN_PATH};
 use ops_config::value::{display_duration, duration};
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
@@ -43,7 +43,7 @@ pub(crate) struct UndrainArguments {
 
 pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.id.unwrap_or(cluster.member);
     explain(
         arguments.member.yes,
@@ -55,7 +55,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
         ),
     )?;
     let body = TargetMember { member: Some(id) };
-    let cluster: Cluster = api.post("/v1/cluster/drain", &body)?;
+    let cluster: Cluster = api.post(DRAIN_PATH, &body)?;
     if arguments.wait == 0 {
         println!("member {id} is being drained: {}", progress_of(&cluster, id)?);
         return Ok(());
@@ -67,7 +67,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
 
 pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.id.unwrap_or(cluster.member);
     explain(
         arguments.member.yes,
@@ -77,7 +77,7 @@ pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
         ),
     )?;
     let body = TargetMember { member: Some(id) };
-    let _: Cluster = api.post("/v1/cluster/undrain", &body)?;
+    let _: Cluster = api.post(UNDRAIN_PATH, &body)?;
     println!("member {id} is back; clients and free addresses move to it by themselves");
     Ok(())
 }
@@ -88,7 +88,7 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
     let mut printed = String::new();
     let (mut most_left, mut progress) = (0, None);
     loop {
-        let response: Result<Cluster> = api.get("/v1/cluster");
+        let response: Result<Cluster> = api.get(CLUSTER_PATH);
         let left = response.as_ref().map_or(0, |cluster| work_left(cluster, id));
         if is_terminal && left > most_left {
             (most_left, progress) =

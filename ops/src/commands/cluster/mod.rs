@@ -17,7 +17,8 @@ use certificates::CertificatesArguments;
 use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
 use ops_api::cluster::{
-    Cluster, Join, JoinToken, Joined, Member, NewAddress, TargetMember, Transferred,
+    ADDRESS_PATH, CLUSTER_PATH, Cluster, INIT_PATH, JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken,
+    Joined, Member, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred,
 };
 use ops_config::value::display_duration;
 use ops_daemon::tls::certificates::is_near;
@@ -119,17 +120,17 @@ pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::Init(target) => {
             let cluster: Cluster =
-                AdminClient::new(&target)?.post("/v1/cluster/init", &serde_json::json!({}))?;
+                AdminClient::new(&target)?.post(INIT_PATH, &serde_json::json!({}))?;
             let name = cluster.cluster.unwrap_or_default();
             println!("member {} is now cluster {name}", cluster.member);
             println!("next: `leasehold cluster token` here, `leasehold cluster join` elsewhere");
         }
         Command::Token(target) => {
             let answer: JoinToken =
-                AdminClient::new(&target)?.post("/v1/cluster/token", &serde_json::json!({}))?;
+                AdminClient::new(&target)?.post(JOIN_TOKEN_PATH, &serde_json::json!({}))?;
             // Scripts need only the token.
             if io::stdout().is_terminal() {
-                let cluster: Cluster = AdminClient::new(&target)?.get("/v1/cluster")?;
+                let cluster: Cluster = AdminClient::new(&target)?.get(CLUSTER_PATH)?;
                 println!("{}\n", next_member(&cluster, None));
             }
             println!("{}", answer.token);
@@ -140,7 +141,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Status(arguments) if arguments.watch => watch(&arguments)?,
         Command::Status(arguments) => {
-            let cluster: Cluster = AdminClient::new(&arguments.target)?.get("/v1/cluster")?;
+            let cluster: Cluster = AdminClient::new(&arguments.target)?.get(CLUSTER_PATH)?;
             show(&cluster, arguments.output.output)?;
         }
         Command::Transfer(arguments) => {
@@ -157,7 +158,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
                 ),
             )?;
             let body = TargetMember { member: arguments.to };
-            let answer: Transferred = api.post("/v1/cluster/transfer", &body)?;
+            let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
             println!("member {} leads", answer.leader);
         }
         Command::Drain(arguments) => drain::drain(&arguments)?,
@@ -167,7 +168,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Replace(arguments) => replace::run(&arguments)?,
         Command::Address(AddressArguments { id, address, target }) => {
             let body = NewAddress { member: id, address };
-            let cluster: Cluster = AdminClient::new(&target)?.post("/v1/cluster/address", &body)?;
+            let cluster: Cluster = AdminClient::new(&target)?.post(ADDRESS_PATH, &body)?;
             let (member, address) = (cluster.member, body.address);
             println!("member {member} reaches member {id} at {address}");
             println!("next: `leasehold cluster status`; the members record all new addresses");
@@ -187,7 +188,7 @@ fn watch(arguments: &StatusArguments) -> Result<()> {
     let is_terminal = io::stdout().is_terminal();
     loop {
         // After a restart, the member may have another address.
-        let answer = AdminClient::new(&arguments.target).and_then(|api| api.get("/v1/cluster"));
+        let answer = AdminClient::new(&arguments.target).and_then(|api| api.get(CLUSTER_PATH));
         if is_terminal {
             print!("{CLEAR}");
         }
@@ -222,7 +223,7 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&str>) -> String {
 
 /// Lets a member join the cluster of `peer`.
 pub(crate) fn join(api: &AdminClient, peer: String, token: String) -> Result<()> {
-    let joined: Joined = api.post("/v1/cluster/join", &Join { peer, token })?;
+    let joined: Joined = api.post(JOIN_PATH, &Join { peer, token })?;
     let member = joined.cluster.member;
     match joined.handed_over {
         None => {
@@ -243,11 +244,11 @@ pub(crate) fn join(api: &AdminClient, peer: String, token: String) -> Result<()>
 
 fn remove(arguments: &RemoveArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.id;
     confirm(arguments.yes, &consequences_of_removing(&cluster, id))?;
     let body = TargetMember { member: Some(id) };
-    let _: Cluster = api.post("/v1/cluster/remove", &body)?;
+    let _: Cluster = api.post(REMOVE_PATH, &body)?;
     println!("member {id} is removed");
     Ok(())
 }
@@ -260,7 +261,7 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
     let until = Instant::now() + TIMEOUT;
     loop {
         // The member has joined, whatever the answer is.
-        let cluster = api.get::<Cluster>("/v1/cluster").unwrap_or_default();
+        let cluster = api.get::<Cluster>(CLUSTER_PATH).unwrap_or_default();
         let own = cluster.members.iter().find(|seen| seen.id == member);
         if own.is_some_and(|own| own.voter) {
             return "it votes".to_owned();

@@ -4,8 +4,8 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
 use anyhow::Result;
 use clap::Args;
-use ops_api::cluster::Cluster;
-use ops_api::partner_down::{PartnerDown, PartnerDownCase};
+use ops_api::cluster::{CLUSTER_PATH, Cluster};
+use ops_api::partner_down::{PARTNER_DOWN_PATH, PartnerDown, PartnerDownCase};
 use ops_config::value::display_duration;
 
 #[derive(Debug, Args)]
@@ -26,12 +26,12 @@ pub(crate) struct PartnerDownArguments {
 
 pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if cluster.mode == "sole" {
         println!("member {} is already the only one: nothing to do", cluster.member);
         return Ok(());
     }
-    let case: PartnerDownCase = api.get("/v1/cluster/partner-down")?;
+    let case: PartnerDownCase = api.get(PARTNER_DOWN_PATH)?;
     let renew_known_leases = arguments.renew_known_leases;
     let consequences = consequences(cluster.member, &case, renew_known_leases);
     if arguments.check {
@@ -56,7 +56,7 @@ pub(super) fn assert(
 ) -> Result<()> {
     let PartnerDownCase { epoch, lossy, entries_behind, .. } = *case;
     let body = PartnerDown { epoch, lossy, entries_behind, renew_known_leases };
-    api.post::<PartnerDownCase>("/v1/cluster/partner-down", &body).map(drop)
+    api.post::<PartnerDownCase>(PARTNER_DOWN_PATH, &body).map(drop)
 }
 
 /// Returns the consequences of a partner-down, as a text for the operator.

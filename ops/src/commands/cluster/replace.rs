@@ -5,8 +5,10 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use ops_api::cluster::{Cluster, JoinToken, Member, TargetMember};
-use ops_api::partner_down::PartnerDownCase;
+use ops_api::cluster::{
+    CLUSTER_PATH, Cluster, JOIN_TOKEN_PATH, JoinToken, Member, REMOVE_PATH, TargetMember,
+};
+use ops_api::partner_down::{PARTNER_DOWN_PATH, PartnerDownCase};
 use std::time::{Duration, Instant};
 
 /// The time that a member has to start again as the only one.
@@ -30,13 +32,13 @@ pub(crate) struct ReplaceArguments {
 
 pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.id;
     let lost = lost_member(&cluster, id)?;
     let has_quorum = ["quorum", "sole"].contains(&&cluster.mode[..]);
     let case = match has_quorum {
         true => None,
-        false => Some(api.get::<PartnerDownCase>("/v1/cluster/partner-down")?),
+        false => Some(api.get::<PartnerDownCase>(PARTNER_DOWN_PATH)?),
     };
     let text = match &case {
         None => consequences_of_removing(&cluster, id),
@@ -58,7 +60,7 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     match &case {
         None => {
             let body = TargetMember { member: Some(id) };
-            let _: Cluster = api.post("/v1/cluster/remove", &body)?;
+            let _: Cluster = api.post(REMOVE_PATH, &body)?;
         }
         Some(case) => {
             partner_down::assert(&api, case, false)?;
@@ -68,8 +70,8 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     println!("member {id} is removed");
     // The member may have started again with another address.
     let api = AdminClient::new(&arguments.target)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
-    let token: JoinToken = api.post("/v1/cluster/token", &serde_json::json!({}))?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
+    let token: JoinToken = api.post(JOIN_TOKEN_PATH, &serde_json::json!({}))?;
     println!("{}\n\n{}", next_member(&cluster, Some(&lost.role)), token.token);
     Ok(())
 }
@@ -104,7 +106,7 @@ fn wait_until_sole(target: &AdminTarget) -> Result<()> {
     let until = Instant::now() + START_TIMEOUT;
     loop {
         let cluster: Result<Cluster> =
-            AdminClient::new(target).and_then(|api| api.get("/v1/cluster"));
+            AdminClient::new(target).and_then(|api| api.get(CLUSTER_PATH));
         match cluster {
             Ok(cluster) if cluster.mode == "sole" => return Ok(()),
             Ok(_) if Instant::now() >= until => {

@@ -10,7 +10,8 @@ use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use files::ConfigFiles;
 use ops_api::config::{
-    Config, ConfigEffect, ConfigHistory, ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
+    CONFIG_HISTORY_PATH, CONFIG_PATH, CONFIG_ROLLBACK_PATH, Config, ConfigEffect, ConfigHistory,
+    ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
 };
 use ops_daemon::error::chain;
 use ops_daemon::tls::pem;
@@ -137,7 +138,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Diff(arguments) => {
             let (text, _) = checked(&arguments.files)?;
-            let running: Config = AdminClient::new(&arguments.target)?.get("/v1/config")?;
+            let running: Config = AdminClient::new(&arguments.target)?.get(CONFIG_PATH)?;
             print!("{}", difference(&running, &text));
             let (_, text) = ops_config::split_heading(&text);
             if ops_config::without_secrets(text) != text {
@@ -148,7 +149,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Show(arguments) => {
             let revision = arguments.revision.map(|number| format!("&revision={number}"));
             let revision = revision.unwrap_or_default();
-            let path = format!("/v1/config?secrets={}{revision}", arguments.secrets);
+            let path = format!("{CONFIG_PATH}?secrets={}{revision}", arguments.secrets);
             let shown: Config = AdminClient::new(&arguments.target)?.get(&path)?;
             let change = origin(&shown.entry);
             print!("{}{}", ops_config::revision_heading(&shown.tag, &change), shown.source);
@@ -182,7 +183,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
     let (text, _) = checked(&arguments.files)?;
     let files = display(&arguments.files);
     let api = AdminClient::new(&arguments.target)?;
-    let running: Config = api.get("/v1/config")?;
+    let running: Config = api.get(CONFIG_PATH)?;
     let is_same = difference(&running, &text).is_empty();
     let number = running.entry.revision.to_string();
     let is_in_force = |named: &str| [ANY, &running.tag, &number].contains(&named);
@@ -208,7 +209,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
     let effect = match is_same {
         true => ConfigEffect::default(),
         false => {
-            let path = "/v1/config?dry_run=true";
+            let path = &format!("{CONFIG_PATH}?dry_run=true");
             api.put_toml::<ConfigOutcome>(path, &text)?.effect
         }
     };
@@ -217,7 +218,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         return Ok(());
     }
     confirm_effect(&effect, arguments.change.yes)?;
-    let path = format!("/v1/config?message={}", escape(&arguments.change.message));
+    let path = format!("{CONFIG_PATH}?message={}", escape(&arguments.change.message));
     let outcome: ConfigOutcome = api.put_toml(&path, &text)?;
     println!("{files}: in force as revision {}", outcome.revision);
     Ok(())
@@ -275,13 +276,13 @@ fn describe_effect(effect: &ConfigEffect) -> String {
 fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
     let base = named.split('-').next().and_then(|number| number.parse::<u64>().ok());
     let mut text = String::new();
-    let page: ConfigHistory = api.get("/v1/config/history")?;
+    let page: ConfigHistory = api.get(CONFIG_HISTORY_PATH)?;
     for entry in page.items.iter().filter(|entry| base.is_none_or(|base| entry.revision > base)) {
         let change = ops_config::describe_change(&origin(entry));
         text.push_str(&format!("\n  revision {}, {change}", entry.revision));
     }
     // The base is unknown if it is too old, or was lost by a partner-down or a restore.
-    let base = base.and_then(|base| api.get(&format!("/v1/config?revision={base}")).ok());
+    let base = base.and_then(|base| api.get(&format!("{CONFIG_PATH}?revision={base}")).ok());
     let base =
         base.filter(|base: &Config| base.tag == named || base.entry.revision.to_string() == named);
     if let Some(base) = base {
@@ -294,7 +295,7 @@ fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
 fn history(arguments: &HistoryArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     if let Some(number) = arguments.revision {
-        let get = |number: u64| api.get::<Config>(&format!("/v1/config?revision={number}"));
+        let get = |number: u64| api.get::<Config>(&format!("{CONFIG_PATH}?revision={number}"));
         let after = get(number)?;
         let before = match number {
             0 | 1 => String::new(),
@@ -305,12 +306,12 @@ fn history(arguments: &HistoryArguments) -> Result<()> {
         return Ok(());
     }
     let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-    let mut path = "/v1/config/history".to_owned();
+    let mut path = CONFIG_HISTORY_PATH.to_owned();
     loop {
         let page: ConfigHistory = api.get(&path)?;
         listing.page(&page.items)?;
         let Some(next) = page.next else { break };
-        path = format!("/v1/config/history?after={next}");
+        path = format!("{CONFIG_HISTORY_PATH}?after={next}");
     }
     listing.finish()?;
     Ok(())
@@ -319,17 +320,17 @@ fn history(arguments: &HistoryArguments) -> Result<()> {
 fn rollback(arguments: &RollbackArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let (number, change) = (arguments.revision, &arguments.change);
-    let running: Config = api.get("/v1/config")?;
-    let earlier: Config = api.get(&format!("/v1/config?revision={number}"))?;
+    let running: Config = api.get(CONFIG_PATH)?;
+    let earlier: Config = api.get(&format!("{CONFIG_PATH}?revision={number}"))?;
     let difference = difference(&running, &earlier.source);
     let body = ConfigRollback { revision: number, message: change.message.clone() };
     let api = api.replacing(&running.tag);
-    let path = "/v1/config/rollback?dry_run=true";
+    let path = &format!("{CONFIG_ROLLBACK_PATH}?dry_run=true");
     let ConfigOutcome { effect, .. } = api.post(path, &body)?;
     let effect = describe_effect(&effect);
     let said = format!("{difference}\nRevision {number} comes into force again. {effect}");
     confirm(change.yes, &said)?;
-    let outcome: ConfigOutcome = api.post("/v1/config/rollback", &body)?;
+    let outcome: ConfigOutcome = api.post(CONFIG_ROLLBACK_PATH, &body)?;
     println!("revision {number}: in force as revision {}", outcome.revision);
     Ok(())
 }

@@ -1,11 +1,13 @@
 //! `leasehold host history` and `host rollback`: earlier revisions of a host.
 
-use super::path_of;
-use crate::client::{AdminClient, AdminTarget};
+use crate::client::{AdminClient, AdminTarget, fill};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::Args;
-use ops_api::hosts::{HostHistory, HostOutcome, HostRevisionEntry, HostRollback};
+use ops_api::hosts::{
+    HOST_HISTORY_PATH, HOST_ROLLBACK_PATH, HostHistory, HostOutcome, HostRevisionEntry,
+    HostRollback,
+};
 use ops_config::HostEntry;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -34,7 +36,7 @@ pub(crate) struct RollbackArguments {
 pub(crate) fn history(arguments: &HistoryArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-    let first = format!("{}/history", path_of(&arguments.name));
+    let first = fill(HOST_HISTORY_PATH, &arguments.name);
     let mut path = first.clone();
     loop {
         let page: HostHistory = api.get(&path)?;
@@ -49,7 +51,7 @@ pub(crate) fn history(arguments: &HistoryArguments) -> Result<()> {
 pub(crate) fn rollback(arguments: &RollbackArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let (name, revision) = (&arguments.name, arguments.revision);
-    let path = format!("{}/rollback", path_of(name));
+    let path = fill(HOST_ROLLBACK_PATH, name);
     let HostOutcome { changed } = api.post(&path, &HostRollback { revision })?;
     match changed {
         0 => println!("{name}: unchanged"),

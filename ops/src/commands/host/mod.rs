@@ -4,13 +4,13 @@ mod file;
 mod history;
 
 use super::lease::file::FileFormat;
-use crate::client::{AdminClient, AdminTarget, escape};
+use crate::client::{AdminClient, AdminTarget, escape, fill};
 use crate::terminal::output::{Listing, Output, Row};
 use crate::terminal::progress::{CommandProgress, CountedReader};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use history::{HistoryArguments, RollbackArguments};
-use ops_api::hosts::{CHANGES_LEN_MAX, HostOutcome, HostPage};
+use ops_api::hosts::{CHANGES_LEN_MAX, HOST_PATH, HOSTS_PATH, HostOutcome, HostPage};
 use ops_config::HostEntry;
 use serde_json::Value;
 use std::fs::File;
@@ -161,12 +161,12 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let api = AdminClient::new(&arguments.target)?;
             let mut entry = HostEntry { name: arguments.name.clone(), ..HostEntry::default() };
             arguments.change(&mut entry)?;
-            let HostOutcome { changed } = api.post("/v1/hosts", &[entry])?;
+            let HostOutcome { changed } = api.post(HOSTS_PATH, &[entry])?;
             println!("{}: {}", arguments.name, if changed > 0 { "added" } else { "unchanged" });
         }
         Command::Set(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let path = path_of(&arguments.name);
+            let path = fill(HOST_PATH, &arguments.name);
             let mut entry: HostEntry = api.get(&path)?;
             arguments.change(&mut entry)?;
             let HostOutcome { changed } = api.put(&path, &entry)?;
@@ -175,12 +175,12 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Show(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
             let revision = arguments.revision.map(|number| format!("?revision={number}"));
-            let path = path_of(&arguments.name) + &revision.unwrap_or_default();
+            let path = fill(HOST_PATH, &arguments.name) + &revision.unwrap_or_default();
             let entry: HostEntry = api.get(&path)?;
             println!("{}", serde_json::to_string_pretty(&entry)?);
         }
         Command::Remove(arguments) => {
-            AdminClient::new(&arguments.target)?.delete(&path_of(&arguments.name))?;
+            AdminClient::new(&arguments.target)?.delete(&fill(HOST_PATH, &arguments.name))?;
             println!("{}: removed", arguments.name);
         }
         Command::List(arguments) => {
@@ -209,10 +209,6 @@ pub(crate) fn run(command: Command) -> Result<()> {
     Ok(())
 }
 
-pub(crate) fn path_of(name: &str) -> String {
-    format!("/v1/hosts/{}", escape(name))
-}
-
 fn pages(
     api: &AdminClient,
     query: &str,
@@ -220,7 +216,8 @@ fn pages(
 ) -> Result<()> {
     let mut after = String::new();
     loop {
-        let mut page: HostPage = api.get(&format!("/v1/hosts?limit={PAGE_LEN}{query}{after}"))?;
+        let mut page: HostPage =
+            api.get(&format!("{HOSTS_PATH}?limit={PAGE_LEN}{query}{after}"))?;
         let next = page.next.take();
         each(page)?;
         match next {
@@ -237,7 +234,7 @@ fn import(arguments: &ImportArguments) -> Result<()> {
     let progress = CommandProgress::bytes("importing hosts", Some(file.metadata()?.len()));
     let file = BufReader::new(CountedReader::new(file, progress));
     let api = AdminClient::new(&arguments.target)?;
-    let target = format!("/v1/hosts?replace={}", arguments.replace);
+    let target = format!("{HOSTS_PATH}?replace={}", arguments.replace);
     let (mut read, mut changed) = (0u64, 0u64);
     let mut waiting: Vec<HostEntry> = Vec::new();
     let mut first_line = 0;

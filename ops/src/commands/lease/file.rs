@@ -5,8 +5,8 @@ use crate::terminal::progress::{CommandProgress, CountedReader};
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use ops_api::hosts::CHANGES_LEN_MAX as LEN_MAX;
-use ops_api::leases::{Lease, LeaseImport, LeasePage, LeaseRecord};
-use ops_api::subnets::{Pool, SubnetPage};
+use ops_api::leases::{LEASES_PATH, Lease, LeaseImport, LeasePage, LeaseRecord};
+use ops_api::subnets::{Pool, SUBNETS_PATH, SubnetPage};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::PathBuf;
@@ -56,7 +56,7 @@ pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
     let (mut waiting, mut first_line, mut read) = (Vec::new(), 1, 0);
     let (mut imported, mut left_out) = (0, Vec::new());
     let mut send = |waiting: &mut Vec<LeaseRecord>, first_line: usize| -> Result<()> {
-        let outcome: LeaseImport = api.post("/v1/leases", waiting).with_context(|| {
+        let outcome: LeaseImport = api.post(LEASES_PATH, waiting).with_context(|| {
             format!("{path}: the leases from line {first_line} on are not imported")
         })?;
         imported += outcome.imported;
@@ -114,7 +114,7 @@ pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
     for state in STATES {
         let mut after = String::new();
         loop {
-            let query = format!("/v1/leases?state={state}&limit={PAGE_LEN}{after}");
+            let query = format!("{LEASES_PATH}?state={state}&limit={PAGE_LEN}{after}");
             let page: LeasePage = api.get(&query)?;
             progress.add(page.items.len() as u64);
             for record in page.items.into_iter().map(record) {
@@ -138,7 +138,7 @@ pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
 
 /// Returns the number of leases in all pools. Reserved addresses outside of them are not counted.
 fn lease_count(api: &AdminClient) -> Result<u64> {
-    let page: SubnetPage = api.get("/v1/subnets")?;
+    let page: SubnetPage = api.get(SUBNETS_PATH)?;
     let pools = page.items.iter().flat_map(|subnet| &subnet.pools);
     let exported = |pool: &Pool| {
         let states = pool.states.iter().filter(|(state, _)| STATES.contains(&&state[..]));

@@ -7,7 +7,7 @@ use clap::Args;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, Zoned};
-use ops_api::history::{HeldLease, History};
+use ops_api::history::{HISTORY_PATH, HeldLease, History};
 use std::io;
 use std::net::Ipv4Addr;
 
@@ -77,7 +77,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
     let mut after = String::new();
     let complete_since = loop {
-        let page: History = api.get(&format!("/v1/history?limit={PAGE_LEN}{query}{after}"))?;
+        let page: History = api.get(&format!("{HISTORY_PATH}?limit={PAGE_LEN}{query}{after}"))?;
         listing.page(&page.items)?;
         match page.next {
             Some(next) => after = format!("&after={}", escape(&next)),

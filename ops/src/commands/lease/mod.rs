@@ -4,13 +4,13 @@ pub(crate) mod file;
 mod history;
 mod watch;
 
-use crate::client::{AdminClient, AdminTarget, escape};
+use crate::client::{AdminClient, AdminTarget, escape, fill};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ops_api::conflicts::{Conflict, Conflicts};
-use ops_api::leases::{Lease, LeasePage};
+use ops_api::conflicts::{CONFLICTS_PATH, Conflict, Conflicts};
+use ops_api::leases::{LEASE_PATH, LEASES_PATH, Lease, LeasePage};
 use ops_config::value::display_duration;
 use std::io;
 use std::net::Ipv4Addr;
@@ -125,7 +125,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Watch(arguments) => watch::run(&arguments),
         Command::Conflicts(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let found: Conflicts = api.get("/v1/conflicts")?;
+            let found: Conflicts = api.get(CONFLICTS_PATH)?;
             let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
             listing.page(&found.items)?;
             Ok(listing.finish()?)
@@ -152,7 +152,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
 }
 
 fn path_of(ip: Ipv4Addr, vpn: &str) -> String {
-    format!("/v1/leases/{ip}?vpn={}", escape(vpn))
+    format!("{}?vpn={}", fill(LEASE_PATH, &ip.to_string()), escape(vpn))
 }
 
 fn list(arguments: &ListArguments) -> Result<()> {
@@ -179,7 +179,7 @@ fn list(arguments: &ListArguments) -> Result<()> {
     let mut listing = Listing::new(out, arguments.output.output);
     let mut after = String::new();
     loop {
-        let page: LeasePage = api.get(&format!("/v1/leases?{query}{after}"))?;
+        let page: LeasePage = api.get(&format!("{LEASES_PATH}?{query}{after}"))?;
         listing.page(&page.items)?;
         match page.next {
             Some(next) => after = format!("&after={}", escape(&next)),

@@ -5,7 +5,7 @@ use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use jiff::Timestamp;
-use ops_api::events::EventEntry;
+use ops_api::events::{EVENTS_PATH, EventEntry};
 use std::io::{self, BufRead, BufReader, Write};
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ fn path(after: Option<&str>, kind: Option<&str>) -> String {
     let given = [("after", after), ("kind", kind)];
     let given = given.into_iter().filter_map(|(key, text)| Some((key, escape(text?))));
     let query: Vec<String> = given.map(|(key, text)| format!("{key}={text}")).collect();
-    format!("/v1/events?{}", query.join("&"))
+    format!("{EVENTS_PATH}?{}", query.join("&"))
 }
 
 /// Prints an event. In JSON, each line is one object, because the list never ends.

@@ -14,8 +14,8 @@ use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use first_config::{ClientLink, ClientSettings};
-use ops_api::cluster::Cluster;
-use ops_api::config::ConfigOutcome;
+use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH};
+use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_config::MemberConfig;
 use ops_daemon::data_directory::IDENTITY;
 use replication_ledger::{AddressRange, Prefix};
@@ -99,12 +99,12 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         })?;
     }
     let api = start(arguments, &config)?;
-    let cluster: Cluster = api.get("/v1/cluster")?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
     match (cluster.cluster, join) {
         (Some(name), _) => println!("{} is in cluster {name} already", config.name),
         (None, Some(peer)) => cluster::join(&api, peer, secret_input::from_stdin("join token")?)?,
         (None, None) => {
-            let _: Cluster = api.post("/v1/cluster/init", &serde_json::json!({}))?;
+            let _: Cluster = api.post(INIT_PATH, &serde_json::json!({}))?;
         }
     }
     let (api, cluster) = wait_until_ready(path, &config)?;
@@ -332,7 +332,7 @@ fn wait_until_ready(path: &Path, config: &MemberConfig) -> Result<(AdminClient, 
     let until = Instant::now() + START_TIMEOUT;
     loop {
         let answer = AdminClient::new(&target).and_then(|api| {
-            let cluster: Cluster = api.get("/v1/cluster")?;
+            let cluster: Cluster = api.get(CLUSTER_PATH)?;
             Ok((api, cluster))
         });
         let is_over = Instant::now() >= until;
@@ -396,7 +396,8 @@ fn apply_network(
     };
     let settings = client_settings(&link);
     let (text, _) = first_config::network_toml(&link, &settings).with_context(|| no_room(&link))?;
-    let _: ConfigOutcome = api.put_toml("/v1/config?message=leasehold%20setup", &text)?;
+    let _: ConfigOutcome =
+        api.put_toml(&format!("{CONFIG_PATH}?message=leasehold%20setup"), &text)?;
     Ok(())
 }
 

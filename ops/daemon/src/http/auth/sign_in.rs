@@ -6,15 +6,17 @@
 
 use super::token_store::TokenStore;
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::port::CallerConnection;
 use crate::http::request::Body;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::restore::now;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::{Extension, Json};
-use ops_api::sign_in::{OpenedLink, SignInLink, SignedInUser};
-use ops_api::tokens::Permission;
+use ops_api::sign_in::{OpenedLink, SIGN_IN_LINK_PATH, SIGN_IN_PATH, SignInLink, SignedInUser};
+use ops_api::tokens::Permission::{self, Read};
 use ops_console::links;
 use ops_console::origin::is_own_page;
 use ops_console::session::LIFETIME_SECONDS;
@@ -26,6 +28,31 @@ const COOKIE: &str = "leasehold-";
 /// With this prefix, browsers accept the cookie only over TLS and from this host.
 const HOST_PREFIX: &str = "__Host-";
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
+
+pub(crate) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(SIGN_IN_PATH, "Who is signed in with the cookie of the console")
+            .returns::<SignedInUser>()
+            .public_route(show),
+        Operation::post(
+            SIGN_IN_PATH,
+            "Signs a browser in with a token: sets a cookie for eight hours",
+        )
+        .returns::<SignedInUser>()
+        .route(Read, begin),
+        Operation::put(SIGN_IN_PATH, "Signs a browser in with a link, in the same way")
+            .body::<OpenedLink>()
+            .returns::<SignedInUser>()
+            .refuses(&[401])
+            .public_route(open_link),
+        Operation::delete(SIGN_IN_PATH, "Signs a browser out: deletes the cookie")
+            .returns_nothing()
+            .public_route(end),
+        Operation::post(SIGN_IN_LINK_PATH, "Makes a link that signs a browser in once")
+            .returns::<SignInLink>()
+            .route(Read, make_link),
+    ]
+}
 
 /// Returns name and permission of the token with which the browser of this call is signed in.
 pub(crate) fn admit(
@@ -61,7 +88,7 @@ fn session(tokens: &TokenStore, headers: &HeaderMap) -> Option<(String, Permissi
 
 /// Returns the signed-in user. Without a cookie, returns only the name of this member, for the
 /// sign-in page.
-pub(crate) async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<SignedInUser> {
+async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<SignedInUser> {
     let session = session(&api.tokens, &headers);
     Json(reader(&api, session))
 }
@@ -81,7 +108,7 @@ fn reader(api: &Api, session: Option<(String, Permission, u64)>) -> SignedInUser
 type SignedIn = ([(HeaderName, String); 1], Json<SignedInUser>);
 
 /// Sets the cookie for the token of this call.
-pub(crate) async fn begin(
+async fn begin(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
     headers: HeaderMap,
@@ -92,7 +119,7 @@ pub(crate) async fn begin(
 }
 
 /// Makes a link with which a browser gets the cookie for the token of this call.
-pub(crate) async fn make_link(
+async fn make_link(
     State(api): State<Api>,
     headers: HeaderMap,
 ) -> Result<Json<SignInLink>, ApiError> {
@@ -103,7 +130,7 @@ pub(crate) async fn make_link(
 
 /// Sets the cookie for a link. No foreign page can make this call: browsers would ask this port for
 /// its permission first.
-pub(crate) async fn open_link(
+async fn open_link(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
     Body(link): Body<OpenedLink>,
@@ -126,7 +153,7 @@ fn sign_in(
 }
 
 /// Deletes the cookie.
-pub(crate) async fn end(
+async fn end(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
 ) -> (StatusCode, [(HeaderName, String); 1]) {

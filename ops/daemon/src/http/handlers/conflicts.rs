@@ -1,13 +1,27 @@
 //! `/v1/conflicts`: addresses that were promised to two clients. This happens only after a
 //! partner-down while the partner still served, or with a broken clock.
 
+use crate::http::openapi::Operation;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use axum::Json;
 use axum::extract::State;
-use ops_api::conflicts::{Conflict, Conflicts};
+use ops_api::conflicts::{CONFLICTS_PATH, Conflict, Conflicts};
+use ops_api::tokens::Permission::Read;
 use replication_ledger::LedgerView;
 
-pub(crate) async fn list(State(api): State<Api>) -> Json<Conflicts> {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(
+            CONFLICTS_PATH,
+            "Lists addresses that were promised to two clients, newest first",
+        )
+        .returns::<Conflicts>()
+        .route(Read, list),
+    ]
+}
+
+async fn list(State(api): State<Api>) -> Json<Conflicts> {
     Json(api.backend.read(|view| {
         let globals = view.globals();
         let newest_first = globals.conflict_events.iter().rev();

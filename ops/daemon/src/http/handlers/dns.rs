@@ -1,13 +1,16 @@
 //! `/v1/dns`: the names of clients in DNS, and pending updates.
 
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::RunningMember;
 use crate::usage::{SCAN_LEN, following};
 use axum::Json;
 use axum::extract::State;
-use ops_api::dns::{Name, NamePage};
+use ops_api::dns::{DNS_PATH, Name, NamePage};
+use ops_api::tokens::Permission::Read;
 use ops_config::vpn_address;
 use replication_ledger::{LedgerView, NameEntry, VpnAddress};
 use serde::Deserialize;
@@ -21,7 +24,7 @@ const PAGE_LEN_MAX: usize = 10_000;
 /// The query of the URL.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct NameQuery {
+struct NameQuery {
     /// Lists only addresses with pending updates.
     #[serde(default)]
     waiting: bool,
@@ -31,7 +34,16 @@ pub(crate) struct NameQuery {
     limit: Option<usize>,
 }
 
-pub(crate) async fn list(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(DNS_PATH, "Lists the names of clients in DNS, by address")
+            .query::<NameQuery>()
+            .returns::<NamePage>()
+            .route(Read, list),
+    ]
+}
+
+async fn list(
     State(api): State<Api>,
     Query(query): Query<NameQuery>,
 ) -> Result<Json<NamePage>, ApiError> {

@@ -2,6 +2,8 @@
 
 use crate::feed::event_reader::EventReader;
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
@@ -9,6 +11,8 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use ops_api::events::EVENTS_PATH;
+use ops_api::tokens::Permission::Read;
 use serde::Deserialize;
 use std::io;
 use std::time::Duration;
@@ -22,14 +26,23 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// The query of the URL.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct EventsQuery {
+struct EventsQuery {
     /// The id of the last event that the caller has. The header `Last-Event-ID` counts before it.
     after: Option<String>,
     /// The selected kinds, separated by commas. The default is all.
     kind: Option<String>,
 }
 
-pub(crate) async fn show(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(EVENTS_PATH, "Sends what happens, as server-sent events; it never ends")
+            .query::<EventsQuery>()
+            .returns_text(200, "text/event-stream", "Each `data` is an event as a JSON object")
+            .route(Read, show),
+    ]
+}
+
+async fn show(
     State(api): State<Api>,
     headers: HeaderMap,
     query: Result<Query<EventsQuery>, QueryRejection>,

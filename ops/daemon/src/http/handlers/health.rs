@@ -1,18 +1,37 @@
 //! `/livez`, `/readyz`, `/metrics`.
 
+use crate::http::openapi::Operation;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::metrics;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
+use ops_api::health::{LIVEZ_PATH, METRICS_PATH, READYZ_PATH};
+use ops_api::tokens::Permission::Read;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(LIVEZ_PATH, "Whether the process answers")
+            .returns_text(200, "text/plain", "It does")
+            .public_route(livez),
+        Operation::get(READYZ_PATH, "Whether the member serves clients")
+            .returns_text(200, "text/plain", "It does; the text is its mode")
+            .returns_text(503, "text/plain", "It does not; the text is its mode")
+            .public_route(readyz),
+        Operation::get(METRICS_PATH, "The metrics, for Prometheus")
+            .returns_text(200, "text/plain", "The metrics")
+            .route(Read, metrics),
+    ]
+}
 
 /// Returns 200, because the process answers.
-pub(crate) async fn livez() -> &'static str {
+async fn livez() -> &'static str {
     "ok\n"
 }
 
 /// Returns 200 if the member serves clients. A witness is ready if it has contact with a quorum.
-pub(crate) async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
+async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
     let mode = api.backend.mode();
     let status = match mode.serves() {
         true => StatusCode::OK,
@@ -21,7 +40,7 @@ pub(crate) async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
     (status, format!("{mode}\n"))
 }
 
-pub(crate) async fn metrics(State(api): State<Api>) -> impl IntoResponse {
+async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let backend = api.backend.clone();
     let rendered = tokio::task::spawn_blocking(move || {
         metrics::refresh(&backend, &api.pools);

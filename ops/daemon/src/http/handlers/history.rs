@@ -1,12 +1,15 @@
 //! `/v1/history`: the clients that had an address, and the times.
 
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::running_member::{RelaySubOption, RunningMember};
 use axum::Json;
 use axum::extract::State;
-use ops_api::history::{HeldLease, History};
+use ops_api::history::{HISTORY_PATH, HeldLease, History};
+use ops_api::tokens::Permission::Read;
 use ops_config::{number_of_vpn, value};
 use replication_ledger::{
     Binding, BindingState, ClientKey, Holding, LedgerView, Timestamp, VpnAddress, VpnNumber,
@@ -27,7 +30,7 @@ const SECONDS_PER_DAY: u64 = 86_400;
 /// The query of the URL: one key, and a time.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct HistoryQuery {
+struct HistoryQuery {
     /// The VPN of the address. The default is the global one.
     vpn: Option<String>,
     /// The address.
@@ -60,7 +63,20 @@ struct HistoryCursor {
     shown: usize,
 }
 
-pub(crate) async fn list(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(
+            HISTORY_PATH,
+            "Lists who had an address, or what a client had, oldest end first",
+        )
+        .query::<HistoryQuery>()
+        .returns::<History>()
+        .refuses(&[404])
+        .route(Read, list),
+    ]
+}
+
+async fn list(
     State(api): State<Api>,
     Query(query): Query<HistoryQuery>,
 ) -> Result<Json<History>, ApiError> {

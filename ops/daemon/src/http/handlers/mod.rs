@@ -1,15 +1,37 @@
 //! The handlers of the admin API, by resource.
 
-pub(crate) mod cluster;
-pub(crate) mod config;
-pub(crate) mod conflicts;
+mod cluster;
+mod config;
+mod conflicts;
 pub(crate) mod console;
-pub(crate) mod dns;
-pub(crate) mod event_stream;
-pub(crate) mod health;
-pub(crate) mod history;
-pub(crate) mod hosts;
-pub(crate) mod leases;
-pub(crate) mod subnets;
-pub(crate) mod tokens;
+mod dns;
+mod event_stream;
+mod health;
+mod history;
+mod hosts;
+mod leases;
+mod subnets;
+mod tokens;
 pub(crate) mod why;
+
+use super::routes::Route;
+
+/// Returns the routes of all resources.
+pub(super) fn routes() -> Vec<Route> {
+    let resources = [
+        cluster::routes(),
+        config::routes(),
+        conflicts::routes(),
+        console::routes(),
+        dns::routes(),
+        event_stream::routes(),
+        health::routes(),
+        history::routes(),
+        hosts::routes(),
+        leases::routes(),
+        subnets::routes(),
+        tokens::routes(),
+        why::routes(),
+    ];
+    resources.into_iter().flatten().collect()
+}

@@ -1,14 +1,25 @@
 //! `/v1/subnets`: the use of every pool.
 
+use crate::http::openapi::Operation;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::usage::{PoolUsage, usage};
 use axum::Json;
 use axum::extract::State;
-use ops_api::subnets::{Pool, Subnet, SubnetPage};
+use ops_api::subnets::{Pool, SUBNETS_PATH, Subnet, SubnetPage};
+use ops_api::tokens::Permission::Read;
 use ops_config::vpn_text;
 use replication_ledger::{BindingState, LedgerView};
 
-pub(crate) async fn list(State(api): State<Api>) -> Json<SubnetPage> {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(SUBNETS_PATH, "Lists the subnets, and how much of each pool is used")
+            .returns::<SubnetPage>()
+            .route(Read, list),
+    ]
+}
+
+async fn list(State(api): State<Api>) -> Json<SubnetPage> {
     let backend = api.backend.clone();
     let counted = tokio::task::spawn_blocking(move || usage(&backend)).await;
     let pools = match counted {

@@ -2,15 +2,35 @@
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::request::{Body, Path};
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json};
-use ops_api::tokens::{NewToken, TokenEntry, TokenPage, TokenSecret};
+use ops_api::tokens::Permission::Admin;
+use ops_api::tokens::{NewToken, TOKEN_PATH, TOKENS_PATH, TokenEntry, TokenPage, TokenSecret};
 
-pub(crate) async fn make(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(TOKENS_PATH, "Lists the tokens of this member, without secrets")
+            .returns::<TokenPage>()
+            .route(Admin, list),
+        Operation::post(TOKENS_PATH, "Makes a token for this member")
+            .body::<NewToken>()
+            .returns::<TokenSecret>()
+            .refuses(&[409])
+            .route(Admin, make),
+        Operation::delete(TOKEN_PATH, "Removes a token; its next call is refused")
+            .returns_nothing()
+            .refuses(&[404, 409])
+            .route(Admin, remove),
+    ]
+}
+
+async fn make(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(NewToken { name, role }): Body<NewToken>,
@@ -25,13 +45,13 @@ pub(crate) async fn make(
     Ok(Json(TokenSecret { secret }))
 }
 
-pub(crate) async fn list(State(api): State<Api>) -> Json<TokenPage> {
+async fn list(State(api): State<Api>) -> Json<TokenPage> {
     let tokens = api.tokens.list().into_iter();
     let items = tokens.map(|(name, role)| TokenEntry { name, role }).collect();
     Json(TokenPage { items, next: None })
 }
 
-pub(crate) async fn remove(
+async fn remove(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Path(name): Path<String>,

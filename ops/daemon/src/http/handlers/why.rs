@@ -4,12 +4,15 @@
 //! and each one answers with [`answer`].
 
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::RunningMember;
 use axum::Json;
 use axum::extract::State;
-use ops_api::why::{AskedServer, ClientExchange, Why};
+use ops_api::tokens::Permission::Read;
+use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
 use ops_config::{value, vpn_of_number};
 use ops_console::replies::UNSERVED;
 use replication_ledger::{
@@ -31,7 +34,7 @@ const CUT: &str = "…";
 /// servers.
 #[derive(Debug, Default, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct WhyQuery {
+struct WhyQuery {
     /// The hardware address, in any usual spelling.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
@@ -55,7 +58,19 @@ struct ServerAnswer {
     exchanges: Vec<ClientExchange>,
 }
 
-pub(crate) async fn show(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(
+            WHY_PATH,
+            "Shows the recent messages of a client, and the reasons for the replies",
+        )
+        .query::<WhyQuery>()
+        .returns::<Why>()
+        .route(Read, show),
+    ]
+}
+
+async fn show(
     State(api): State<Api>,
     Query(query): Query<WhyQuery>,
 ) -> Result<Json<Why>, ApiError> {

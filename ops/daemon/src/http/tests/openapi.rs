@@ -1,35 +1,29 @@
 //! The description of the API is complete, and `docs/reference/openapi.json` is the same.
 
 use super::*;
+use crate::http::openapi;
 use crate::http::router::routes;
-use crate::http::{openapi, operations};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 fn document() -> Value {
-    serde_json::to_value(openapi::document(&routes())).expect("it is JSON")
+    serde_json::to_value(openapi::document(routes())).expect("it is JSON")
 }
 
 #[test]
-fn each_route_is_described_once_and_nothing_else_is() {
-    let name = |path: &str, method| format!("{path} {}", openapi::method_name(method));
-    let routes = routes().0;
-    let routed: Vec<_> = routes.iter().map(|(path, e)| name(path, &e.method)).collect();
-    let described = operations::operations();
-    let described: Vec<_> = described.iter().map(|o| name(o.path, &o.method)).collect();
-    assert_eq!(described, routed, "operations.rs has the routes of mod.rs in the same order");
+fn each_route_has_a_name_of_its_own() {
     let document = document();
     let paths = document["paths"].as_object().expect("paths").values();
     let operations = paths.flat_map(|path| path.as_object().expect("methods").values());
     let ids: BTreeSet<_> = operations.map(|o| o["operationId"].as_str()).collect();
-    assert_eq!(ids.len(), routed.len(), "two operations have the same name: {ids:?}");
+    assert_eq!(ids.len(), routes().len(), "two operations have the same name: {ids:?}");
 }
 
 #[test]
 fn docs_have_the_description() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/openapi.json");
-    let text = openapi::text(&routes());
+    let text = openapi::text(routes());
     if std::env::var_os("UPDATE_DOCS").is_some() {
         std::fs::write(&path, &text).expect("docs can be written");
     }

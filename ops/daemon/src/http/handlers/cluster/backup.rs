@@ -3,7 +3,9 @@
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::process::{events, targets};
 use axum::Extension;
@@ -12,6 +14,8 @@ use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
+use ops_api::cluster::BACKUP_PATH;
+use ops_api::tokens::Permission::Admin;
 use replication_raft::ReplicationError;
 use serde::Deserialize;
 use std::fs::File;
@@ -27,7 +31,7 @@ const CHUNKS_AHEAD: usize = 4;
 /// The query of a call: the parts of the backup.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct BackupQuery {
+struct BackupQuery {
     /// Also the keys of the cluster. Encrypt the file then.
     #[serde(default)]
     keys: bool,
@@ -35,7 +39,17 @@ pub(crate) struct BackupQuery {
     history: Option<bool>,
 }
 
-pub(crate) async fn send(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(BACKUP_PATH, "The ledger as a file")
+            .query::<BackupQuery>()
+            .returns_text(200, "application/octet-stream", "The file")
+            .refuses(CHANGE)
+            .route(Admin, send),
+    ]
+}
+
+async fn send(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<BackupQuery>,

@@ -1,24 +1,79 @@
 //! `/v1/cluster`: shows and changes the members.
 
-pub(crate) mod backup;
-pub(crate) mod partner_down;
+mod backup;
+mod partner_down;
 mod status;
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{MEMBERSHIP, Operation};
 use crate::http::request::Body;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
+use ops_api::certificates::AUTHORITY_PATH;
 use ops_api::cluster::{
-    Cluster, HandedOver, Join, JoinToken, Joined, NewAddress, TargetMember, Transferred,
+    ADDRESS_PATH, CLUSTER_PATH, Cluster, DRAIN_PATH, HandedOver, INIT_PATH, JOIN_PATH,
+    JOIN_TOKEN_PATH, Join, JoinToken, Joined, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
+    Transferred, UNDRAIN_PATH,
 };
+use ops_api::tokens::Permission::{Admin, Operate, Read};
 use replication_ledger::{LedgerView, MemberId};
 use replication_raft::ReplicationError;
 use status::{all_certificates, from_status};
 
-pub(crate) async fn show(State(api): State<Api>) -> Json<Cluster> {
+pub(super) fn routes() -> Vec<Route> {
+    let own = vec![
+        Operation::get(CLUSTER_PATH, "Shows the members").returns::<Cluster>().route(Read, show),
+        Operation::get(AUTHORITY_PATH, "The authority that has signed this port's certificate")
+            .returns_text(200, "text/plain", "A certificate as PEM")
+            .refuses(&[404])
+            .route(Read, authority),
+        Operation::post(ADDRESS_PATH, "Sets the new address of another member")
+            .body::<NewAddress>()
+            .returns::<Cluster>()
+            .refuses(MEMBERSHIP)
+            .route(Admin, address),
+        Operation::post(INIT_PATH, "Makes a cluster of this member alone")
+            .returns::<Cluster>()
+            .refuses(MEMBERSHIP)
+            .route(Admin, init),
+        Operation::post(JOIN_TOKEN_PATH, "Makes a token with which one new member can join")
+            .returns::<JoinToken>()
+            .refuses(MEMBERSHIP)
+            .route(Admin, token),
+        Operation::post(JOIN_PATH, "Takes this member into the cluster of another one")
+            .body::<Join>()
+            .returns::<Joined>()
+            .refuses(MEMBERSHIP)
+            .route(Admin, join),
+        Operation::post(TRANSFER_PATH, "Makes another member the leader")
+            .body::<TargetMember>()
+            .returns::<Transferred>()
+            .refuses(MEMBERSHIP)
+            .route(Operate, transfer),
+        Operation::post(DRAIN_PATH, "Moves clients away from a server that will be stopped")
+            .body::<TargetMember>()
+            .returns::<Cluster>()
+            .refuses(MEMBERSHIP)
+            .route(Operate, drain),
+        Operation::post(UNDRAIN_PATH, "Takes a drain back")
+            .body::<TargetMember>()
+            .returns::<Cluster>()
+            .refuses(MEMBERSHIP)
+            .route(Operate, undrain),
+        Operation::post(REMOVE_PATH, "Removes a member for good")
+            .body::<TargetMember>()
+            .returns::<Cluster>()
+            .refuses(MEMBERSHIP)
+            .route(Admin, remove),
+    ];
+    [own, partner_down::routes(), backup::routes()].into_iter().flatten().collect()
+}
+
+async fn show(State(api): State<Api>) -> Json<Cluster> {
     let status = api.backend.status();
     let cluster = api.backend.read(|view| {
         let globals = view.globals();
@@ -33,12 +88,12 @@ pub(crate) async fn show(State(api): State<Api>) -> Json<Cluster> {
 }
 
 /// Sends the authority that callers of this port must trust, as a PEM text.
-pub(crate) async fn authority(State(api): State<Api>) -> Result<String, ApiError> {
+async fn authority(State(api): State<Api>) -> Result<String, ApiError> {
     let what = "authority: `admin.tls` names the certificate of this port, or it needs none";
     api.certificates.authority().ok_or_else(|| ApiError::NotFound { what: what.to_owned() })
 }
 
-pub(crate) async fn address(
+async fn address(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(NewAddress { member, address }): Body<NewAddress>,
@@ -59,7 +114,7 @@ pub(crate) async fn address(
     Ok(show(State(api)).await)
 }
 
-pub(crate) async fn init(
+async fn init(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<Cluster>, ApiError> {
@@ -71,7 +126,7 @@ pub(crate) async fn init(
     Ok(show(State(api)).await)
 }
 
-pub(crate) async fn token(
+async fn token(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<JoinToken>, ApiError> {
@@ -83,7 +138,7 @@ pub(crate) async fn token(
     Ok(Json(JoinToken { token }))
 }
 
-pub(crate) async fn join(
+async fn join(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(join): Body<Join>,
@@ -100,7 +155,7 @@ pub(crate) async fn join(
     Ok(Json(Joined { cluster, handed_over }))
 }
 
-pub(crate) async fn transfer(
+async fn transfer(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
@@ -120,7 +175,7 @@ pub(crate) async fn transfer(
     Ok(Json(Transferred { leader: leader.0 }))
 }
 
-pub(crate) async fn drain(
+async fn drain(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
@@ -135,7 +190,7 @@ pub(crate) async fn drain(
     Ok(show(State(api)).await)
 }
 
-pub(crate) async fn undrain(
+async fn undrain(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,
@@ -159,7 +214,7 @@ fn target_or_me(api: &Api, target: &TargetMember) -> Result<MemberId, ApiError> 
     Ok(target.member.map_or(status.me, MemberId))
 }
 
-pub(crate) async fn remove(
+async fn remove(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(target): Body<TargetMember>,

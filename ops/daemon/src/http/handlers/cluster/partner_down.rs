@@ -2,20 +2,37 @@
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, MEMBERSHIP, Operation};
 use crate::http::request::Body;
+use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
-use ops_api::partner_down::{PartnerDown, PartnerDownCase};
+use ops_api::partner_down::{PARTNER_DOWN_PATH, PartnerDown, PartnerDownCase};
+use ops_api::tokens::Permission::{Admin, Read};
 
-pub(crate) async fn show(State(api): State<Api>) -> Result<Json<PartnerDownCase>, ApiError> {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(PARTNER_DOWN_PATH, "Shows the consequences of a partner-down")
+            .returns::<PartnerDownCase>()
+            .refuses(CHANGE)
+            .route(Read, show),
+        Operation::post(PARTNER_DOWN_PATH, "Declares the other members down")
+            .body::<PartnerDown>()
+            .returns::<PartnerDownCase>()
+            .refuses(MEMBERSHIP)
+            .route(Admin, assert),
+    ]
+}
+
+async fn show(State(api): State<Api>) -> Result<Json<PartnerDownCase>, ApiError> {
     Ok(Json(PartnerDownCase::from_member(&api.backend.partner_down_case()?)))
 }
 
 /// Carries out a partner-down. The body repeats the case that the operator has confirmed. If the
 /// case has changed since, the call is refused.
-pub(crate) async fn assert(
+async fn assert(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(confirmed): Body<PartnerDown>,

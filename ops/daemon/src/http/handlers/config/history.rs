@@ -3,12 +3,18 @@
 use super::{NewConfig, Tagged, change, earlier, if_match, readable_text};
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{Body, Query};
+use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::{Extension, Json};
-use ops_api::config::{ConfigHistory, ConfigOutcome, ConfigRevisionEntry, ConfigRollback};
+use ops_api::config::{
+    CONFIG_HISTORY_PATH, CONFIG_ROLLBACK_PATH, ConfigHistory, ConfigOutcome, ConfigRevisionEntry,
+    ConfigRollback,
+};
+use ops_api::tokens::Permission::{Admin, Read};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -20,7 +26,7 @@ const PAGE_LEN_MAX: usize = 10_000;
 /// The parameters of a listing.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct HistoryQuery {
+struct HistoryQuery {
     /// `next` of the page before.
     after: Option<u64>,
     /// The most revisions on the page: 100 if absent, at most 10 000.
@@ -30,12 +36,35 @@ pub(crate) struct HistoryQuery {
 /// The parameters of a rollback.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct RollbackQuery {
+struct RollbackQuery {
     /// Only check it.
     dry_run: bool,
 }
 
-pub(crate) async fn list(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(
+            CONFIG_HISTORY_PATH,
+            "Lists the revisions of the configuration, newest first",
+        )
+        .query::<HistoryQuery>()
+        .returns::<ConfigHistory>()
+        .route(Read, list),
+        Operation::post(
+            CONFIG_ROLLBACK_PATH,
+            "Puts the text of an earlier revision in force again",
+        )
+        .query::<RollbackQuery>()
+        .if_match()
+        .body::<ConfigRollback>()
+        .returns_tagged::<ConfigOutcome>()
+        .refuses(&[404, 422])
+        .refuses(CHANGE)
+        .route(Admin, rollback),
+    ]
+}
+
+async fn list(
     State(api): State<Api>,
     Query(query): Query<HistoryQuery>,
 ) -> Result<Json<ConfigHistory>, ApiError> {
@@ -50,7 +79,7 @@ pub(crate) async fn list(
 
 /// Puts the text of an earlier revision in force again, as a new revision. The text is parsed with
 /// the present rules.
-pub(crate) async fn rollback(
+async fn rollback(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<RollbackQuery>,

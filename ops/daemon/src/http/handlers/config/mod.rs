@@ -5,11 +5,13 @@
 
 pub(crate) mod clashes;
 mod effect;
-pub(crate) mod history;
+mod history;
 
 use crate::http::auth::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::{Api, blocking, commit};
 use crate::process::{events, targets};
 use crate::secrets::{encrypt_secrets, with_secrets};
@@ -19,8 +21,8 @@ use axum::http::{HeaderMap, header};
 use axum::{Extension, Json};
 use clashes::check_reservations;
 use effect::effect;
-use ops_api::config::{Config, ConfigEffect, ConfigOutcome, ConfigRevisionEntry};
-use ops_api::tokens::Permission;
+use ops_api::config::{CONFIG_PATH, Config, ConfigEffect, ConfigOutcome, ConfigRevisionEntry};
+use ops_api::tokens::Permission::{self, Admin, Read};
 use replication_ledger::{
     Command, ConfigChange, ConfigRevision, LedgerView, Octets, Outcome, Refusal,
 };
@@ -29,13 +31,15 @@ use utoipa::IntoParams;
 
 /// The file name in problem texts. The API gets the text only, not the name of the caller's file.
 pub(crate) const FILE: &str = "network.toml";
+/// The longest configuration in bytes. It has room for several hundred thousand reservations.
+const CONFIG_LEN_MAX: usize = 32 << 20;
 /// The longest message, in characters.
 const MESSAGE_LEN_MAX: usize = 1000;
 
 /// The parameters of a request with a new configuration.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct PutQuery {
+struct PutQuery {
     /// Only check the text.
     dry_run: bool,
     /// The reason for the change, for the history.
@@ -45,7 +49,7 @@ pub(crate) struct PutQuery {
 /// The parameters of a request for the configuration.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct ShowQuery {
+struct ShowQuery {
     /// Includes its secrets, for callers that may change it.
     secrets: bool,
     /// An earlier revision. The default is the one in force.
@@ -68,11 +72,31 @@ pub(crate) struct NewConfig {
 /// A response with the tag of a revision as `ETag`.
 pub(crate) type Tagged<T> = ([(header::HeaderName, String); 1], Json<T>);
 
+pub(super) fn routes() -> Vec<Route> {
+    let own = vec![
+        Operation::get(CONFIG_PATH, "Shows a revision of the configuration")
+            .query::<ShowQuery>()
+            .returns_tagged::<Config>()
+            .refuses(&[403, 404, 409])
+            .route(Read, show),
+        Operation::put(CONFIG_PATH, "Puts another configuration in force")
+            .query::<PutQuery>()
+            .if_match()
+            .body_text("text/toml")
+            .returns_tagged::<ConfigOutcome>()
+            .refuses(&[422])
+            .refuses(CHANGE)
+            .route(Admin, put)
+            .with_body_len_max(CONFIG_LEN_MAX),
+    ];
+    [own, history::routes()].into_iter().flatten().collect()
+}
+
 pub(crate) fn tagged<T>(tag: &str, body: T) -> Tagged<T> {
     ([(header::ETAG, format!("\"{tag}\""))], Json(body))
 }
 
-pub(crate) async fn show(
+async fn show(
     State(api): State<Api>,
     Extension(CallerPermission(held)): Extension<CallerPermission>,
     Extension(caller): Extension<CallerName>,
@@ -95,7 +119,7 @@ pub(crate) async fn show(
     Ok(tagged(&tag, Config { entry, tag: tag.clone(), source }))
 }
 
-pub(crate) async fn put(
+async fn put(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<PutQuery>,

@@ -1,14 +1,17 @@
 //! `/v1/series`, `/v1/pools` and `/v1/cluster/events`: the member's records for the console.
 
 use crate::feed::console_records::{ConsoleRecords, free_addresses};
+use crate::http::openapi::Operation;
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use axum::Json;
 use axum::extract::State;
 use ops_api::console::{
-    ClusterEventPage, Console, ConsolePage, PoolTrend, PoolTrendPage, ReplyInterval, ReplySeries,
-    ReplySeriesPage,
+    CLUSTER_EVENTS_PATH, CONSOLES_PATH, ClusterEventPage, Console, ConsolePage, POOLS_PATH,
+    PoolTrend, PoolTrendPage, ReplyInterval, ReplySeries, ReplySeriesPage, SERIES_PATH,
 };
+use ops_api::tokens::Permission::Read;
 use ops_config::vpn_text;
 use ops_console::day::Interval;
 use replication_ledger::LedgerView;
@@ -24,14 +27,38 @@ const POOLS_MAX: usize = 10_000;
 /// The query of the URL.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct PoolQuery {
+struct PoolQuery {
     /// Only pools with this text in their addresses, subnet, network or VPN.
     search: String,
     /// The most pools in the answer: 100 if absent, at most 10 000.
     limit: Option<usize>,
 }
 
-pub(crate) async fn series(State(api): State<Api>) -> Json<ReplySeriesPage> {
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(
+            CLUSTER_EVENTS_PATH,
+            "Lists what happened to the cluster lately, newest first",
+        )
+        .returns::<ClusterEventPage>()
+        .route(Read, events),
+        Operation::get(CONSOLES_PATH, "Lists the addresses of the consoles")
+            .returns::<ConsolePage>()
+            .route(Read, consoles),
+        Operation::get(
+            POOLS_PATH,
+            "Lists pools with their free addresses; those that will be full soonest come first",
+        )
+        .query::<PoolQuery>()
+        .returns::<PoolTrendPage>()
+        .route(Read, pools),
+        Operation::get(SERIES_PATH, "Counts the replies to clients by five minutes for a day")
+            .returns::<ReplySeriesPage>()
+            .route(Read, series),
+    ]
+}
+
+async fn series(State(api): State<Api>) -> Json<ReplySeriesPage> {
     let answers = api.backend.replies_of_servers().await.into_iter();
     let items = answers.map(|(member, answer)| ReplySeries {
         member: member.0,
@@ -47,7 +74,7 @@ pub(crate) fn answer(records: &ConsoleRecords) -> Vec<u8> {
     serde_json::to_vec(&intervals.collect::<Vec<_>>()).unwrap_or_default()
 }
 
-pub(crate) async fn consoles(State(api): State<Api>) -> Json<ConsolePage> {
+async fn consoles(State(api): State<Api>) -> Json<ConsolePage> {
     let answers = api.backend.consoles_of_servers().await.into_iter();
     let items = answers.map(|(member, url)| Console {
         member: member.0,
@@ -57,14 +84,11 @@ pub(crate) async fn consoles(State(api): State<Api>) -> Json<ConsolePage> {
     Json(ConsolePage { items: items.collect(), next: None })
 }
 
-pub(crate) async fn events(State(api): State<Api>) -> Json<ClusterEventPage> {
+async fn events(State(api): State<Api>) -> Json<ClusterEventPage> {
     Json(ClusterEventPage { items: api.records.events(), next: None })
 }
 
-pub(crate) async fn pools(
-    State(api): State<Api>,
-    Query(query): Query<PoolQuery>,
-) -> Json<PoolTrendPage> {
+async fn pools(State(api): State<Api>, Query(query): Query<PoolQuery>) -> Json<PoolTrendPage> {
     // With thousands of pools this takes some milliseconds.
     Json(blocking(move || find(&api, &query)).await)
 }

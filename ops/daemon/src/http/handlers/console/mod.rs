@@ -5,19 +5,32 @@
 pub(crate) mod data;
 
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::request::Path;
+use crate::http::routes::Route;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use ops_api::console::{CONSOLE_FILE_PATH, CONSOLE_PATH};
 use ops_console::files::{self, CONTENT_POLICY, File, PAGE};
 
-pub(crate) async fn show(headers: HeaderMap) -> Result<Response, ApiError> {
+pub(super) fn routes() -> Vec<Route> {
+    let own = vec![
+        Operation::get(CONSOLE_PATH, "The console, a page for people")
+            .returns_text(200, "text/html", "The page")
+            .public_route(show),
+        Operation::get(CONSOLE_FILE_PATH, "A file of the console")
+            .returns_text(200, "text/plain", "The file")
+            .refuses(&[404])
+            .public_route(file),
+    ];
+    [own, data::routes()].into_iter().flatten().collect()
+}
+
+async fn show(headers: HeaderMap) -> Result<Response, ApiError> {
     send(PAGE, &headers)
 }
 
-pub(crate) async fn file(
-    Path(name): Path<String>,
-    headers: HeaderMap,
-) -> Result<Response, ApiError> {
+async fn file(Path(name): Path<String>, headers: HeaderMap) -> Result<Response, ApiError> {
     send(&name, &headers)
 }
 

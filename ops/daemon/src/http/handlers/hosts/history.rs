@@ -3,12 +3,18 @@
 use super::{change, origin};
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
+use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::process::{events, targets};
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
-use ops_api::hosts::{HostHistory, HostOutcome, HostRevisionEntry, HostRollback};
+use ops_api::hosts::{
+    HOST_HISTORY_PATH, HOST_ROLLBACK_PATH, HostHistory, HostOutcome, HostRevisionEntry,
+    HostRollback,
+};
+use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::HostEntry;
 use replication_ledger::{Host, HostRevision, LedgerView};
 use serde::Deserialize;
@@ -23,13 +29,28 @@ const PAGE_LEN_MAX: usize = 1000;
 /// The parameters of a listing.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct HistoryQuery {
+struct HistoryQuery {
     /// The last revision of the page before.
     after: Option<u64>,
     limit: Option<usize>,
 }
 
-pub(crate) async fn list(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(HOST_HISTORY_PATH, "Lists the changes of a host, newest first")
+            .query::<HistoryQuery>()
+            .returns::<HostHistory>()
+            .route(Read, list),
+        Operation::post(HOST_ROLLBACK_PATH, "Makes a host again what it was")
+            .body::<HostRollback>()
+            .returns::<HostOutcome>()
+            .refuses(&[404, 412])
+            .refuses(CHANGE)
+            .route(Operate, rollback),
+    ]
+}
+
+async fn list(
     State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
     query: Result<Query<HistoryQuery>, QueryRejection>,
@@ -97,7 +118,7 @@ pub(crate) async fn earlier(api: &Api, name: &str, revision: u64) -> Result<Host
 
 /// Restores an earlier revision of a host, as a new change. The old host is parsed with the present
 /// rules.
-pub(crate) async fn rollback(
+async fn rollback(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     name: Result<Path<String>, PathRejection>,

@@ -1,12 +1,15 @@
 //! `GET /v1/hosts`: lists hosts, also those with a text or of a kind.
 
 use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
 use crate::http::request::Query;
+use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::running_member::RunningMember;
 use axum::Json;
 use axum::extract::State;
-use ops_api::hosts::HostPage;
+use ops_api::hosts::{HOSTS_PATH, HostPage};
+use ops_api::tokens::Permission::Read;
 use ops_config::{HostEntry, value};
 use replication_ledger::{Host, HostKey, LedgerView, Octets, ReservationKey};
 use serde::Deserialize;
@@ -23,7 +26,7 @@ const PORTION_LEN: usize = 1_000;
 /// The parameters of a listing. With a key, only its hosts are listed.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
-pub(crate) struct HostQuery {
+struct HostQuery {
     /// `next` of the page before.
     after: Option<String>,
     /// The most hosts on the page: 100 if absent, at most 10 000.
@@ -62,7 +65,16 @@ enum HostKind {
     Blocked,
 }
 
-pub(crate) async fn list(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(HOSTS_PATH, "Lists the hosts by name")
+            .query::<HostQuery>()
+            .returns::<HostPage>()
+            .route(Read, list),
+    ]
+}
+
+async fn list(
     State(api): State<Api>,
     Query(query): Query<HostQuery>,
 ) -> Result<Json<HostPage>, ApiError> {

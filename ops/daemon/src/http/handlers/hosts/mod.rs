@@ -1,18 +1,21 @@
 //! `/v1/hosts`: the clients that the operator knows.
 
-pub(crate) mod history;
-pub(crate) mod list;
+mod history;
+mod list;
 
 use super::config::clashes::place_of_reservation;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
+use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
 use axum::extract::rejection::{JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use history::earlier;
-use ops_api::hosts::{CHANGES_LEN_MAX, HostOutcome};
+use ops_api::hosts::{CHANGES_LEN_MAX, HOST_PATH, HOSTS_PATH, HostOutcome};
+use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::HostEntry;
 use replication_ledger::{
     Command, ConfigChange, Host, HostChange, HostTable, LedgerView, Outcome, Refusal, ReplacedHost,
@@ -26,7 +29,7 @@ use utoipa::IntoParams;
 /// The parameters of a change of several hosts.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct PostQuery {
+struct PostQuery {
     /// Replaces hosts that exist already.
     replace: bool,
     /// Removes these hosts instead. Only their names and versions count.
@@ -36,7 +39,7 @@ pub(crate) struct PostQuery {
 /// The parameters of a request for one host.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct ShowQuery {
+struct ShowQuery {
     /// An earlier revision. The default is the present one.
     revision: Option<u64>,
 }
@@ -44,16 +47,46 @@ pub(crate) struct ShowQuery {
 /// The parameters of a removal.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct RemoveQuery {
+struct RemoveQuery {
     /// Removes only this version.
     version: Option<String>,
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    let own = vec![
+        Operation::post(HOSTS_PATH, "Adds, changes or removes several hosts, all or none")
+            .query::<PostQuery>()
+            .body_list::<HostEntry>()
+            .returns::<HostOutcome>()
+            .refuses(&[412])
+            .refuses(CHANGE)
+            .route(Operate, post)
+            .with_body_len_max(CHANGES_BODY_LEN_MAX),
+        Operation::get(HOST_PATH, "Shows a host")
+            .returns::<HostEntry>()
+            .refuses(&[404])
+            .route(Read, show),
+        Operation::put(HOST_PATH, "Adds or changes a host")
+            .body::<HostEntry>()
+            .returns::<HostOutcome>()
+            .refuses(&[412])
+            .refuses(CHANGE)
+            .route(Operate, put),
+        Operation::delete(HOST_PATH, "Removes a host")
+            .query::<RemoveQuery>()
+            .returns::<HostOutcome>()
+            .refuses(&[404, 412])
+            .refuses(CHANGE)
+            .route(Operate, remove),
+    ];
+    [list::routes(), own, history::routes()].into_iter().flatten().collect()
 }
 
 fn bad_request(reason: impl ToString) -> ApiError {
     ApiError::BadRequest { reason: reason.to_string() }
 }
 
-pub(crate) async fn show(
+async fn show(
     State(api): State<Api>,
     name: Result<Path<String>, PathRejection>,
     query: Result<Query<ShowQuery>, QueryRejection>,
@@ -69,7 +102,7 @@ pub(crate) async fn show(
     entry.map(Json).ok_or_else(|| ApiError::NotFound { what: format!("host {name}") })
 }
 
-pub(crate) async fn put(
+async fn put(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     name: Result<Path<String>, PathRejection>,
@@ -94,7 +127,7 @@ pub(crate) async fn put(
     Ok(outcome)
 }
 
-pub(crate) async fn post(
+async fn post(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     query: Result<Query<PostQuery>, QueryRejection>,
@@ -114,7 +147,7 @@ pub(crate) async fn post(
     Ok(outcome)
 }
 
-pub(crate) async fn remove(
+async fn remove(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     name: Result<Path<String>, PathRejection>,

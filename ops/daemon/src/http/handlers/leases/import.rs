@@ -2,13 +2,16 @@
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Body;
+use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::hosts::CHANGES_LEN_MAX;
-use ops_api::leases::{LeaseImport, LeaseRecord, LeftOut};
+use ops_api::leases::{LEASES_PATH, LeaseImport, LeaseRecord, LeftOut};
+use ops_api::tokens::Permission::Operate;
 use ops_config::{number_of_vpn, value, vpn_of_number};
 use replication_ledger::{
     Bind, ClientKey, Command, ImportedLease, LedgerView, Octets, Outcome, RequestedNames, Reserved,
@@ -19,7 +22,18 @@ use std::net::Ipv4Addr;
 /// A lease without end (RFC 2131 section 3.3).
 const INFINITE_SECONDS: u32 = u32::MAX;
 
-pub(crate) async fn post(
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::post(LEASES_PATH, "Imports leases of another DHCP server")
+            .body_list::<LeaseRecord>()
+            .returns::<LeaseImport>()
+            .refuses(CHANGE)
+            .route(Operate, post)
+            .with_body_len_max(CHANGES_BODY_LEN_MAX),
+    ]
+}
+
+async fn post(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Body(records): Body<Vec<LeaseRecord>>,

@@ -1,10 +1,12 @@
 //! `/v1/leases`: lists, shows and releases leases.
 
-pub(crate) mod import;
+mod import;
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{Path, Query};
+use crate::http::routes::Route;
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
 use crate::running_member::{RelaySubOption, RunningMember};
@@ -12,7 +14,8 @@ use crate::usage::{SCAN_LEN, following};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::{Extension, Json};
-use ops_api::leases::{Lease, LeasePage};
+use ops_api::leases::{LEASE_PATH, LEASES_PATH, Lease, LeasePage};
+use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::{number_of_vpn, value, vpn_address, vpn_of_number};
 use replication_ledger::{
     AddressRange, Binding, BindingState, ClientKey, Command, HardwareAddress, LedgerView, Octets,
@@ -30,7 +33,7 @@ const PAGE_LEN_MAX: usize = 10_000;
 /// The query of the URL.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct LeaseQuery {
+struct LeaseQuery {
     /// Only addresses of this VPN; empty for the global one. The default is all VPNs.
     vpn: Option<String>,
     /// This address.
@@ -76,12 +79,34 @@ struct Filter {
 /// The VPN of the address in the path.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct VpnQuery {
+struct VpnQuery {
     /// The VPN of the address. The default is the global one.
     vpn: Option<String>,
 }
 
-pub(crate) async fn list(
+pub(super) fn routes() -> Vec<Route> {
+    let own = vec![
+        Operation::get(LEASES_PATH, "Lists the leases that match all parameters, by address")
+            .query::<LeaseQuery>()
+            .returns::<LeasePage>()
+            .refuses(&[404])
+            .route(Read, list),
+        Operation::get(LEASE_PATH, "Shows a lease")
+            .query::<VpnQuery>()
+            .returns::<Lease>()
+            .refuses(&[404])
+            .route(Read, show),
+        Operation::delete(LEASE_PATH, "Ends a lease")
+            .query::<VpnQuery>()
+            .returns_nothing()
+            .refuses(&[404])
+            .refuses(CHANGE)
+            .route(Operate, release),
+    ];
+    [own, import::routes()].into_iter().flatten().collect()
+}
+
+async fn list(
     State(api): State<Api>,
     Query(query): Query<LeaseQuery>,
 ) -> Result<Json<LeasePage>, ApiError> {
@@ -102,7 +127,7 @@ pub(crate) async fn list(
     }
 }
 
-pub(crate) async fn show(
+async fn show(
     State(api): State<Api>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
@@ -115,7 +140,7 @@ pub(crate) async fn show(
     lease.map(Json).ok_or_else(|| no_lease(&api, address))
 }
 
-pub(crate) async fn release(
+async fn release(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Path(ip): Path<String>,
