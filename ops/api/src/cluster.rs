@@ -1,6 +1,9 @@
 //! The JSON shapes of `/v1/cluster`.
 
 use crate::certificates::Certificate;
+use crate::open_enum::open_enum;
+use replication_ledger::Role;
+use replication_member::Mode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -33,7 +36,7 @@ pub struct Cluster {
     /// The member that answers.
     pub member: u64,
     /// quorum, isolated, silent or sole.
-    pub mode: String,
+    pub mode: MemberMode,
     /// The reason why it is silent; null if it is not.
     pub reason: Option<String>,
     /// The seconds for which it may still serve clients without a quorum; null if it is not
@@ -94,7 +97,7 @@ pub struct Member {
     /// Its name.
     pub name: String,
     /// server or witness.
-    pub role: String,
+    pub role: MemberRole,
     /// The address for the other members.
     pub address: String,
     /// True if it leads.
@@ -124,7 +127,7 @@ pub struct Member {
     /// Number of addresses that it can give to new clients.
     pub free_addresses: u64,
     /// Its mode: quorum, isolated, silent or sole; null without contact.
-    pub mode: Option<String>,
+    pub mode: Option<MemberMode>,
     /// The reason why it is silent; null if it is not.
     pub reason: Option<String>,
     /// The number of its client buckets, of 256.
@@ -133,6 +136,50 @@ pub struct Member {
     pub reads_version: Option<u8>,
     /// The progress of its drain; null if it is not drained.
     pub drain: Option<Drain>,
+}
+
+open_enum! {
+    /// The mode in which a member serves clients.
+    MemberMode {
+        /// It commits each lease on a majority.
+        Quorum = "quorum",
+        /// It serves without a quorum, within limits.
+        Isolated = "isolated",
+        /// It answers no DHCP clients.
+        Silent = "silent",
+        /// It is the only voter after a partner-down.
+        Sole = "sole",
+    }
+}
+
+impl From<Mode> for MemberMode {
+    fn from(mode: Mode) -> MemberMode {
+        match mode {
+            Mode::Quorum => MemberMode::Quorum,
+            Mode::Isolated => MemberMode::Isolated,
+            Mode::Silent(_) => MemberMode::Silent,
+            Mode::Sole => MemberMode::Sole,
+        }
+    }
+}
+
+open_enum! {
+    /// The role of a member.
+    MemberRole {
+        /// It serves clients and votes.
+        Server = "server",
+        /// It only votes and stores.
+        Witness = "witness",
+    }
+}
+
+impl From<Role> for MemberRole {
+    fn from(role: Role) -> MemberRole {
+        match role {
+            Role::Server => MemberRole::Server,
+            Role::Witness => MemberRole::Witness,
+        }
+    }
 }
 
 /// The progress of a drain.

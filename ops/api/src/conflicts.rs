@@ -1,5 +1,6 @@
 //! The JSON shapes of conflicts.
 
+use crate::leases::LeaseState;
 use crate::text::hex;
 use ops_config::vpn_of_number;
 use replication_ledger::{Globals, Timestamp};
@@ -60,7 +61,7 @@ pub struct CommittedBinding {
     /// The hardware address.
     pub mac: String,
     /// active, expired, released, declined, reset or free.
-    pub state: String,
+    pub state: LeaseState,
     /// The end of the promise, in seconds since 1970; null if it never ends.
     pub expires: Option<u64>,
     /// The member that made it.
@@ -98,7 +99,7 @@ impl CommittedBinding {
         CommittedBinding {
             client_id: binding.client.identifier().map(hex),
             mac: binding.hardware.to_string(),
-            state: binding.state.as_str().to_owned(),
+            state: binding.state.into(),
             expires: end_of(globals, binding.until),
             member: binding.promised_by.0,
         }

@@ -1,5 +1,6 @@
 //! The JSON shapes of `/v1/leases`, and of leases in files.
 
+use crate::open_enum::open_enum;
 use crate::text::{hex, relay_identifier};
 use ops_config::value::client_text;
 use ops_config::vpn_of_number;
@@ -23,7 +24,7 @@ pub struct Lease {
     /// and the number of the VPN.
     pub vpn: Option<String>,
     /// active, expired, released, declined, reset or free.
-    pub state: String,
+    pub state: LeaseState,
     /// The client identifier in hexadecimal; null if the client sent none.
     pub client_id: Option<String>,
     /// The hardware address.
@@ -57,6 +58,37 @@ pub struct Lease {
     pub subnet: Option<String>,
 }
 
+open_enum! {
+    /// The state of a lease.
+    LeaseState {
+        /// A client has the address.
+        Active = "active",
+        /// The client did not renew it in time.
+        Expired = "expired",
+        /// The client sent a DHCPRELEASE.
+        Released = "released",
+        /// The client sent a DHCPDECLINE, so the address is in quarantine.
+        Declined = "declined",
+        /// An operator or a new configuration has ended it.
+        Reset = "reset",
+        /// Any client can get the address.
+        Free = "free",
+    }
+}
+
+impl From<BindingState> for LeaseState {
+    fn from(state: BindingState) -> LeaseState {
+        match state {
+            BindingState::Active => LeaseState::Active,
+            BindingState::Expired => LeaseState::Expired,
+            BindingState::Released => LeaseState::Released,
+            BindingState::Declined => LeaseState::Declined,
+            BindingState::Reset => LeaseState::Reset,
+            BindingState::Free => LeaseState::Free,
+        }
+    }
+}
+
 impl Lease {
     /// Converts a binding. `remaining` counts from `now`.
     pub fn from_binding(binding: &Binding, globals: &Globals, now: Timestamp) -> Lease {
@@ -78,7 +110,7 @@ impl Lease {
         Lease {
             ip: binding.address.ip,
             vpn: vpn_of_number(globals, binding.address.vpn),
-            state: binding.state.as_str().to_owned(),
+            state: binding.state.into(),
             client_id: binding.client.identifier().map(hex),
             mac: binding.hardware.to_string(),
             hostname: client_text(&binding.host_name),

@@ -19,6 +19,7 @@ pub mod health;
 pub mod history;
 pub mod hosts;
 pub mod leases;
+mod open_enum;
 pub mod openapi;
 pub mod partner_down;
 pub mod problem;

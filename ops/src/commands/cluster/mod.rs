@@ -18,7 +18,8 @@ use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
 use ops_api::cluster::{
     ADDRESS_PATH, CLUSTER_PATH, Cluster, INIT_PATH, JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken,
-    Joined, Member, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred,
+    Joined, Member, MemberMode, MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
+    Transferred,
 };
 use ops_config::value::display_duration;
 use ops_daemon::tls::certificates::is_near;
@@ -201,14 +202,18 @@ fn watch(arguments: &StatusArguments) -> Result<()> {
 }
 
 /// Prints how another member can join, with this role or any.
-pub(super) fn next_member(cluster: &Cluster, role: Option<&str>) -> String {
-    const KINDS: [(&str, &str, &str); 2] = [
-        ("server", "INTERFACE", "a server for the clients on this interface"),
-        ("witness", "--witness", "only votes and stores, so that a pair can lose a server"),
+pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> String {
+    static KINDS: [(MemberRole, &str, &str); 2] = [
+        (MemberRole::Server, "INTERFACE", "a server for the clients on this interface"),
+        (
+            MemberRole::Witness,
+            "--witness",
+            "only votes and stores, so that a pair can lose a server",
+        ),
     ];
     let own = cluster.members.iter().find(|member| member.id == cluster.member);
     let address = own.map(|own| &own.address[..]).unwrap_or("HOST:PORT");
-    let kinds = KINDS.iter().filter(|(name, ..)| role.is_none_or(|role| role == *name));
+    let kinds = KINDS.iter().filter(|(known, ..)| role.is_none_or(|role| role == known));
     let commands: String = kinds
         .map(|(_, kind, use_case)| {
             let id = cluster.next_id;
@@ -285,10 +290,10 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
          it."
     );
     let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
-    if member.role == "server" {
+    if member.role == MemberRole::Server {
         text.push_str(&format!("\n{}", replace::locked(member, cluster.removal_wait_seconds)));
     }
-    if member.contact && member.mode.as_deref() == Some("quorum") && member.drain.is_none() {
+    if member.contact && member.mode == Some(MemberMode::Quorum) && member.drain.is_none() {
         text.push_str(&format!(
             "\nIt serves clients now. `cluster drain {id}` first moves these and its addresses \
              to the others."
@@ -392,7 +397,7 @@ impl Row for Member {
         vec![
             self.id.to_string(),
             self.name.clone(),
-            self.role.clone(),
+            self.role.to_string(),
             mode_of(self),
             yes(self.leader),
             yes(self.voter),
@@ -422,7 +427,7 @@ fn waits_for(cluster: &Cluster) -> String {
 }
 
 fn mode_of(member: &Member) -> String {
-    let mode = member.mode.clone().unwrap_or_default();
+    let mode = member.mode.as_ref().map(MemberMode::to_string).unwrap_or_default();
     match &member.reason {
         Some(reason) => format!("{mode} ({reason})"),
         None => mode,
@@ -437,7 +442,7 @@ mod tests {
         Member {
             id,
             name: format!("m{id}"),
-            role: "server".to_owned(),
+            role: MemberRole::Server,
             address: String::new(),
             leader: id == 1,
             voter: true,
@@ -451,7 +456,7 @@ mod tests {
             clock_skew_seconds: None,
             round_trip_seconds: None,
             free_addresses: 7,
-            mode: contact.then(|| "quorum".to_owned()),
+            mode: contact.then_some(MemberMode::Quorum),
             reason: None,
             buckets: 128,
             reads_version: contact.then_some(4),

@@ -4,7 +4,7 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
 use anyhow::Result;
 use clap::Args;
-use ops_api::cluster::{CLUSTER_PATH, Cluster};
+use ops_api::cluster::{CLUSTER_PATH, Cluster, MemberMode};
 use ops_api::partner_down::{PARTNER_DOWN_PATH, PartnerDown, PartnerDownCase};
 use ops_config::value::display_duration;
 
@@ -27,7 +27,7 @@ pub(crate) struct PartnerDownArguments {
 pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    if cluster.mode == "sole" {
+    if cluster.mode == MemberMode::Sole {
         println!("member {} is already the only one: nothing to do", cluster.member);
         return Ok(());
     }

@@ -6,7 +6,8 @@ use crate::terminal::confirmation::confirm;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use ops_api::cluster::{
-    CLUSTER_PATH, Cluster, JOIN_TOKEN_PATH, JoinToken, Member, REMOVE_PATH, TargetMember,
+    CLUSTER_PATH, Cluster, JOIN_TOKEN_PATH, JoinToken, Member, MemberMode, REMOVE_PATH,
+    TargetMember,
 };
 use ops_api::partner_down::{PARTNER_DOWN_PATH, PartnerDownCase};
 use std::time::{Duration, Instant};
@@ -35,7 +36,7 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.id;
     let lost = lost_member(&cluster, id)?;
-    let has_quorum = ["quorum", "sole"].contains(&&cluster.mode[..]);
+    let has_quorum = matches!(cluster.mode, MemberMode::Quorum | MemberMode::Sole);
     let case = match has_quorum {
         true => None,
         false => Some(api.get::<PartnerDownCase>(PARTNER_DOWN_PATH)?),
@@ -108,7 +109,7 @@ fn wait_until_sole(target: &AdminTarget) -> Result<()> {
         let cluster: Result<Cluster> =
             AdminClient::new(target).and_then(|api| api.get(CLUSTER_PATH));
         match cluster {
-            Ok(cluster) if cluster.mode == "sole" => return Ok(()),
+            Ok(cluster) if cluster.mode == MemberMode::Sole => return Ok(()),
             Ok(_) if Instant::now() >= until => {
                 bail!(
                     "the member does not serve clients yet; `leasehold cluster status` shows the \

@@ -5,7 +5,7 @@ use crate::terminal::progress::{CommandProgress, CountedReader};
 use anyhow::{Context, Result};
 use clap::{Args, ValueEnum};
 use ops_api::hosts::CHANGES_LEN_MAX as LEN_MAX;
-use ops_api::leases::{LEASES_PATH, Lease, LeaseImport, LeasePage, LeaseRecord};
+use ops_api::leases::{LEASES_PATH, Lease, LeaseImport, LeasePage, LeaseRecord, LeaseState};
 use ops_api::subnets::{Pool, SUBNETS_PATH, SubnetPage};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
@@ -158,6 +158,6 @@ fn record(lease: Lease) -> LeaseRecord {
         cltt: Some(lease.cltt),
         giaddr: lease.giaddr,
         relay_agent_information: lease.relay_agent_information,
-        state: Some(lease.state).filter(|state| state != "active"),
+        state: (lease.state != LeaseState::Active).then(|| lease.state.to_string()),
     }
 }

@@ -209,7 +209,7 @@ impl Row for Lease {
         vec![
             self.ip.to_string(),
             or_empty(&self.vpn),
-            self.state.clone(),
+            self.state.to_string(),
             self.mac.clone(),
             or_empty(&self.client_id),
             self.remaining.map_or("forever".to_owned(), display_duration),
@@ -255,7 +255,7 @@ impl Row for Conflict {
             end(self.expires),
             standing.map(|s| s.mac.clone()).unwrap_or_default(),
             standing.map(|s| or_empty(&s.client_id)).unwrap_or_default(),
-            standing.map(|s| s.state.clone()).unwrap_or_default(),
+            standing.map(|s| s.state.to_string()).unwrap_or_default(),
             standing.map(|s| end(s.expires)).unwrap_or_default(),
             standing.map(|s| s.member.to_string()).unwrap_or_default(),
         ]

@@ -14,7 +14,7 @@ use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use first_config::{ClientLink, ClientSettings};
-use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH};
+use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH, MemberMode};
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_config::MemberConfig;
 use ops_daemon::data_directory::IDENTITY;
@@ -337,7 +337,7 @@ fn wait_until_ready(path: &Path, config: &MemberConfig) -> Result<(AdminClient, 
         });
         let is_over = Instant::now() >= until;
         match answer {
-            Ok((api, cluster)) if cluster.mode != "silent" => return Ok((api, cluster)),
+            Ok((api, cluster)) if cluster.mode != MemberMode::Silent => return Ok((api, cluster)),
             Ok((_, cluster)) if is_over || never_serves_again(&cluster) => {
                 bail!(not_serving(path, config, &cluster))
             }

@@ -1,8 +1,9 @@
 //! The calls about the cluster and its members.
 
 use super::*;
-use ops_api::cluster::{Cluster, Drain, Removed};
+use ops_api::cluster::{Cluster, Drain, MemberMode, Removed};
 use ops_api::conflicts::{CommittedBinding, Conflict, Conflicts};
+use ops_api::leases::LeaseState;
 use ops_api::partner_down::PartnerDownCase;
 use ops_api::subnets::SubnetPage;
 use replication_ledger::Octets;
@@ -93,7 +94,7 @@ fn a_drain_is_begun_shown_and_taken_back() {
             ..drain
         };
         assert_eq!((status, drain), (200, expected));
-        assert_eq!((member.buckets, member.mode.as_deref()), (256, Some("quorum")));
+        assert_eq!((member.buckets, &member.mode), (256, &Some(MemberMode::Quorum)));
     }
     let (status, text) = post("undrain", "{}");
     let cluster: Cluster = serde_json::from_str(&text).expect("a cluster");
@@ -147,7 +148,7 @@ fn a_conflict_names_both_clients() {
         standing: Some(CommittedBinding {
             client_id: Some("0001".to_owned()),
             mac: "02:00:00:00:00:01".to_owned(),
-            state: "active".to_owned(),
+            state: LeaseState::Active,
             expires: Some(1_000_600),
             member: 1,
         }),

@@ -1,7 +1,7 @@
 //! Leases over HTTP: they are found, shown and released.
 
 use super::*;
-use ops_api::leases::Lease;
+use ops_api::leases::{Lease, LeaseState};
 
 #[test]
 fn leases_are_found_by_every_key_and_page_by_page() {
@@ -39,7 +39,7 @@ fn a_lease_shows_everything_that_is_known() {
     let expected = Lease {
         ip: Ipv4Addr::new(10, 0, 0, 11),
         vpn: None,
-        state: "active".to_owned(),
+        state: LeaseState::Active,
         client_id: Some("0001".to_owned()),
         mac: "02:00:00:00:00:01".to_owned(),
         hostname: Some("host\\n".to_owned()),

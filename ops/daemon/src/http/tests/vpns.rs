@@ -5,7 +5,7 @@ use super::member::lease_of;
 use super::*;
 use ops_api::conflicts::Conflicts;
 use ops_api::dns::NamePage;
-use ops_api::leases::{Lease, LeasePage};
+use ops_api::leases::{Lease, LeasePage, LeaseState};
 use ops_api::problem::ProblemDocument;
 use ops_api::subnets::SubnetPage;
 use replication_ledger::{Bind, DnsNames, Vpn};
@@ -120,7 +120,7 @@ fn a_lease_is_shown_and_released_in_its_vpn_only() {
         let (status, body) = called.get(&format!("/v1/leases/10.0.0.11{query}"));
         assert_eq!(status, 200, "{query}: {body}");
         let lease: Lease = serde_json::from_str(&body).expect("it is a lease");
-        (lease.vpn, lease.subnet, lease.state)
+        (lease.vpn, lease.subnet, lease.state.to_string())
     };
     let of = |vpn: Option<&str>, subnet: &str, state: &str| {
         (vpn.map(str::to_owned), Some(subnet.to_owned()), state.to_owned())
@@ -159,7 +159,7 @@ fn what_is_left_of_a_vpn_that_was_removed_is_still_found_by_its_name() {
     assert_eq!(called.leases(&by_number).0, [of(Some("red"))]);
     let (status, body) = called.get("/v1/leases/10.0.0.11?vpn=red");
     let lease: Lease = serde_json::from_str(&body).expect("it is a lease");
-    assert_eq!((status, lease.subnet, lease.state.as_str()), (200, None, "reset"));
+    assert_eq!((status, lease.subnet, lease.state), (200, None, LeaseState::Reset));
     // The leases of the other VPNs are unchanged.
     let (_, body) = called.get("/v1/leases/10.0.0.11");
     assert!(body.contains("\"active\""), "{body}");

@@ -24,7 +24,7 @@ pub(crate) fn from_status(
         Member {
             id: member.id.0,
             name: member.name.clone(),
-            role: member.role.as_str().to_owned(),
+            role: member.role.into(),
             address: member.address.clone(),
             leader: status.leader == Some(member.id),
             voter: member.voter,
@@ -38,7 +38,7 @@ pub(crate) fn from_status(
             clock_skew_seconds: measurements.clock_skew_seconds,
             round_trip_seconds: measurements.round_trip_seconds,
             free_addresses: free(member.id.0),
-            mode: mode.map(|mode| mode.as_str().to_owned()),
+            mode: mode.map(Into::into),
             reason: mode.and_then(reason_of),
             buckets: buckets(member.id),
             reads_version: member.newest.map(|version| version.0),
@@ -49,7 +49,7 @@ pub(crate) fn from_status(
     Cluster {
         cluster: status.cluster.map(|cluster| cluster.to_string()),
         member: status.me.0,
-        mode: status.mode.as_str().to_owned(),
+        mode: status.mode.into(),
         reason: reason_of(status.mode),
         isolated_seconds_left: status
             .isolated_service_left
