@@ -8,6 +8,7 @@ mod imports;
 mod links;
 mod monitoring;
 mod pages;
+mod profiles;
 mod reasons;
 mod rules;
 mod sources;
