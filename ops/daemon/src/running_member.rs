@@ -363,6 +363,7 @@ impl RunningMember {
 
 /// The sub-options of option 82 that bindings can be found by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[expect(clippy::enum_variant_names, reason = "these are the names in the RFCs")]
 pub(crate) enum RelaySubOption {
     /// RFC 3046 §3.1.
     CircuitId,
