@@ -18,6 +18,7 @@ mod leasequery;
 pub mod limits;
 mod metrics;
 mod recent;
+mod targets;
 mod v4;
 
 pub use backend::{LeaseBackend, LeasequeryBackend, OnOutcomes};

@@ -18,6 +18,7 @@ use crate::limits::{
     ACCEPT_RETRY_MAX, ACCEPT_RETRY_MIN, LEASEQUERY_BACKLOG, LEASEQUERY_IDLE_MIN,
     LEASEQUERY_NICENESS, LEASEQUERY_RECEIVE_BUFFER_LEN, LEASEQUERY_SEND_BUFFER_LEN, STOP_WAIT_MAX,
 };
+use crate::targets;
 use metrics::{counter, gauge};
 use parking_lot::Mutex;
 use replication_ledger::LedgerView;
@@ -116,7 +117,7 @@ impl LeasequeryThread {
         // This fails only if the thread has ended.
         let _ = self.stop.send(true);
         if thread.join().is_err() {
-            tracing::error!(event = "leasequery_thread_panicked");
+            tracing::error!(target: targets::LEASEQUERY_TCP, event = "leasequery_thread_panicked");
         }
     }
 }
@@ -298,7 +299,11 @@ fn serve<A: LeasequeryBackend>(
         }
         while let Some(ended) = accepting.join_next().await {
             if let Err(error) = ended {
-                tracing::error!(event = "leasequery_accept_panicked", %error);
+                tracing::error!(
+                    target: targets::LEASEQUERY_TCP,
+                    event = "leasequery_accept_panicked",
+                    %error
+                );
             }
         }
     });
@@ -308,7 +313,11 @@ fn serve<A: LeasequeryBackend>(
 fn lower_priority() {
     // On Linux, each thread has its own priority. `None` means the calling thread.
     if let Err(error) = rustix::process::setpriority_process(None, LEASEQUERY_NICENESS) {
-        tracing::warn!(event = "leasequery_priority_failed", %error);
+        tracing::warn!(
+            target: targets::LEASEQUERY_TCP,
+            event = "leasequery_priority_failed",
+            %error
+        );
     }
 }
 
@@ -337,7 +346,12 @@ async fn accept<A: LeasequeryBackend>(server: Arc<LeasequeryServer<A>>, socket: 
             }
             Err(error) => {
                 // Most likely, there are no free descriptors until a connection is closed.
-                tracing::warn!(event = "leasequery_accept_failed", %error, ?retry_after);
+                tracing::warn!(
+                    target: targets::LEASEQUERY_TCP,
+                    event = "leasequery_accept_failed",
+                    %error,
+                    ?retry_after
+                );
                 pause(retry_after, &mut stopping).await;
                 retry_after = (retry_after * 2).min(ACCEPT_RETRY_MAX);
             }
@@ -350,7 +364,11 @@ async fn accept<A: LeasequeryBackend>(server: Arc<LeasequeryServer<A>>, socket: 
         }
     };
     if tokio::time::timeout(STOP_WAIT_MAX, all_ended).await.is_err() {
-        tracing::warn!(event = "leasequery_connections_abandoned", connections = connections.len());
+        tracing::warn!(
+            target: targets::LEASEQUERY_TCP,
+            event = "leasequery_connections_abandoned",
+            connections = connections.len()
+        );
     }
 }
 
@@ -375,7 +393,12 @@ fn receive<A: LeasequeryBackend>(
             let reason = refusal.as_str();
             counter!("leasehold_leasequery_connections_refused_total", "reason" => reason)
                 .increment(1);
-            tracing::debug!(event = "leasequery_connection_refused", %from, reason);
+            tracing::debug!(
+                target: targets::LEASEQUERY_TCP,
+                event = "leasequery_connection_refused",
+                %from,
+                reason
+            );
             None
         }
     }
@@ -386,11 +409,21 @@ fn report(ended: Result<(Ipv4Addr, Ending), tokio::task::JoinError>) {
     let reason = match ended {
         Ok((requestor, ending)) => {
             let (reason, cause) = (ending.as_str(), ending.cause());
-            tracing::debug!(event = "leasequery_connection_closed", %requestor, reason, cause);
+            tracing::debug!(
+                target: targets::LEASEQUERY_TCP,
+                event = "leasequery_connection_closed",
+                %requestor,
+                reason,
+                cause
+            );
             reason
         }
         Err(error) => {
-            tracing::error!(event = "leasequery_connection_panicked", %error);
+            tracing::error!(
+                target: targets::LEASEQUERY_TCP,
+                event = "leasequery_connection_panicked",
+                %error
+            );
             "panicked"
         }
     };

@@ -13,6 +13,7 @@
 
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, show_interface};
+use crate::targets;
 use crate::v4::outbox::{Outbox, OutgoingReply, Recipient};
 use crate::v4::receive::{Buffer, ReceivedDatagram};
 use nix::errno::Errno;
@@ -136,7 +137,11 @@ impl DirectLink {
                 if open.addresses[..] == interface.addresses[..] {
                     return Ok(());
                 }
-                tracing::info!(event = "interface_addresses_changed", interface = self.name);
+                tracing::info!(
+                    target: targets::DIRECT_LINK,
+                    event = "interface_addresses_changed",
+                    interface = self.name
+                );
                 Arc::clone(&open.socket)
             }
             _ => Arc::new(PacketSocket::open(
@@ -159,6 +164,7 @@ impl DirectLink {
         show_interface(&self.name, state == LinkState::Serving);
         match (state, found) {
             (LinkState::Serving, Some(interface)) => tracing::info!(
+                target: targets::DIRECT_LINK,
                 event = "interface_serving",
                 interface = self.name,
                 index = interface.index,
@@ -171,6 +177,7 @@ impl DirectLink {
                 };
                 let reason = state.as_str();
                 tracing::warn!(
+                    target: targets::DIRECT_LINK,
                     event = "interface_not_serving",
                     interface = self.name,
                     reason,
@@ -210,7 +217,12 @@ impl DirectLink {
                 // No more datagrams, or the interface went down: `link_watch` handles that.
                 Err(Errno::EAGAIN | Errno::EINTR | Errno::ENETDOWN) => return,
                 Err(error) => {
-                    tracing::warn!(interface = self.name, %error, "dhcp.receive_failed");
+                    tracing::warn!(
+                        target: targets::DIRECT_LINK,
+                        interface = self.name,
+                        %error,
+                        "dhcp.receive_failed"
+                    );
                     // The next call may fail immediately, too. Let other threads run before it.
                     thread::yield_now();
                     return;
@@ -247,7 +259,13 @@ impl DirectLink {
                 counters.sent(reply.message_type, (received_at + reply.received_later).elapsed())
             }
             Err(error) => {
-                tracing::debug!(interface = self.name, %to, %error, "dhcp.send_failed");
+                tracing::debug!(
+                    target: targets::DIRECT_LINK,
+                    interface = self.name,
+                    %to,
+                    %error,
+                    "dhcp.send_failed"
+                );
                 counters.dropped(DropReason::SendFailed);
             }
         }

@@ -7,6 +7,7 @@ use crate::backend::LeaseBackend;
 use crate::leasequery::flood::FloodGuard;
 use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
+use crate::targets;
 use crate::v4::outbox::{Datagram, Outbox};
 use crate::v4::prober::ProbeResult;
 use crate::v4::rate::RateGuard;
@@ -93,7 +94,12 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 Ok(message) => message,
                 Err(error) => {
                     let reason = DropReason::from(*error);
-                    tracing::debug!(%source, reason = reason.as_str(), "dhcp.drop");
+                    tracing::debug!(
+                        target: targets::DISPATCH,
+                        %source,
+                        reason = reason.as_str(),
+                        "dhcp.drop"
+                    );
                     counters.dropped(reason);
                     output.recent.push(ClientMessage::unreadable(source, reason, at_millis, keys));
                     continue;
@@ -160,6 +166,7 @@ impl MessageResult {
 
 fn report_drop(parsed: &ParsedMessage<'_>, source: Ipv4Addr, reason: DropReason) {
     tracing::debug!(
+        target: targets::DISPATCH,
         %source,
         giaddr = %parsed.message.header.giaddr,
         mac = %parsed.hardware,
@@ -339,6 +346,10 @@ fn encode(plan: &ReplyPlan<'_>, buffer: &mut Vec<u8>, counters: &mut ThreadCount
 fn count_omitted(message: &Message<'_>, left_out: OptionSet, counters: &mut ThreadCounters) {
     if left_out.contains(OptionCode::RELAY_AGENT_INFORMATION) {
         counters.relay_information_omitted();
-        tracing::debug!(giaddr = %message.header.giaddr, "dhcp.relay_information_omitted");
+        tracing::debug!(
+            target: targets::DISPATCH,
+            giaddr = %message.header.giaddr,
+            "dhcp.relay_information_omitted"
+        );
     }
 }

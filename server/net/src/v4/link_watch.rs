@@ -1,6 +1,7 @@
 //! Updates the direct links when the interfaces of this machine change.
 
 use crate::limits::INTERFACES_CHECK_EVERY;
+use crate::targets;
 use crate::v4::direct_link::DirectLink;
 use crate::v4::sockets::Sockets;
 use server_link::{InterfaceChanges, interfaces};
@@ -33,7 +34,7 @@ pub(crate) fn watch(sockets: &Sockets, interface_changes: &InterfaceChanges, sto
         }
         updated_at = Instant::now();
         if let Err(error) = update_links(&sockets.links) {
-            tracing::warn!(event = "interfaces_unknown", %error);
+            tracing::warn!(target: targets::LINK_WATCH, event = "interfaces_unknown", %error);
         }
     }
 }

@@ -9,6 +9,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, count_probe};
+use crate::targets;
 use crate::v4::dispatch::{BatchOutput, with_context};
 use crate::v4::echo;
 use crate::v4::outbox::Datagram;
@@ -179,7 +180,7 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
         let socket = match open.take().map_or_else(EchoSocket::open, Ok) {
             Ok(socket) => open.insert(socket),
             Err(error) => {
-                tracing::warn!(event = "ping_check_impossible", %error);
+                tracing::warn!(target: targets::PROBER, event = "ping_check_impossible", %error);
                 for (address, message) in prober.disable() {
                     second.dispatch(address, &message, ProbeResult::Skipped);
                 }
@@ -189,7 +190,7 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
         for (address, sequence) in prober.start_new(Instant::now()) {
             if let Err(error) = socket.send_request(address.ip, sequence) {
                 // Most likely there is no route to the address, so no host there could answer.
-                tracing::debug!(%address, %error, "dhcp.probe_failed");
+                tracing::debug!(target: targets::PROBER, %address, %error, "dhcp.probe_failed");
                 prober.end_timeout(address, Instant::now());
             }
         }
@@ -218,7 +219,7 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
     fn dispatch(&mut self, address: VpnAddress, message: &DeferredMessage, result: ProbeResult) {
         let dispatched = AssertUnwindSafe(|| self.dispatch_unguarded(address, message, result));
         if catch_unwind(dispatched).is_err() {
-            tracing::error!(%address, "dhcp.probe_panicked");
+            tracing::error!(target: targets::PROBER, %address, "dhcp.probe_panicked");
             self.output.clear();
         }
     }
@@ -265,9 +266,21 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
 fn report<E: std::fmt::Display>(address: VpnAddress, outcomes: &[Result<Outcome, E>]) {
     match outcomes {
         [Ok(Outcome::Bound { .. }), Ok(Outcome::Done { .. })] => {
-            tracing::warn!(event = "address_in_use", %address, quarantined = true);
+            tracing::warn!(
+                target: targets::PROBER,
+                event = "address_in_use",
+                %address,
+                quarantined = true
+            );
         }
-        _ => tracing::warn!(event = "address_in_use", %address, quarantined = false),
+        _ => {
+            tracing::warn!(
+                target: targets::PROBER,
+                event = "address_in_use",
+                %address,
+                quarantined = false
+            )
+        }
     }
 }
 
@@ -311,7 +324,7 @@ impl EchoSocket {
             Err(Errno::EAGAIN | Errno::EINTR) => return None,
             // For example, a router has reported that it cannot reach the address.
             Err(error) => {
-                tracing::debug!(%error, "dhcp.probe_failed");
+                tracing::debug!(target: targets::PROBER, %error, "dhcp.probe_failed");
                 return None;
             }
         };

@@ -28,6 +28,7 @@ use crate::limits::{
     CIRCUIT_BUCKETS, CLIENT_BUCKETS, DECLINE_BURST, DECLINE_EVERY, RATE_BURST, RATE_EVENT_EVERY,
     RELAY_BUCKETS, REPEATS_PER_BATCH_MAX,
 };
+use crate::targets;
 use replication_ledger::MessageRates;
 use server_rules::{DropReason, ParsedMessage, hash_identifiers};
 use server_wire::MessageType;
@@ -209,7 +210,13 @@ impl RateGuard {
         }
         self.reported_at = Some(self.now);
         let (giaddr, mac) = (parsed.message.header.giaddr, parsed.hardware);
-        tracing::warn!(event = "sender_rate_exceeded", reason = reason.as_str(), %giaddr, %mac);
+        tracing::warn!(
+            target: targets::RATE,
+            event = "sender_rate_exceeded",
+            reason = reason.as_str(),
+            %giaddr,
+            %mac
+        );
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{BATCH_LEN_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
+use crate::targets;
 use crate::v4::dispatch::{BatchOutput, dispatch};
 use crate::v4::outbox::Datagram;
 use crate::v4::service::Service;
@@ -93,7 +94,7 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend>(
         dispatch(service, sockets, &received_on, datagrams, output, counters);
     }));
     if decided.is_err() {
-        tracing::error!(datagrams = count, "dhcp.batch_panicked");
+        tracing::error!(target: targets::RECEIVE, datagrams = count, "dhcp.batch_panicked");
         output.clear();
         return;
     }

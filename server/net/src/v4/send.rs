@@ -6,6 +6,7 @@
 
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
+use crate::targets;
 use crate::v4::outbox::{Outbox, OutgoingReply};
 use crate::v4::sockets::ReplyRoute;
 use crate::v4::udp::headers;
@@ -93,7 +94,12 @@ fn send_each(
             Err(Errno::EINTR) => {}
             Err(Errno::EAGAIN) if unsent.is_some() => break,
             Err(error) => {
-                tracing::debug!(to = %part[0].to, %error, "dhcp.send_failed");
+                tracing::debug!(
+                    target: targets::SEND,
+                    to = %part[0].to,
+                    %error,
+                    "dhcp.send_failed"
+                );
                 counters.dropped(DropReason::SendFailed);
                 left = &left[1..];
             }

@@ -7,6 +7,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{STOP_CHECK_EVERY, STOP_WAIT_MAX};
 use crate::metrics::ThreadCounters;
+use crate::targets;
 use crate::v4::dispatch::PendingOutcome;
 use crate::v4::outbox::Outbox;
 use crate::v4::receive::Dispatcher;
@@ -123,7 +124,7 @@ fn send_due<P: LeaseBackend>(dispatcher: &Dispatcher<P>) {
         let mut unsent = Overflow { socket_id, outbox: Outbox::default(), received_at: oldest };
         match added {
             Ok(()) => sockets.send(socket_id, outbox, oldest, counters, Some(&mut unsent.outbox)),
-            Err(_) => tracing::error!("dhcp.batch_panicked"),
+            Err(_) => tracing::error!(target: targets::TRANSMIT, "dhcp.batch_panicked"),
         }
         outbox.clear();
         if unsent.replies_len() > 0 {
@@ -227,7 +228,11 @@ fn report(declined: Option<VpnAddress>, outcome: &Outcome) -> Result<CommandResu
         return Err(DropReason::Refused(*refusal));
     }
     if let Some(address) = declined {
-        tracing::warn!(%address, "dhcp.decline: a client found its address in use");
+        tracing::warn!(
+            target: targets::TRANSMIT,
+            %address,
+            "dhcp.decline: a client found its address in use"
+        );
     }
     Ok(CommandResult::Recorded)
 }

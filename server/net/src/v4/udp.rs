@@ -4,6 +4,7 @@ use crate::backend::LeaseBackend;
 use crate::error::ListenError;
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::ThreadCounters;
+use crate::targets;
 use crate::v4::direct_link::DirectLink;
 use crate::v4::link_watch;
 use crate::v4::outbox::Outbox;
@@ -165,7 +166,7 @@ impl PacketThreads {
         self.stop.store(true, Ordering::Release);
         for thread in self.handles.drain(..) {
             if thread.join().is_err() {
-                tracing::error!("dhcp.thread_panicked");
+                tracing::error!(target: targets::UDP, "dhcp.thread_panicked");
             }
         }
     }
@@ -220,7 +221,12 @@ impl UdpEndpoint {
             Ok(results) => results,
             Err(Errno::EAGAIN | Errno::EINTR) => return,
             Err(error) => {
-                tracing::warn!(local = %self.local, %error, "dhcp.receive_failed");
+                tracing::warn!(
+                    target: targets::UDP,
+                    local = %self.local,
+                    %error,
+                    "dhcp.receive_failed"
+                );
                 // The next call may fail immediately, too. Let other threads run before it.
                 thread::yield_now();
                 return;
