@@ -48,7 +48,7 @@ help:
 	@echo "make alerts  every alert is fired by its fault, seen by a real Prometheus; needs root"
 	@echo "make soak    an hour of faults, upgrades and attacks under load; needs root"
 	@echo "             (SOAK_SECONDS=..., SOAK_SEED=...)"
-	@echo "make fuzz    everything that reads foreign octets, with octets that a fuzzer finds"
+	@echo "make fuzz    fuzzes every parser of untrusted input"
 	@echo "             (FUZZ_SECONDS=..., FUZZ_TARGETS=... chooses some by name)"
 	@echo "make schemathesis  calls the HTTP API in 1,500 right and wrong ways; needs PyPI"
 	@echo "             (SCHEMATHESIS_OPTIONS=...)"
