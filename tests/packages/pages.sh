@@ -337,6 +337,8 @@ done["docs/operate/install.md: Without Debian: a container"]=yes
 find ./*.md docs -name '*.md' | while read -r file; do
   file=${file#./}
   commands "$file" | while IFS= read -r -d '' heading && IFS= read -r -d '' machine && IFS= read -r -d '' command; do
+    # Targets of the Makefile need the source tree, which these machines lack. tests/tidy checks their names.
+    [[ $command != "make "* ]] || continue
     [ -n "${done["$file: $heading"]:-}" ] || { echo "$file: $heading: was not run: $command" >&2; exit 1; }
   done
 done
