@@ -106,7 +106,6 @@ def look_at_now(browser):
     browser.check("now")
     browser.driver.execute_script(ORDINARY_DAY)
     browser.see("Harbour")
-    browser.picture("now")
     browser.driver.refresh()
 
 

@@ -1,4 +1,4 @@
-"""An ordinary day for the picture of the README: no test runs for a day."""
+"""An invented day, to test the charts and forecasts: no test runs for a day."""
 
 # Answers the calls for the figures of the last day with invented ones, until the page is loaded again.
 ORDINARY_DAY = """
