@@ -9,6 +9,7 @@ use std::fs;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
@@ -46,7 +47,12 @@ struct Expected {
     token: String,
 }
 
+/// One store is in use at a time: their members have the same addresses, and a restore refuses to
+/// begin while one of those answers.
+static PEER_ADDRESSES: Mutex<()> = Mutex::new(());
+
 struct Store {
+    _addresses: MutexGuard<'static, ()>,
     folder: TempDir,
     expected: Expected,
     dhcp_port: u16,
@@ -54,12 +60,13 @@ struct Store {
 
 impl Store {
     fn unpack(name: &str) -> Result<Store> {
+        let _addresses = PEER_ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::new()?;
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--no-same-owner", "--file"]).arg(record(name));
         ensure!(tar.current_dir(&folder).status()?.success(), "cannot unpack {name}");
         let expected = serde_json::from_slice(&fs::read(folder.path().join("expected.json"))?)?;
-        Ok(Store { folder, expected, dhcp_port: next_port() })
+        Ok(Store { _addresses, folder, expected, dhcp_port: next_port() })
     }
 
     fn path(&self, name: &str) -> PathBuf {
