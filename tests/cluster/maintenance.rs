@@ -151,6 +151,7 @@ fn what_must_not_be_drained_is_refused_with_the_reason() -> Result<()> {
     refused(&first.command(&["cluster", "drain", "9"])?, &["no member 9"])?;
     refused(&first.command(&["cluster", "drain", "3"])?, &["witness", "nothing to drain"])?;
     refused(&first.command(&["cluster", "undrain", "9"])?, &["no member 9"])?;
+    refused(&first.command(&["cluster", "transfer", "--to", "0"])?, &["no member 0"])?;
     cluster.members[0].succeed(&["cluster", "drain", "2"])?;
     refused(&first.command(&["cluster", "drain"])?, &["last server that serves"])?;
     refused(&first.command(&["cluster", "transfer", "--to", "2"])?, &["drained", "undrain"])?;

@@ -3,7 +3,7 @@
 use super::MemberHandle;
 use crate::consensus::state_machine::StateMachineStore;
 use crate::error::ReplicationError;
-use crate::peers::leader_request::LeaderRequest;
+use crate::peers::leader_request::{ANY_HEIR, LeaderRequest};
 use openraft::AsyncRuntime;
 use replication_ledger::MemberId;
 
@@ -42,6 +42,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// # Errors
     /// If `to` is not a voter, is not caught up or is drained, or if no quorum answers.
     pub async fn transfer_leader(&self, to: MemberId) -> Result<(), ReplicationError> {
+        if to == ANY_HEIR {
+            return Err(ReplicationError::NoSuchMember { member: to });
+        }
         self.context.ask_leader(LeaderRequest::Transfer(to)).await
     }
 
