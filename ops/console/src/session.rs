@@ -7,7 +7,7 @@
 //! The code covers the hash of the token. So a session ends with its token, even if a new token
 //! gets the same name.
 
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
 /// A session ends after this time, in seconds.

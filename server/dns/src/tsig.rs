@@ -10,7 +10,7 @@ use domain::base::message_builder::AdditionalBuilder;
 use domain::base::name::Name;
 use domain::base::record::Ttl;
 use domain::rdata::tsig::{Time48, Tsig};
-use hmac::{Hmac, Mac, digest::KeyInit};
+use hmac::{Hmac, KeyInit, Mac};
 use md5::Md5;
 use replication_ledger::{DnsKey, DnsKeyAlgorithm};
 use sha1::Sha1;
@@ -158,7 +158,7 @@ fn algorithm_name(algorithm: DnsKeyAlgorithm) -> Vec<u8> {
 /// Returns the HMAC over all parts.
 fn authentication_code(key: &DnsKey, parts: &[&[u8]]) -> Vec<u8> {
     fn of<M: Mac + KeyInit>(secret: &[u8], parts: &[&[u8]]) -> Vec<u8> {
-        let mut code = <M as Mac>::new_from_slice(secret).expect("HMAC takes keys of every length");
+        let mut code = M::new_from_slice(secret).expect("HMAC takes keys of every length");
         parts.iter().for_each(|part| code.update(part));
         code.finalize().into_bytes().to_vec()
     }

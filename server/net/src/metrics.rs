@@ -223,7 +223,7 @@ mod tests {
             let labels: Vec<&str> = key.labels().map(metrics::Label::value).collect();
             let name = format!("{} {}", key.name(), labels.join(","));
             let mut recorded = self.0.lock().expect("no test panics while it holds this");
-            Counter::from_arc(Arc::clone(recorded.entry(name).or_default()))
+            Counter::from_arc(Arc::<AtomicU64>::clone(recorded.entry(name).or_default()))
         }
 
         fn register_gauge(&self, _: &Key, _: &Metadata<'_>) -> Gauge {

@@ -15,7 +15,7 @@ use super::event_reader::EventReader;
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use metrics::{Gauge, gauge};
 use ops_api::events::EventEntry;
 use replication_ledger::{Command, EventId, Hook, LedgerView};

@@ -4,8 +4,7 @@
 //! and the salt. The rest are chunks that ChaCha20-Poly1305 encrypts and authenticates one by one,
 //! in the STREAM construction: chunks that are changed, missing or in another order are refused.
 
-use chacha20poly1305::aead::generic_array::GenericArray;
-use chacha20poly1305::aead::stream::{DecryptorBE32, EncryptorBE32};
+use aead_stream::{DecryptorBE32, EncryptorBE32};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit};
 use std::io::{self, BufRead, BufReader, Read, Write};
 
@@ -31,7 +30,7 @@ impl PasswordKey {
     /// Computes a key. The salt of a new file must be random. This takes some tenths of a second.
     pub(crate) fn new(password: &str, salt: u128) -> PasswordKey {
         let mut octets = [0; 32];
-        let cost = scrypt::Params::new(SCRYPT_LOG_N, SCRYPT_BLOCK_SIZE, 1, octets.len())
+        let cost = scrypt::Params::new(SCRYPT_LOG_N, SCRYPT_BLOCK_SIZE, 1)
             .expect("the constants are within the bounds of scrypt");
         scrypt::scrypt(password.as_bytes(), &salt.to_be_bytes(), &cost, &mut octets)
             .expect("scrypt makes keys of this length");
@@ -39,7 +38,7 @@ impl PasswordKey {
     }
 
     fn cipher(&self) -> ChaCha20Poly1305 {
-        ChaCha20Poly1305::new(GenericArray::from_slice(&self.octets))
+        ChaCha20Poly1305::new(&self.octets.into())
     }
 }
 
@@ -73,7 +72,7 @@ impl<W: Write> EncryptingWriter<W> {
         to.write_all(MAGIC)?;
         to.write_all(&key.salt.to_be_bytes())?;
         // Each file has its own key, so all may start with the same nonce.
-        let cipher = EncryptorBE32::from_aead(key.cipher(), &GenericArray::default());
+        let cipher = EncryptorBE32::from_aead(key.cipher(), &Default::default());
         Ok(EncryptingWriter { to, cipher, chunk: Vec::with_capacity(CHUNK_LEN) })
     }
 
@@ -122,7 +121,7 @@ impl<R: Read> DecryptingReader<R> {
     pub(crate) fn new(from: R, key: &PasswordKey) -> io::Result<DecryptingReader<R>> {
         let mut from = BufReader::new(from);
         from.read_exact(&mut [0; MAGIC.len() + SALT_LEN])?;
-        let cipher = DecryptorBE32::from_aead(key.cipher(), &GenericArray::default());
+        let cipher = DecryptorBE32::from_aead(key.cipher(), &Default::default());
         Ok(DecryptingReader { from, cipher: Some(cipher), chunk: Vec::new(), read_len: 0 })
     }
 

@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use ops_api::history::{HISTORY_PATH, HeldLease, History};
 use std::io;
 use std::net::Ipv4Addr;
@@ -53,8 +53,8 @@ fn moment(text: &str) -> Result<Timestamp, String> {
         return Ok(moment);
     }
     let local: Result<DateTime, _> = text.parse();
-    let zoned = local.and_then(|local| local.to_zoned(TimeZone::system()));
-    let moment = zoned.map(|zoned: Zoned| zoned.timestamp());
+    let zoned = local.and_then(|local| local.to_zoned_datetime(TimeZone::system()));
+    let moment = zoned.map(|zoned: ZonedDateTime| zoned.timestamp());
     moment.map_err(|_| "write for example \"2026-12-16 15:00\" or 2026-12-16T14:00:00Z".to_owned())
 }
 

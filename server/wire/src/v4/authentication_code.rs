@@ -3,7 +3,7 @@
 //! Both sides of a leasequery use it.
 
 use crate::{Authentication, Message, OptionCode, OptionList};
-use hmac::{Hmac, Mac};
+use hmac::{Hmac, KeyInit, Mac};
 use md5::Md5;
 
 /// The position of the code in the value of option 90.
