@@ -5,7 +5,6 @@ use ops_api::cluster::{Join, TargetMember};
 use ops_api::partner_down::PartnerDown;
 use ops_config::InvalidFile;
 use ops_daemon::secrets::{encrypt_secrets, with_secrets};
-use replication_ledger::Settings;
 use replication_raft::ClusterKey;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -36,8 +35,9 @@ fn network_toml(octets: &[u8]) -> bool {
     // Callers with the role `read` get every file without its secrets.
     let clear = ops_config::without_secrets(text);
     let Some(settings) = accepted(settings, text) else { return false };
-    let stored = storage::encoding::encode(&settings);
-    let read = storage::encoding::decode::<Settings>(&stored, "settings");
+    let stored =
+        storage::encoding::encode_settings(*storage::encoding::readable().end(), &settings);
+    let read = storage::encoding::decode_settings(&stored);
     assert_eq!(read.ok().as_ref(), Some(&settings));
     drop(NetworkIndex::new(&settings));
     let (key, mut encrypted) = (ClusterKey::from_octets([7; ClusterKey::LEN]), settings.clone());

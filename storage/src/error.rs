@@ -23,16 +23,21 @@ pub enum StorageError {
         #[source]
         source: Cause,
     },
-    /// The database has the format of another version.
-    #[error("the {database} database in {} has format {found:?}, this program needs {expected}", path.display())]
+    /// The database has the layout of a version that this program does not read.
+    #[error(
+        "the {database} database in {} has layout {}, and the newest that this program opens is \
+         {expected}: run the release that wrote it",
+        path.display(),
+        found.iter().fold(0_u64, |number, octet| number << 8 | u64::from(*octet))
+    )]
     ForeignFormat {
         /// `log` or `ledger`.
         database: &'static str,
         /// Directory of the database.
         path: PathBuf,
-        /// Format version that was found, as stored.
+        /// The number of the layout that was found, as stored.
         found: Vec<u8>,
-        /// Format version that this program reads.
+        /// The number of the newest layout that this program opens.
         expected: u32,
     },
     /// A write or a sync failed.
@@ -90,6 +95,19 @@ pub enum StorageError {
         oldest: u8,
         /// Newest version that this program reads.
         newest: u8,
+    },
+    /// Data has a field or a variant that this program does not know in the version of the data.
+    #[error(
+        "{what} has number {number} of {of}, which this program does not know: run the release \
+         that wrote it, or a later one"
+    )]
+    Unknown {
+        /// Name of the data.
+        what: &'static str,
+        /// The type that lacks the number.
+        of: &'static str,
+        /// The tag of the field, or the number of the variant.
+        number: u32,
     },
     /// A log entry does not follow the one before it, or is missing.
     #[error("the log has no place for, or does not hold, entry {index}")]

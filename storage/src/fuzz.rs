@@ -1,15 +1,13 @@
 //! The fuzz targets of this crate. Each function panics if something does not hold, and returns
 //! true if the octets are accepted.
 
-use crate::format::encoding::{self, CommittedBatch};
+use crate::format::encoding::{self, CommittedBatch, NEWEST, Plain, Stored};
 use crate::ledger::backup;
 use crate::{StorageError, Table};
 use replication_ledger::{
     AddressRange, Batch, Command, LogTime, MemberId, Prefix, Proposal, ReferenceTable, Role,
     Session, Settings, Subnet, Timestamp, Version, apply, invariants,
 };
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use std::fmt::Debug;
 
 /// A name, and a check that returns false if the octets cannot be decoded.
@@ -19,15 +17,16 @@ pub type Target = (&'static str, fn(&[u8]) -> bool);
 pub const TARGETS: &[Target] =
     &[("log_entry", log_entry), ("record", record), ("backup", backup_file)];
 
-const IN_FORCE: Version = Version::FIRST;
-
 /// Checks the content of a log entry. It must stay the same when it is encoded and decoded again.
 /// The table of production and the simple one must reach the same state by it.
 fn log_entry(octets: &[u8]) -> bool {
-    let Ok(Some(batch)) = CommittedBatch::decode(octets).in_force(IN_FORCE) else { return false };
+    let Ok(Some(batch)) = CommittedBatch::decode(octets).in_force(NEWEST) else { return false };
+    let version = Version(octets[0]);
     let proposals = batch.proposals.iter();
-    let proposals: Vec<_> = proposals.map(|p| encoding::encode_proposal(IN_FORCE, p)).collect();
-    let encoded = encoding::encode_batch_of(IN_FORCE, batch.log_time, &proposals);
+    let proposals: Vec<_> = proposals
+        .map(|p| encoding::encode_proposal(version, p).expect("it was read in this version"))
+        .collect();
+    let encoded = encoding::encode_batch_of(version, batch.log_time, &proposals);
     assert_eq!(encoding::decode_batch(&encoded).as_ref().ok(), Some(&batch));
     let (mut table, mut reference) = (Table::default(), ReferenceTable::default());
     for (index, batch) in (1..).zip([cluster(), batch.clone(), batch]) {
@@ -65,22 +64,21 @@ fn cluster() -> Batch {
 fn record(octets: &[u8]) -> bool {
     let Some((kind, record)) = octets.split_first() else { return false };
     match kind {
-        0 => is_same(encoding::decode_binding(record)),
-        1 => is_same(encoding::decode_journal_record(record)),
-        2 => is_same(encoding::decode_names(record)),
+        0 => is_same(encoding::decode_binding(record).map(Plain)),
+        1 => is_same(encoding::decode_journal_record(record).map(Plain)),
+        2 => is_same(encoding::decode_names(record).map(Plain)),
         3 => is_same(encoding::decode_globals(record)),
-        4 => is_same(encoding::decode::<Settings>(record, "settings")),
+        4 => is_same(encoding::decode_settings(record)),
         5 => is_same(encoding::decode_host(record)),
         _ => false,
     }
 }
 
 /// Checks that a decoded value is encoded and decoded again as it was.
-fn is_same<T: Serialize + DeserializeOwned + PartialEq + Debug>(
-    decoded: Result<T, StorageError>,
-) -> bool {
+fn is_same<T: Stored + PartialEq + Debug>(decoded: Result<T, StorageError>) -> bool {
     let Ok(value) = decoded else { return false };
-    let again = encoding::decode::<T>(&encoding::encode(&value), "the same value");
+    let encoded = encoding::encode_record(NEWEST, &value).expect("the newest version has it all");
+    let again = encoding::decode_record::<T>(&encoded, "the same value");
     assert_eq!(again.ok().as_ref(), Some(&value));
     true
 }
@@ -119,4 +117,4 @@ mod replay;
 mod seeds;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

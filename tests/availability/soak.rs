@@ -53,7 +53,7 @@ const WORK: &str = "dora=4,renew=9,release=3,query-ip=2,query-mac=2";
 /// Many fewer addresses than the stories have, so that released ones are needed again.
 const POOL: &str = "10.16.1.0-10.16.48.255";
 /// The version of this release. The next releases are this one, pretending.
-const VERSION: u64 = 6;
+const VERSION: u64 = 7;
 
 const FAULTS: [Fault; 7] =
     [Fault::Kill, Fault::Kill, Fault::Hang, Fault::Cut, Fault::Split, Fault::Mute, Fault::Deaf];

@@ -11,7 +11,7 @@ use crate::machine_alone;
 use crate::maintenance::{Load, away_and_back, join};
 
 /// The version of this release, and that of the next one.
-const VERSIONS: [u64; 2] = [6, 7];
+const VERSIONS: [u64; 2] = [7, 8];
 
 /// Sets the release that a member runs from its next start on.
 fn runs(cluster: &mut Cluster, place: usize, release: u64) {
@@ -81,9 +81,8 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     cluster.members[1].stop()?;
     ensure!(cluster.members[1].start().is_err(), "it cannot read its own disk");
     let words = cluster.members[1].last_words();
-    for said in [format!("written in version {new}"), format!("{old} to {old}")] {
-        ensure!(words.contains(&said), "{said:?} is not in {words}");
-    }
+    let said = "has layout 11, and the newest that this program opens is 10";
+    ensure!(words.contains(said), "{said:?} is not in {words}");
     cluster.members[1].kill()?;
     runs(&mut cluster, 1, new);
     cluster.members[1].start()?;

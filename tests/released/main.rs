@@ -23,6 +23,22 @@ fn record(name: &str) -> PathBuf {
     tests::pages::root().join("tests/released").join(name)
 }
 
+/// The golden files of released formats, with their SHA-256.
+const GOLDEN: [(&str, &str); 2] = [
+    ("names-6.txt", "fb5698c861902fc2f20815fd8ccd943ca2a150e9e74d0091059539ba9d09efd2"),
+    ("version-6.txt", "5cd12b89da9ebdc3745df7927845fc3c12ce0330c78159b0eb55152b2848f18d"),
+];
+
+#[test]
+fn the_golden_files_are_those_of_their_release() -> Result<()> {
+    for (name, sum) in GOLDEN {
+        let file = tests::pages::root().join("storage/golden").join(name);
+        let output = Command::new("sha256sum").arg(file).output()?;
+        ensure!(output.stdout.starts_with(sum.as_bytes()), "{name} was changed; restore it");
+    }
+    Ok(())
+}
+
 #[test]
 fn the_records_are_those_of_their_release() -> Result<()> {
     for (name, sum) in RECORDS {

@@ -9,8 +9,8 @@ use crate::images::Image;
 use crate::oracle::{CLOCK_ERROR_MILLIS, Proof};
 use crate::world::{MCLT_SECONDS, START_MILLIS};
 use replication_ledger::{
-    ApplyVersion, Batch, Command, LedgerTable, LedgerView, MemberId, PartnerDown, ReferenceTable,
-    Role, Timestamp, Version, VpnAddress,
+    Batch, Command, LedgerTable, LedgerView, MemberId, PartnerDown, ReferenceTable, Role,
+    Timestamp, Version, VpnAddress,
 };
 use replication_member::{
     Blocks, BootTime, Content, Journal, JournalGate, Member, Proposals, Standing, Start, Ticket,
@@ -367,7 +367,7 @@ fn start_member(
         log_end: log_end as u64,
         assertion,
         replaced: disk.durable.replaced,
-        newest: (Version::FIRST, ApplyVersion::FIRST),
+        newest: Version::FIRST,
     })
 }
 

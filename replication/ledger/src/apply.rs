@@ -11,8 +11,8 @@
 //! - *A command comes late or twice.* The function for each command must handle both.
 //! - *A new leader's time is older than that of the log.* It is then raised to the log's time.
 //! - *A new release applies an entry differently.* Members of both releases would then reach
-//!   different states. Such a change must depend on [`crate::ApplyVersion`]. A test that applies a
-//!   stored log finds changes that do not.
+//!   different states. Such a change must depend on [`crate::Globals::version`]. A test that
+//!   applies a stored log finds changes that do not.
 
 use self::record::{inherit, remember, renew, unpromised};
 use crate::cluster::partner_down::{finite_lease_seconds_max, waits_for_unseen};
@@ -171,9 +171,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             Command::Merge(record) => self.merge(*record),
             Command::AssertPartnerDown(assertion) => self.assert_partner_down(*assertion),
             Command::Drain { member, draining } => self.drain(member, draining),
-            Command::RaiseVersion { version, apply_version } => {
-                Ok(self.raise_version(version, apply_version))
-            }
+            Command::RaiseVersion { version } => Ok(self.raise_version(version)),
             Command::ImportLeases(leases) => self.import_leases(sender, leases),
             Command::ChangeHosts { change, hosts } => self.change_hosts(*change, hosts),
             Command::AdvanceHook { url, taken } => Ok(self.advance_hook(&url, taken)),

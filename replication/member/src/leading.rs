@@ -11,9 +11,7 @@ use crate::balance::{plan_buckets, plan_expiry, plan_frees, plan_grants};
 use crate::facts::Facts;
 use crate::limits;
 use crate::report::Peers;
-use replication_ledger::{
-    ApplyVersion, Command, Globals, LedgerView, MemberId, Role, Session, Version,
-};
+use replication_ledger::{Command, Globals, LedgerView, MemberId, Role, Session, Version};
 use std::collections::BTreeMap;
 
 /// The state of a leader in one term.
@@ -174,21 +172,19 @@ fn holds_lost(member: MemberId, facts: &Facts<'_>, globals: &Globals) -> bool {
         || known.is_none_or(|known| known.lost.is_some() || known.removed)
 }
 
-/// Raises the versions in force to the newest ones that all members support.
-pub(crate) fn plan_versions(
-    own: (Version, ApplyVersion),
+/// Raises the version in force to the newest one that all members support.
+pub(crate) fn plan_version(
+    own: Version,
     facts: &Facts<'_>,
     peers: &Peers,
     me: MemberId,
     globals: &Globals,
 ) -> Option<Command> {
     let others = facts.raft.members.iter().filter(|member| **member != me);
-    let (version, apply_version) = others.into_iter().try_fold(own, |lowest, member| {
-        let report = &peers.in_contact(*member, facts.boot)?.report;
-        Some((lowest.0.min(report.newest), lowest.1.min(report.newest_apply)))
+    let version = others.into_iter().try_fold(own, |lowest, member| {
+        Some(lowest.min(peers.in_contact(*member, facts.boot)?.report.newest))
     })?;
-    let rises = version > globals.version || apply_version > globals.apply_version;
-    rises.then_some(Command::RaiseVersion { version, apply_version })
+    (version > globals.version).then_some(Command::RaiseVersion { version })
 }
 
 /// Returns the voter that should take over the lead. It must be in contact, have a quick disk, and

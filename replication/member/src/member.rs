@@ -29,8 +29,7 @@ use crate::report::{Peers, Report};
 use crate::standing::Standing;
 use crate::state_check::StateCheck;
 use replication_ledger::{
-    ApplyVersion, Globals, LedgerView, LogTime, MemberId, Outcome, PartnerDown, Role, Session,
-    Timestamp, Version,
+    Globals, LedgerView, LogTime, MemberId, Outcome, PartnerDown, Role, Session, Timestamp, Version,
 };
 use std::collections::BTreeMap;
 
@@ -64,8 +63,8 @@ pub struct Start {
     pub assertion: Option<PartnerDown>,
     /// Set if the cluster continued without this member.
     pub replaced: Option<ReplacedReason>,
-    /// The newest versions that this program supports.
-    pub newest: (Version, ApplyVersion),
+    /// The newest version that this program supports.
+    pub newest: Version,
 }
 
 /// The state machine of one member.
@@ -73,7 +72,7 @@ pub struct Start {
 pub struct Member {
     me: MemberId,
     role: Role,
-    newest: (Version, ApplyVersion),
+    newest: Version,
     started_at: BootTime,
 
     phase: Phase,
@@ -359,8 +358,7 @@ impl Member {
             last_index: facts.raft.last_index,
             applied_index: globals.applied_index,
             settled_index: self.settled_index,
-            newest: self.newest.0,
-            newest_apply: self.newest.1,
+            newest: self.newest,
             checksum: globals.published_checksum,
             wall: facts.wall,
             quorum_age_millis: confirmed_at.and_then(age),

@@ -4,7 +4,7 @@
 use crate::authority::{BootTime, SendTime};
 use crate::limits;
 use crate::mode::{Mode, SilentReason};
-use replication_ledger::{ApplyVersion, Checksum, MemberId, Session, Timestamp, Version};
+use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A member's report about itself.
@@ -25,8 +25,6 @@ pub struct Report {
     pub settled_index: u64,
     /// The newest format version that the member's program supports.
     pub newest: Version,
-    /// The newest version of `apply` that the member's program supports.
-    pub newest_apply: ApplyVersion,
     /// The checksum of its state, with the log index of that state.
     pub checksum: Checksum,
     /// Its wall clock. It is only compared, for an alarm.

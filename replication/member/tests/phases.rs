@@ -1,8 +1,8 @@
 //! Tests of a member's phases, event by event.
 
 use replication_ledger::{
-    ApplyVersion, Batch, Checksum, Command, Globals, LedgerView, LogTime, MemberId, Outcome,
-    Proposal, ReferenceTable, Role, Session, Timestamp, Version, apply,
+    Batch, Checksum, Command, Globals, LedgerView, LogTime, MemberId, Outcome, Proposal,
+    ReferenceTable, Role, Session, Timestamp, Version, apply,
 };
 use replication_member::{
     Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, RaftFacts,
@@ -42,7 +42,7 @@ impl OnlyVoter {
             log_end: 0,
             assertion: None,
             replaced: None,
-            newest: (Version::FIRST, ApplyVersion::FIRST),
+            newest: Version::FIRST,
         });
         let voters = BTreeSet::from([ME]);
         let raft = RaftFacts {
@@ -249,7 +249,6 @@ fn report(member: u64, reached: &[u64]) -> Report {
         applied_index: 0,
         settled_index: 0,
         newest: Version::FIRST,
-        newest_apply: ApplyVersion::FIRST,
         checksum: Checksum::default(),
         wall: Timestamp(0),
         quorum_age_millis: None,

@@ -1,9 +1,10 @@
 //! Errors between members, and of operations on the cluster.
 
-use replication_ledger::{ApplyVersion, MemberId};
+use replication_ledger::MemberId;
 use std::fmt;
 use std::sync::Arc;
 use storage::StorageError;
+use storage::encoding::TooNew;
 
 /// Bytes that cannot be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -14,7 +15,7 @@ pub struct Malformed {
 }
 
 /// The reason why a proposal has no outcome. Its commands may have been committed all the same,
-/// except after [`ProposeError::Overloaded`].
+/// except after [`ProposeError::Overloaded`] and [`ProposeError::TooNew`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum ProposeError {
@@ -31,6 +32,9 @@ pub enum ProposeError {
     /// The member is a witness. It sends no commands about leases.
     #[error("this member is a witness and changes no leases or settings: ask a server")]
     Witness,
+    /// A command needs a version that is not in force yet, so it was not sent.
+    #[error("{0}, which is not in force yet")]
+    TooNew(TooNew),
 }
 
 /// Why the leader refuses a proposal of another member.
@@ -113,13 +117,6 @@ pub enum ReplicationError {
     /// This member belongs to no cluster yet.
     #[error("this member belongs to no cluster yet: run `cluster init` or `cluster join`")]
     NotInitialized,
-    /// The cluster applies its log in a way that this program does not know.
-    #[error(
-        "the cluster applies its log by version {0}, and this program knows none after {known}: \
-         install the newer program",
-        known = ApplyVersion::NEWEST.0
-    )]
-    ProgramTooOld(u8),
     /// The data directory is another member's.
     #[error(
         "this data directory belongs to member {stored}, but the configuration says member {configured}"

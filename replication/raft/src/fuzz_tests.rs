@@ -14,9 +14,8 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use replication_ledger::{
-    ApplyVersion, Checksum, ClientKey, Command, Fingerprint, HardwareAddress, JournalKind,
-    JournalRecord, Merge, Proposal, Refusal, RequestedNames, RunningTime, Session, Timestamp,
-    VpnAddress,
+    Checksum, ClientKey, Command, Fingerprint, HardwareAddress, JournalKind, JournalRecord, Merge,
+    Proposal, Refusal, RequestedNames, RunningTime, Session, Timestamp, VpnAddress,
 };
 use replication_member::{BootTime, Mode, Report, SendTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -65,7 +64,6 @@ fn report() -> Report {
         applied_index: 4,
         settled_index: 5,
         newest: Version::FIRST,
-        newest_apply: ApplyVersion(1),
         checksum: Checksum { index: 8, value: 9 },
         wall: Timestamp(10),
         quorum_age_millis: Some(11),
@@ -151,7 +149,7 @@ fn forwarded(member: u64) -> Vec<u8> {
     let commands = vec![Command::Reset { address: VpnAddress::LAST }; 2];
     let (member, session) = (MemberId(member), Session(4));
     let proposal = Proposal { member, session, sequence: 1, commands };
-    encode_forwarded(&[encode_proposal(Version::FIRST, &proposal)]).to_vec()
+    encode_forwarded(&[encode_proposal(Version::FIRST, &proposal).expect("encodes")]).to_vec()
 }
 
 fn stream() -> Vec<u8> {

@@ -35,6 +35,7 @@ use openraft::{AsyncRuntime, ChangeMembers};
 use replication_ledger::{Command, LedgerView, MemberId, Refusal, Role};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// The answer to a new member.
 pub(crate) struct Admission {
@@ -96,7 +97,20 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         };
         self.ask_leader(LeaderRequest::Admit(own)).await?;
         tracing::info!(event = "cluster_founded", cluster = %lineage.cluster);
+        self.begin_in_newest_version().await;
         Ok(lineage.cluster)
+    }
+
+    /// Raises the version of a new cluster, so that the operator's next command can use all of it.
+    /// If this fails, the leader raises it a moment later.
+    async fn begin_in_newest_version(&self) {
+        const PAUSE: Duration = Duration::from_millis(5);
+        let version = *storage::encoding::readable().end();
+        if self.commit_one(Command::RaiseVersion { version }, "raising the version").await.is_ok() {
+            while self.identity.version.get() < version && !self.lifecycle.is_stopping() {
+                RT::sleep(PAUSE).await;
+            }
+        }
     }
 
     /// Mints a token with which one new member may join, at this member.

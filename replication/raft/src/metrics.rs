@@ -150,6 +150,7 @@ pub(crate) fn proposal_failed(error: ProposeError) {
         ProposeError::NoQuorum => "no_quorum",
         ProposeError::Stopping => "stopping",
         ProposeError::Witness => "witness",
+        ProposeError::TooNew(_) => "too_new",
     };
     metrics::counter!("leasehold_proposals_failed_total", "reason" => reason).increment(1);
 }

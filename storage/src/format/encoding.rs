@@ -1,33 +1,26 @@
 //! Encoding of records, by version.
 //!
-//! This is the only file that uses bincode. Every encoded value begins with one byte for its
-//! version, and golden vectors in the tests detect changes. Other members, or this one after a
+//! Every encoded value begins with one byte for its version. Other members, or this one after a
 //! downgrade, may read the data. It is therefore written in the version in force in the cluster
 //! ([`replication_ledger::Globals::version`]). Every version of [`readable`] can be decoded
 //! (docs/develop/decisions/0007).
 
+use super::stored::{append_plain, write_option};
+use super::v6;
 use crate::StorageError;
-use bincode::serde::decode_from_slice;
 use replication_ledger::{
-    Batch, Binding, Event, Globals, Holding, Host, JournalRecord, LogTime, NameEntry, Proposal,
-    Settings, Version,
+    Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord, LogTime, NameEntry,
+    Proposal, Settings, Version,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
-/// Newest version that this program reads and writes. Versions 1 to 5 belong to earlier builds and
-/// are refused.
-const NEWEST: Version = Version(6);
+pub use super::stored::{Plain, Reader, Stored, TooNew, Unreadable, Writer};
 
-/// Largest size of a short record, in bytes. Before bincode reads a text, it reserves memory for
-/// the length that the text claims. The process ends if there is not so much memory. A limit
-/// prevents that. It counts each integer with its full size, up to 16 bytes for one, so it is 16
-/// times this size.
-const SHORT_RECORD_LEN_MAX: usize = 1 << 20;
-/// The same limit for longer records. Those have at most 256 MiB (see `snapshot`), mostly text.
-const LONG_RECORD_LIMIT: usize = 1 << 30;
+/// Newest version that this program reads and writes.
+pub(crate) const NEWEST: Version = Version(7);
 
 static PRETENDED: OnceLock<Version> = OnceLock::new();
 
@@ -36,8 +29,8 @@ pub fn readable() -> RangeInclusive<Version> {
     Version::FIRST..=PRETENDED.get().copied().unwrap_or(NEWEST)
 }
 
-/// Makes this process read versions up to `version`, as a later release would. Nothing else
-/// changes. Tests of rolling upgrades call this once, before anything is read or written. Versions
+/// Makes this process read versions up to `version`, as another release would. Nothing else
+/// changes. The soak test raises versions with it. Call it once, before anything is read or written. Versions
 /// below [`Version::FIRST`] count as `FIRST`.
 pub fn pretend_newest(version: Version) {
     // A second call changes nothing, because data may already have the first call's version.
@@ -45,17 +38,23 @@ pub fn pretend_newest(version: Version) {
 }
 
 /// Encodes the content of a log entry. Leader, followers and log all use the same bytes.
-pub fn encode_batch(version: Version, batch: &Batch) -> Vec<u8> {
-    encode_in(version, batch)
+///
+/// # Errors
+/// If the version lacks a command, or a field that a command uses.
+pub fn encode_batch(version: Version, batch: &Batch) -> Result<Vec<u8>, TooNew> {
+    let mut writer = Writer { version, bytes: vec![version.0] };
+    batch.write(&mut writer).map(|()| writer.bytes)
 }
 
-/// Encodes a proposal as a part of a batch. Only the member that proposes it does this, once.
-pub fn encode_proposal(version: Version, proposal: &Proposal) -> Vec<u8> {
-    // A proposal has no version byte, because the batch around it has one.
-    let mut bytes = Vec::with_capacity(COMMAND_LEN_USUAL * (1 + proposal.commands.len()));
-    append(version, proposal, &mut bytes);
-    bytes.remove(0);
-    bytes
+/// Encodes a proposal as a part of a batch. Only the member that proposes it does this, once. It
+/// has no version byte, because the batch around it has one.
+///
+/// # Errors
+/// See [`encode_batch`].
+pub fn encode_proposal(version: Version, proposal: &Proposal) -> Result<Vec<u8>, TooNew> {
+    let bytes = Vec::with_capacity(COMMAND_LEN_USUAL * (1 + proposal.commands.len()));
+    let mut writer = Writer { version, bytes };
+    proposal.write(&mut writer).map(|()| writer.bytes)
 }
 
 /// Like [`encode_batch`], for proposals that are already encoded in `version`. The leader writes
@@ -78,7 +77,9 @@ pub fn encode_batch_of<P: AsRef<[u8]>>(
 /// # Errors
 /// See [`decode`].
 pub fn decode_batch(bytes: &[u8]) -> Result<Batch, StorageError> {
-    decode(bytes, "batch of commands")
+    let what = "batch of commands";
+    let (version, batch) = split_version(bytes, what)?;
+    read_whole(version, batch, what, Batch::read)
 }
 
 /// Decodes a proposal that [`encode_proposal`] encoded.
@@ -86,7 +87,8 @@ pub fn decode_batch(bytes: &[u8]) -> Result<Batch, StorageError> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_proposal(version: Version, bytes: &[u8]) -> Result<Proposal, StorageError> {
-    decode_in(version, bytes, "proposal")
+    check_readable(version, "proposal")?;
+    read_whole(version, bytes, "proposal", Proposal::read)
 }
 
 /// The content of a committed log entry, before it is applied.
@@ -102,13 +104,12 @@ impl CommittedBatch {
         CommittedBatch { version, decoded: decode_batch(bytes) }
     }
 
-    /// Returns the batch that this entry applies, or `None` if it changes nothing. Every member
-    /// comes to the same result, whoever wrote the entry. So one entry cannot stop them all.
+    /// Returns the batch that this entry applies. `None` if the entry is no batch for any program:
+    /// it is malformed, or its version is not in force. All members then go on in the same state.
     ///
     /// # Errors
-    /// [`StorageError::ForeignEncoding`] if the version is in force, but newer than this program.
-    /// Then only this member must stop.
-    // The decoder of a version always accepts the same octets (docs/develop/decisions/0007).
+    /// If another program may know what this one does not: the version is in force but too new, or
+    /// the entry has an unknown command or field. This member must stop, or its state would differ.
     pub fn in_force(self, in_force: Version) -> Result<Option<Batch>, StorageError> {
         if self.version > in_force { Ok(None) } else { self.in_any_version() }
     }
@@ -117,10 +118,12 @@ impl CommittedBatch {
     /// may still put its version in force.
     ///
     /// # Errors
-    /// [`StorageError::ForeignEncoding`] if this program cannot read the version.
+    /// See [`CommittedBatch::in_force`].
     pub fn in_any_version(self) -> Result<Option<Batch>, StorageError> {
         match self.decoded {
             Err(StorageError::Corrupt { .. }) => Ok(None),
+            // fc4ce52 cannot tell this from damage, and both programs must do the same.
+            Err(StorageError::Unknown { .. }) if v6::is_positional(self.version) => Ok(None),
             decoded => decoded.map(Some),
         }
     }
@@ -141,7 +144,7 @@ pub fn decode_binding(bytes: &[u8]) -> Result<Binding, StorageError> {
 
 /// Encodes the globals, in the version that they name.
 pub fn encode_globals(globals: &Globals) -> Vec<u8> {
-    encode_in(globals.version, globals)
+    encode_record(globals.version, globals).expect(ONLY_IN_FORCE)
 }
 
 /// Decodes the globals.
@@ -149,12 +152,20 @@ pub fn encode_globals(globals: &Globals) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_globals(bytes: &[u8]) -> Result<Globals, StorageError> {
-    decode(bytes, "members, settings and ownership")
+    decode_record(bytes, "members, settings and ownership")
 }
 
-/// Encodes the network configuration.
+/// Encodes the network configuration of a ledger in which `version` is in force.
 pub fn encode_settings(version: Version, settings: &Settings) -> Vec<u8> {
-    encode_in(version, settings)
+    encode_record(version, settings).expect(ONLY_IN_FORCE)
+}
+
+/// Decodes the network configuration.
+///
+/// # Errors
+/// See [`decode`].
+pub fn decode_settings(bytes: &[u8]) -> Result<Settings, StorageError> {
+    decode_record(bytes, "network configuration")
 }
 
 /// Encodes a journal record.
@@ -183,9 +194,9 @@ pub fn decode_names(bytes: &[u8]) -> Result<NameEntry, StorageError> {
     decode(bytes, "names of an address")
 }
 
-/// Encodes a host.
+/// Encodes a host of a ledger in which `version` is in force.
 pub fn encode_host(version: Version, host: &Host) -> Vec<u8> {
-    encode_in(version, host)
+    encode_record(version, host).expect(ONLY_IN_FORCE)
 }
 
 /// Decodes a host.
@@ -193,7 +204,25 @@ pub fn encode_host(version: Version, host: &Host) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_host(bytes: &[u8]) -> Result<Host, StorageError> {
-    decode(bytes, "host")
+    decode_record(bytes, "host")
+}
+
+/// Encodes the origin of a change, and the host as it was before.
+pub(crate) fn encode_host_change(
+    version: Version,
+    change: &ConfigChange,
+    before: Option<&Host>,
+) -> Vec<u8> {
+    let mut writer = begin_record(version);
+    writer.plain(change);
+    write_option(before, &mut writer).expect(ONLY_IN_FORCE);
+    writer.bytes
+}
+
+pub(crate) fn decode_host_change(
+    bytes: &[u8],
+) -> Result<(ConfigChange, Option<Host>), StorageError> {
+    decode_record(bytes, "a change of a host")
 }
 
 /// Encodes who had an address.
@@ -217,12 +246,40 @@ pub fn decode_events(bytes: &[u8]) -> Result<Vec<Event>, StorageError> {
     decode(bytes, "events")
 }
 
-/// Encodes any other value that is stored or sent to another member. The version is the oldest one,
-/// which every program reads.
+/// Encodes a value that has settings, hosts, globals or commands in it.
+///
+/// # Errors
+/// If the version lacks a part of the value.
+pub fn encode_record(version: Version, value: &impl Stored) -> Result<Vec<u8>, TooNew> {
+    let mut writer = begin_record(version);
+    value.write(&mut writer).map(|()| writer.bytes)
+}
+
+fn begin_record(version: Version) -> Writer {
+    let mut bytes = Vec::with_capacity(USUAL_LEN);
+    bytes.push(version.0);
+    bytes.extend((!v6::is_positional(version)).then_some(v6::HAS_TAGS));
+    Writer { version, bytes }
+}
+
+/// Decodes what [`encode_record`] encoded.
+///
+/// # Errors
+/// See [`decode`].
+pub fn decode_record<T: Stored>(bytes: &[u8], what: &'static str) -> Result<T, StorageError> {
+    let (version, record) = split_version(bytes, what)?;
+    let (version, record) = v6::form_of(version, record);
+    read_whole(version, record, what, T::read)
+}
+
+/// Encodes any other value that is stored or sent to another member. It has the same bytes in all
+/// versions, so it names the oldest one, which every program reads.
 pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     encode_in(Version::FIRST, value)
 }
 
+/// Why the state of a ledger can always be encoded.
+const ONLY_IN_FORCE: &str = "a ledger applies no entry of a version that is not in force";
 /// Most values need no more room, and then their buffer never grows.
 const USUAL_LEN: usize = 256;
 /// The same for a command in a proposal.
@@ -237,44 +294,50 @@ fn encode_in<T: Serialize>(version: Version, value: &T) -> Vec<u8> {
 /// Encodes a value to the end of a buffer, so that many values need only one.
 pub(crate) fn append<T: Serialize>(version: Version, value: &T, bytes: &mut Vec<u8>) {
     bytes.push(version.0);
-    let config = bincode::config::standard();
-    // Writing to memory cannot fail, and bincode accepts every value of our types.
-    bincode::serde::encode_into_std_write(value, bytes, config)
-        .expect("our own types always encode");
+    append_plain(value, bytes);
 }
 
 /// Decodes a value of any readable version. Errors name it as `what`.
 ///
 /// # Errors
 /// [`StorageError::ForeignEncoding`] if this program does not read its version.
+/// [`StorageError::Unknown`] if that version has no such field or variant.
 /// [`StorageError::Corrupt`] if bytes are damaged, missing or left over.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8], what: &'static str) -> Result<T, StorageError> {
-    match bytes.split_first() {
-        Some((&version, record)) => decode_in(Version(version), record, what),
-        None => Err(StorageError::Corrupt { what }),
-    }
+    let (version, record) = split_version(bytes, what)?;
+    read_whole(version, record, what, Reader::plain)
 }
 
-fn decode_in<T: DeserializeOwned>(
-    version: Version,
-    record: &[u8],
+/// Returns the version of an encoded value, and the bytes after it.
+pub(crate) fn split_version<'a>(
+    bytes: &'a [u8],
     what: &'static str,
-) -> Result<T, StorageError> {
-    let (found, readable) = (version.0, readable());
-    if !readable.contains(&version) {
-        let (oldest, newest) = (readable.start().0, readable.end().0);
-        return Err(StorageError::ForeignEncoding { what, found, oldest, newest });
+) -> Result<(Version, &'a [u8]), StorageError> {
+    let (&version, rest) = bytes.split_first().ok_or(StorageError::Corrupt { what })?;
+    check_readable(Version(version), what)?;
+    Ok((Version(version), rest))
+}
+
+fn check_readable(version: Version, what: &'static str) -> Result<(), StorageError> {
+    let readable = readable();
+    if readable.contains(&version) {
+        return Ok(());
     }
-    let config = bincode::config::standard();
-    let decoded = match record.len() {
-        0..=SHORT_RECORD_LEN_MAX => {
-            decode_from_slice(record, config.with_limit::<{ 16 * SHORT_RECORD_LEN_MAX }>())
-        }
-        _ => decode_from_slice(record, config.with_limit::<LONG_RECORD_LIMIT>()),
-    };
-    match decoded {
-        Ok((value, used)) if used == record.len() => Ok(value),
-        _ => Err(StorageError::Corrupt { what }),
+    let (oldest, newest) = (readable.start().0, readable.end().0);
+    Err(StorageError::ForeignEncoding { what, found: version.0, oldest, newest })
+}
+
+fn read_whole<'a, T>(
+    version: Version,
+    bytes: &'a [u8],
+    what: &'static str,
+    read: impl FnOnce(&mut Reader<'a>) -> Result<T, Unreadable>,
+) -> Result<T, StorageError> {
+    let mut reader = Reader::new(version, bytes);
+    match read(&mut reader) {
+        Ok(value) if reader.rest.is_empty() => Ok(value),
+        Ok(_) | Err(Unreadable::Damaged) => Err(StorageError::Corrupt { what }),
+        Err(Unreadable::Unknown { of, number }) => Err(StorageError::Unknown { what, of, number }),
     }
 }
 

@@ -1,4 +1,12 @@
 //! The stored formats: the encoding of records, and the keys of the databases.
 
 pub mod encoding;
+pub(crate) mod layout;
+mod records;
 pub(crate) mod schema;
+mod stored;
+mod tagged;
+mod v6;
+
+#[cfg(test)]
+mod golden_tests;

@@ -2,6 +2,10 @@
 //!
 //! Numbers in keys are big-endian, so keys sort by number. The history has a third database, whose
 //! keys are in `history/mod.rs` and `history/events.rs`.
+//!
+//! The column families never change: RocksDB creates them when it opens a database, before any
+//! version is raised, and an older program cannot open a database with one that it does not name. A
+//! new kind of record gets keys with a prefix of its own in a family that exists.
 
 /// The most table files that each database keeps open. Others are closed, and opened again when
 /// they are read. RocksDB has some more files open that it does not count here.
@@ -43,9 +47,6 @@ pub(crate) mod log {
     use bytes::Bytes;
     use rocksdb::{ColumnFamilyDescriptor, DBCompressionType, Options};
 
-    /// Version of this layout and of the stored values. A log with another version is refused.
-    pub(crate) const FORMAT_VERSION: u32 = 9;
-
     /// Column family: index (u64) → entry.
     pub(crate) const ENTRIES: &str = "entries";
     /// Column family: number (u64) → journal record.
@@ -53,7 +54,7 @@ pub(crate) mod log {
     /// Column family: fixed keys, and marks of callers.
     pub(crate) const MARKS: &str = "marks";
 
-    /// Key in [`MARKS`]: [`FORMAT_VERSION`] as u32.
+    /// Key in [`MARKS`]: the number of the [layout](crate::format::layout).
     pub(crate) const FORMAT: &[u8] = b"format";
     /// Key in [`MARKS`]: the vote.
     pub(crate) const VOTE: &[u8] = b"vote";
@@ -153,9 +154,6 @@ pub(crate) mod ledger {
     use replication_ledger::BindingKey;
     use rocksdb::{BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType, Options};
 
-    /// Version of this layout and of the stored values. A ledger with another version is refused.
-    pub(crate) const FORMAT_VERSION: u32 = 9;
-
     /// Column family: address (see [`crate::ledger::image::address_key`]) → binding.
     pub(crate) const BINDINGS: &str = "bindings";
     /// Column family: `length (2), Relay-ID, address (8)` → nothing. The length keeps a Relay-ID
@@ -175,7 +173,7 @@ pub(crate) mod ledger {
     /// Column family: fixed keys.
     pub(crate) const META: &str = "meta";
 
-    /// Key in [`META`]: [`FORMAT_VERSION`] as u32.
+    /// Key in [`META`]: the number of the [layout](crate::format::layout).
     pub(crate) const FORMAT: &[u8] = b"format";
     /// Key in [`META`]: the network configuration, if there ever was one.
     pub(crate) const SETTINGS: &[u8] = b"settings";

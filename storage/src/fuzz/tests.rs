@@ -6,22 +6,28 @@ use crate::format::encoding::tests::{batch, globals, journal_record, name_entry}
 use crate::{BackupOrigin, CommittedEntry, EntryContent, LedgerStore};
 use replication_ledger::view::contract;
 use replication_ledger::{
-    ApplyVersion, BucketMap, Class, ClientKey, Condition, ConfigChange, DnsResult, Field,
-    HardwareAddress, Host, HostChange, LossyRecovery, Merge, OptionValue, Part, PartnerDown,
-    Question, ReplacedHost, ReservationKey, RunningTime, Step, Test, VpnAddress, VpnRange,
+    BucketMap, Class, ClientKey, Condition, ConfigChange, DnsResult, Field, HardwareAddress, Host,
+    HostChange, LossyRecovery, Merge, OptionValue, Part, PartnerDown, Question, ReplacedHost,
+    ReservationKey, RunningTime, Step, Test, VpnAddress, VpnRange,
 };
 
+const IN_FORCE: Version = Version::FIRST;
 const ADDRESS: VpnAddress = VpnAddress::global(std::net::Ipv4Addr::new(10, 0, 0, 1));
 
 /// A log entry with these commands of member 1.
 fn entry(commands: Vec<Command>) -> Vec<u8> {
+    entry_in(IN_FORCE, commands)
+}
+
+fn entry_in(version: Version, commands: Vec<Command>) -> Vec<u8> {
     let proposal = Proposal { member: MemberId(1), session: Session(1), sequence: 2, commands };
     let log_time = LogTime::of(Timestamp::from_seconds(10));
-    encoding::encode_batch(IN_FORCE, &Batch { log_time, proposals: vec![proposal] })
+    encoding::encode_batch(version, &Batch { log_time, proposals: vec![proposal] })
+        .expect("encodes")
 }
 
 /// Commands about one address that is bound to a client.
-fn about_an_address() -> Vec<Command> {
+pub(crate) fn about_an_address() -> Vec<Command> {
     let Command::Bind(mut bind) = batch().proposals.remove(0).commands.remove(0) else {
         panic!("it is a promise")
     };
@@ -52,7 +58,7 @@ fn about_an_address() -> Vec<Command> {
 }
 
 /// Commands about members.
-fn about_members() -> Vec<Command> {
+pub(crate) fn about_members() -> Vec<Command> {
     let member = MemberId(2);
     let lossy = LossyRecovery { lease_seconds_max: 7, authority_over: true };
     let range = VpnRange { vpn: ADDRESS.vpn, first: ADDRESS.ip, last: ADDRESS.ip };
@@ -60,7 +66,7 @@ fn about_members() -> Vec<Command> {
         Command::Settle { indexes: vec![(member, 1)] },
         Command::SetBuckets { buckets: BucketMap::default().shared_by(&[member]) },
         Command::Drain { member, draining: true },
-        Command::RaiseVersion { version: IN_FORCE, apply_version: ApplyVersion(1) },
+        Command::RaiseVersion { version: IN_FORCE },
         Command::ContactLost { member },
         Command::ContactRestored { member, session: Session(2) },
         Command::Remove { member },
@@ -75,7 +81,7 @@ fn about_members() -> Vec<Command> {
     ]
 }
 
-fn host() -> Host {
+pub(crate) fn host() -> Host {
     let hardware = ReservationKey::Hardware(HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]));
     let options = Box::new([OptionValue::new(6, vec![10, 0, 0, 53])]);
     let (host_name, classes) = (Some("a".into()), Box::new(["gold".into()]));
@@ -84,7 +90,7 @@ fn host() -> Host {
 }
 
 /// Changes of hosts: one adds a host, and one removes another.
-fn about_hosts() -> Vec<Command> {
+pub(crate) fn about_hosts() -> Vec<Command> {
     let change = |name: &str, host| {
         let replaces = ReplacedHost::Any;
         let hosts = vec![HostChange { name: name.into(), replaces, host }];
@@ -142,12 +148,14 @@ fn backup_after(entries: Vec<Vec<u8>>) -> Vec<u8> {
 fn seeds_are_in_the_present_formats() {
     let record = |kind: u8, octets: Vec<u8>| [vec![kind], octets].concat();
     let configure = Command::Configure { replaces_revision: 1, settings: Box::new(clients()) };
-    let first = encoding::encode_batch(IN_FORCE, &cluster());
+    let first = encoding::encode_batch(IN_FORCE, &cluster()).expect("encodes");
+    let tagged_globals = replication_ledger::Globals { version: NEWEST, ..globals() };
     super::seeds::are_current(&[
         ("log_entry/about_an_address", entry(about_an_address())),
         ("log_entry/about_hosts", entry(about_hosts())),
         ("log_entry/about_members", entry(about_members())),
-        ("log_entry/configure", entry(vec![configure])),
+        ("log_entry/configure", entry(vec![configure.clone()])),
+        ("log_entry/tagged", entry_in(NEWEST, [vec![configure], about_hosts()].concat())),
         ("log_entry/refused_long_name", long_name()),
         ("log_entry/refused_reversed_range", reversed_range()),
         ("log_entry/refused_endless_expression", endless_expression()),
@@ -155,8 +163,9 @@ fn seeds_are_in_the_present_formats() {
         ("record/journal", record(1, encoding::encode_journal_record(IN_FORCE, &journal_record()))),
         ("record/names", record(2, encoding::encode_names(IN_FORCE, &name_entry()))),
         ("record/globals", record(3, encoding::encode_globals(&globals()))),
+        ("record/tagged_globals", record(3, encoding::encode_globals(&tagged_globals))),
         ("record/host", record(5, encoding::encode_host(IN_FORCE, &host()))),
-        ("record/settings", record(4, encoding::encode(&clients()))),
+        ("record/settings", record(4, encoding::encode_settings(IN_FORCE, &clients()))),
         ("backup/one_lease", backup_after(vec![first, entry(about_an_address()[..1].to_vec())])),
     ]);
 }

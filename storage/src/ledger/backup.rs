@@ -181,7 +181,8 @@ mod tests {
         };
         let log_time = LogTime::of(Timestamp::from_seconds(3));
         let batch =
-            encoding::encode_batch(Version::FIRST, &Batch { log_time, proposals: vec![proposal] });
+            encoding::encode_batch(Version::FIRST, &Batch { log_time, proposals: vec![proposal] })
+                .expect("encodes");
         let content = EntryContent::Batch(batch.into());
         let entry = CommittedEntry { index: 4, position: vec![4], content };
         store.apply_all(vec![entry]).expect("applies");

@@ -17,7 +17,7 @@ use crate::format::encoding;
 use crate::format::schema::ledger as schema;
 use crate::ledger::image::{DATABASE, column_family};
 use crate::{LedgerStore, StorageError};
-use replication_ledger::{ConfigChange, Host, HostRevision, Timestamp};
+use replication_ledger::{HostRevision, Timestamp, Version};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 use std::sync::Arc;
 
@@ -83,6 +83,7 @@ fn volumes(db: &DB) -> Result<Vec<Volume>, StorageError> {
 /// Adds changes, which must be in the order of the log, and deletes old ones. `now` is the log's
 /// time.
 pub(crate) fn write_host_revisions<'a>(
+    version: Version,
     db: &DB,
     batch: &mut WriteBatch,
     now: Timestamp,
@@ -102,7 +103,8 @@ pub(crate) fn write_host_revisions<'a>(
         }
         let Some(volume) = volumes.last_mut() else { continue };
         let key = key(volume.number, &revision.name, revision.index);
-        let value = encoding::encode(&(&*revision.change, revision.before.as_deref()));
+        let value =
+            encoding::encode_host_change(version, &revision.change, revision.before.as_deref());
         volume.len += (key.len() + value.len()) as u64;
         batch.put_cf(family, key, value);
     }
@@ -137,9 +139,7 @@ fn revisions_in<'d>(
             Err(source) => return Some(Err(unreadable(source))),
         };
         let index = u64::from_be_bytes(key.strip_prefix(&prefix[..])?.try_into().ok()?);
-        let decoded =
-            encoding::decode::<(ConfigChange, Option<Host>)>(&value, "a change of a host");
-        Some(decoded.map(|(change, before)| {
+        Some(encoding::decode_host_change(&value).map(|(change, before)| {
             let (change, before) = (Arc::new(change), before.map(Arc::new));
             HostRevision { name: name.into(), index, change, before }
         }))
@@ -198,8 +198,8 @@ mod tests {
     use super::*;
     use crate::{CommittedEntry, EntryContent};
     use replication_ledger::{
-        Batch, Command, HardwareAddress, HostChange, LogTime, MemberId, Proposal, ReplacedHost,
-        ReservationKey, Session, Version,
+        Batch, Command, ConfigChange, HardwareAddress, Host, HostChange, LogTime, MemberId,
+        Proposal, ReplacedHost, ReservationKey, Session, Version,
     };
 
     /// An entry that gives the host `modem` this note at this log time, in seconds.
@@ -214,7 +214,9 @@ mod tests {
         let proposal = Proposal { member: MemberId(1), session: Session(0), sequence: 1, commands };
         let log_time = LogTime::of(Timestamp::from_seconds(at));
         let batch = Batch { log_time, proposals: vec![proposal] };
-        let content = EntryContent::Batch(encoding::encode_batch(Version::FIRST, &batch).into());
+        let content = EntryContent::Batch(
+            encoding::encode_batch(Version::FIRST, &batch).expect("encodes").into(),
+        );
         CommittedEntry { index, position: vec![1], content }
     }
 

@@ -3,8 +3,8 @@
 //! The database has no write-ahead log, because the Raft log still has all that a crash loses. All
 //! column families are flushed together.
 
-use crate::format::encoding;
 use crate::format::schema::ledger as schema;
+use crate::format::{encoding, layout};
 use crate::table::Replaces;
 use crate::{IndexKey, StorageError};
 use replication_ledger::{
@@ -188,6 +188,8 @@ pub(crate) fn write_meta(
     let meta = column_family(db, schema::META)?;
     batch.put_cf(meta, schema::HEADER, encoding::encode(header));
     if let Some(globals) = globals {
+        let (version, _) = encoding::split_version(globals, "the globals")?;
+        batch.put_cf(meta, schema::FORMAT, layout::mark_of(version));
         batch.put_cf(meta, schema::GLOBALS, globals);
     }
     if let Some(settings) = settings {
@@ -209,7 +211,7 @@ pub(crate) fn read_meta(db: &DB) -> Result<Option<(ImageHeader, Globals)>, Stora
         None => Globals::default(),
     };
     if let Some(settings) = value(schema::SETTINGS)? {
-        globals.settings = encoding::decode(&settings, "network configuration")?;
+        globals.settings = encoding::decode_settings(&settings)?;
     }
     // Both change with every entry, so the header has them. The other globals are written only when
     // they change.
@@ -269,23 +271,12 @@ pub(crate) fn open_database(path: &Path) -> Result<DB, StorageError> {
         .map_err(|e| StorageError::read(DATABASE, "the format version", e))?;
     match format {
         None => {
-            db.put_cf_opt(
-                meta,
-                schema::FORMAT,
-                schema::FORMAT_VERSION.to_be_bytes(),
-                &without_wal(),
-            )
-            .map_err(|source| StorageError::write(DATABASE, "format version", source))?;
+            db.put_cf_opt(meta, schema::FORMAT, layout::mark_of(Version::FIRST), &without_wal())
+                .map_err(|source| StorageError::write(DATABASE, "format version", source))?;
             flush_database(&db)?;
         }
-        Some(found) if found == schema::FORMAT_VERSION.to_be_bytes() => {}
         Some(found) => {
-            return Err(StorageError::ForeignFormat {
-                database: DATABASE,
-                path: path.to_owned(),
-                found,
-                expected: schema::FORMAT_VERSION,
-            });
+            layout::version_of(found, DATABASE, path)?;
         }
     }
     Ok(db)

@@ -157,7 +157,9 @@ mod tests {
         let commands = (0..).zip(changes).map(configure).collect();
         let proposal = Proposal { member: MemberId(1), session: Session(0), sequence: 1, commands };
         let batch = Batch { log_time, proposals: vec![proposal] };
-        let content = EntryContent::Batch(encoding::encode_batch(Version::FIRST, &batch).into());
+        let content = EntryContent::Batch(
+            encoding::encode_batch(Version::FIRST, &batch).expect("encodes").into(),
+        );
         CommittedEntry { index: revision + 1, position: vec![1], content }
     }
 

@@ -38,6 +38,16 @@ const REVISIONS: u8 = 10;
 const HOST_REVISIONS: u8 = 11;
 /// Only in backups.
 const HISTORY: u8 = 12;
+/// The kinds of frames with records, each with the version that introduced it.
+pub(crate) const GROUPS: [(u8, Version); 7] = [
+    (BINDINGS, Version(6)),
+    (IDENTIFIERS, Version(6)),
+    (NAMES, Version(6)),
+    (HOSTS, Version(6)),
+    (REVISIONS, Version(6)),
+    (HOST_REVISIONS, Version(6)),
+    (HISTORY, Version(6)),
+];
 /// Records of the history that are written at once.
 const HOLDINGS_LEN: usize = 10_000;
 /// File in the directory of the database with all bindings of a snapshot, until the database has
@@ -120,7 +130,7 @@ impl LedgerStore {
         let history = has_history.then(|| self.history()).transpose()?;
         let history = history.into_iter().flat_map(|history| history.records());
         let history = history.map(|record| record.map(|(key, value)| joined(&key, &value)));
-        let groups: [Group<'_>; 7] = [
+        let groups: [Group<'_>; GROUPS.len()] = [
             (BINDINGS, Box::new(bindings)),
             (IDENTIFIERS, Box::new(identifiers)),
             (NAMES, Box::new(names)),
@@ -288,7 +298,7 @@ impl<R: Read> SnapshotReader<R> {
         let (GLOBALS, globals) = read_frame(&mut file)? else { return Err(DAMAGED) };
         let (SETTINGS, settings) = read_frame(&mut file)? else { return Err(DAMAGED) };
         let Globals { version, .. } = encoding::decode_globals(&globals)?;
-        encoding::decode::<Settings>(&settings, "network configuration of a snapshot")?;
+        encoding::decode_settings(&settings)?;
         let header = encoding::decode(&header, "the header of a snapshot")?;
         Ok(SnapshotReader {
             file,
@@ -325,9 +335,10 @@ impl<R: Read> SnapshotReader<R> {
             if self.ended {
                 return Ok(None);
             }
+            let version = self.version;
+            let is_group = |kind| GROUPS.iter().any(|group| group.0 == kind && group.1 <= version);
             match read_frame(&mut self.file)? {
-                (kind @ (BINDINGS | IDENTIFIERS | NAMES | HOSTS), group)
-                | (kind @ (REVISIONS | HOST_REVISIONS | HISTORY), group) => {
+                (kind, group) if is_group(kind) => {
                     (self.kind, self.group, self.next) = (kind, group, 0);
                 }
                 (END, count) if count == self.count.to_be_bytes() => self.ended = true,

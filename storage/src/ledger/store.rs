@@ -350,7 +350,7 @@ impl LedgerStore {
         write_hosts(beginning.version, db, &mut batch, &beginning.hosts)?;
         write_revisions(db, &mut batch, kept_since, &beginning.revisions)?;
         let (now, changes) = (header.log_time.at, beginning.host_revisions.values());
-        write_host_revisions(db, &mut batch, now, changes)?;
+        write_host_revisions(beginning.version, db, &mut batch, now, changes)?;
         let (globals, settings) = (beginning.globals.as_deref(), beginning.settings.as_deref());
         write_meta(db, &mut batch, &header, globals, settings)?;
         // Only this line locks the state. Entries are applied while records are encoded.

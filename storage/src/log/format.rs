@@ -1,8 +1,10 @@
-//! Format version of the log. A program opens only logs of its own format.
+//! The mark of the log's layout. A program opens only logs of the versions that it reads.
 
 use crate::StorageError;
+use crate::format::layout;
 use crate::format::schema::log as schema;
 use crate::log::store::column_family;
+use replication_ledger::Version;
 use rocksdb::{DB, Options};
 use std::path::Path;
 use std::sync::Arc;
@@ -27,33 +29,26 @@ pub(crate) fn refuse_foreign(directory: &Path) -> Result<(), StorageError> {
         path: directory.to_owned(),
         source: Arc::new(source),
     })?;
-    is_marked(&db, directory).map(|_| ())
+    marked_version(&db, directory).map(drop)
 }
 
-/// Writes the format version into a new log, and refuses a log of another format.
+/// Marks a new log, and refuses a log of another format. Returns the version of the mark.
 ///
 /// # Errors
 /// [`StorageError::ForeignFormat`], or another error if the disk fails.
-pub(crate) fn mark(db: &DB, directory: &Path) -> Result<(), StorageError> {
-    if is_marked(db, directory)? {
-        return Ok(());
+pub(crate) fn mark(db: &DB, directory: &Path) -> Result<Version, StorageError> {
+    if let Some(version) = marked_version(db, directory)? {
+        return Ok(version);
     }
     let marks = column_family(db, schema::MARKS);
-    db.put_cf(marks, schema::FORMAT, schema::FORMAT_VERSION.to_be_bytes())
-        .map_err(|source| StorageError::write("log", "format", source))
+    db.put_cf(marks, schema::FORMAT, layout::mark_of(Version::FIRST))
+        .map_err(|source| StorageError::write("log", "format", source))?;
+    Ok(Version::FIRST)
 }
 
-/// Returns true if the log has this program's format version, and false if it has none.
-fn is_marked(db: &DB, directory: &Path) -> Result<bool, StorageError> {
+/// Returns the version for which the log is marked, or `None` if it is new.
+fn marked_version(db: &DB, directory: &Path) -> Result<Option<Version>, StorageError> {
     let found = db.get_cf(column_family(db, schema::MARKS), schema::FORMAT);
-    match found.map_err(|source| StorageError::read("log", "format", source))? {
-        None => Ok(false),
-        Some(found) if found == schema::FORMAT_VERSION.to_be_bytes() => Ok(true),
-        Some(found) => Err(StorageError::ForeignFormat {
-            database: "log",
-            path: directory.to_owned(),
-            found,
-            expected: schema::FORMAT_VERSION,
-        }),
-    }
+    let found = found.map_err(|source| StorageError::read("log", "format", source))?;
+    found.map(|found| layout::version_of(found, "log", directory)).transpose()
 }

@@ -14,18 +14,20 @@
 //! lost, but no callback has reported them as durable.
 
 use crate::StorageError;
+use crate::format::layout;
 use crate::format::schema::log as schema;
 use crate::log::flusher::{QueuedOperation, Shared, flush_until_stopped, sync};
 use crate::log::format;
 use crate::log::state::{DurableIndex, State, complete, read_entries};
 use bytes::Bytes;
 use parking_lot::{Condvar, Mutex, RwLock};
+use replication_ledger::Version;
 use rocksdb::{ColumnFamily, DB, WriteBatch, WriteOptions};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -113,6 +115,10 @@ pub trait LogStore: Send + Sync + 'static {
     /// Returns the mark that was last stored under a key.
     fn mark(&self, key: &str) -> Result<Option<Bytes>, StorageError>;
 
+    /// Notes the version in force, with the next operation. Programs that do not read it then
+    /// refuse the log. It never waits for the disk.
+    fn follow_version(&self, _version: Version) {}
+
     /// Adds records to the journal and deletes those that they replace. Both are visible when this
     /// returns. The first number must follow [`JournalBounds::last_used`], and each other one the
     /// number before it.
@@ -169,6 +175,8 @@ pub struct RocksLogStore {
     /// Marks for which nobody waits, by their keys in the database. The next write takes them
     /// along, because there is such a mark for every commit.
     unwritten_marks: Mutex<BTreeMap<Vec<u8>, Bytes>>,
+    /// The version for which the database is marked.
+    marked_version: AtomicU8,
 }
 
 impl RocksLogStore {
@@ -187,7 +195,7 @@ impl RocksLogStore {
             schema::column_families(),
         )
         .map_err(|source| open_error(Arc::new(source)))?;
-        format::mark(&db, directory)?;
+        let marked_version = AtomicU8::new(format::mark(&db, directory)?.0);
         let state = State::load(&db)?;
         let shared = Arc::new(Shared {
             db,
@@ -217,6 +225,7 @@ impl RocksLogStore {
             shared,
             flusher: Mutex::new(Some(flusher)),
             unwritten_marks: Mutex::default(),
+            marked_version,
         })
     }
 
@@ -403,6 +412,13 @@ impl LogStore for RocksLogStore {
             self.enqueue(state.bounds.last, on_durable);
         }
         Ok(())
+    }
+
+    fn follow_version(&self, version: Version) {
+        if self.marked_version.fetch_max(version.0, Ordering::AcqRel) < version.0 {
+            let mark = Bytes::copy_from_slice(&layout::mark_of(version));
+            self.unwritten_marks.lock().insert(schema::FORMAT.to_vec(), mark);
+        }
     }
 
     fn mark(&self, key: &str) -> Result<Option<Bytes>, StorageError> {

@@ -97,6 +97,10 @@ impl LogStore for FaultyLogStore {
         self.inner.vote()
     }
 
+    fn follow_version(&self, version: replication_ledger::Version) {
+        self.inner.follow_version(version);
+    }
+
     fn put_mark(
         &self,
         key: &str,

@@ -7,8 +7,8 @@ use crate::cluster::partner_down::{
 };
 use crate::view::LedgerTable;
 use crate::{
-    ApplyVersion, Assertion, Binding, BindingState, ContactLoss, Event, Globals, MemberId, Outcome,
-    Ownership, PartnerDown, Refusal, Role, Version, VpnRange, waits_for_unseen,
+    Assertion, Binding, BindingState, ContactLoss, Event, Globals, MemberId, Outcome, Ownership,
+    PartnerDown, Refusal, Role, Version, VpnRange, waits_for_unseen,
 };
 
 /// Checks whether the client of this binding, or its last client, may still get the address.
@@ -25,15 +25,10 @@ pub(super) fn may_renew(globals: &Globals, binding: &Binding) -> Result<(), Refu
 
 impl<T: LedgerTable> Applying<'_, T> {
     /// Two leaders may propose different versions one after the other. The higher one counts.
-    pub(super) fn raise_version(
-        &mut self,
-        version: Version,
-        apply_version: ApplyVersion,
-    ) -> Outcome {
+    pub(super) fn raise_version(&mut self, version: Version) -> Outcome {
         let globals = self.table.globals_mut();
-        let rises = globals.version < version || globals.apply_version < apply_version;
+        let rises = globals.version < version;
         globals.version = globals.version.max(version);
-        globals.apply_version = globals.apply_version.max(apply_version);
         Outcome::Done { count: u64::from(rises) }
     }
 

@@ -2,8 +2,8 @@
 //! and stored as a whole.
 
 use crate::{
-    ApplyVersion, Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets,
-    OwnershipMap, Session, Settings, Timestamp, Version, VpnNumber, WallClock,
+    Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets, OwnershipMap,
+    Session, Settings, Timestamp, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -11,7 +11,7 @@ use std::fmt;
 use std::net::Ipv4Addr;
 
 /// The role of a member.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// The member serves DHCP and holds all state.
     Server,
@@ -49,7 +49,7 @@ pub struct ContactLoss {
 }
 
 /// The committed record of one member.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberRecord {
     /// The name of the member.
     pub name: String,
@@ -80,7 +80,7 @@ impl MemberRecord {
 }
 
 /// The ledger without its bindings and DNS names.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Globals {
     /// The index of the newest applied entry.
     pub applied_index: u64,
@@ -104,10 +104,8 @@ pub struct Globals {
     pub assertion: Option<Assertion>,
     /// The members that are being drained. They get neither client buckets nor free space.
     pub draining: BTreeSet<MemberId>,
-    /// The version in which members write to disk and to each other. It only rises.
+    /// The version in which members write data and apply entries. It only rises.
     pub version: Version,
-    /// The version in which members apply entries. It only rises.
-    pub apply_version: ApplyVersion,
     /// The checksum of the state after the newest applied entry.
     pub checksum: Checksum,
     /// The newest checksum that members compare.

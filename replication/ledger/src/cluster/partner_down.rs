@@ -56,7 +56,7 @@ pub struct LossyRecovery {
 }
 
 /// The partner-down assertion with which this epoch began.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Assertion {
     /// The moment of the assertion, by the log's time; that of an earlier one while its wait lasts.
     pub at: Timestamp,

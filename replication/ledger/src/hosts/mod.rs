@@ -24,7 +24,6 @@ use crate::{
     Boot, ClientKey, HardwareAddress, Octets, OptionValue, Prefix, ReservationKey, Subnet,
     VpnAddress, VpnNumber, VpnRange,
 };
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::ops::Bound::{Excluded, Unbounded};
@@ -32,7 +31,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 /// A client that the operator knows.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
     /// The name of the host, which no other host has.
     pub name: Box<str>,
@@ -98,7 +97,7 @@ impl Host {
 }
 
 /// The version of a host that a change replaces.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplacedHost {
     /// Any version, or none.
     Any,
@@ -109,7 +108,7 @@ pub enum ReplacedHost {
 }
 
 /// A change of one host.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostChange {
     /// The name of the host.
     pub name: Box<str>,

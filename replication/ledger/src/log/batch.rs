@@ -1,10 +1,9 @@
 //! The content of one log entry.
 
 use crate::{Command, LogTime, MemberId, Session};
-use serde::{Deserialize, Serialize};
 
 /// Commands that one member sends to the leader together. It also receives their outcomes together.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
     /// The member that proposes these commands.
     pub member: MemberId,
@@ -17,7 +16,7 @@ pub struct Proposal {
 }
 
 /// One log entry: its log time and the proposals that the leader put into it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Batch {
     /// The time at which the leader proposed the entry [AV-Q6].
     pub log_time: LogTime,

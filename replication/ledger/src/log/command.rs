@@ -1,10 +1,9 @@
 //! The commands that may enter the log, and their outcomes.
 
 use crate::{
-    ApplyVersion, BucketMap, ClientKey, ConfigChange, DnsResult, EventId, Fingerprint,
-    HardwareAddress, HostChange, LimitedClasses, MemberId, Merge, Merged, Octets, PartnerDown,
-    RequestedNames, ReservationKey, Role, Session, Settings, Timestamp, Version, VpnAddress,
-    VpnRange,
+    BucketMap, ClientKey, ConfigChange, DnsResult, EventId, Fingerprint, HardwareAddress,
+    HostChange, LimitedClasses, MemberId, Merge, Merged, Octets, PartnerDown, RequestedNames,
+    ReservationKey, Role, Session, Settings, Timestamp, Version, VpnAddress, VpnRange,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -48,7 +47,7 @@ pub struct ImportedLease {
 }
 
 /// A command of the log. Only commands change a ledger.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Promises an address to a client.
     Bind(Box<Bind>),
@@ -164,13 +163,11 @@ pub enum Command {
         /// True to begin the drain, false to end it.
         draining: bool,
     },
-    /// Puts versions in force that every member supports. A version that is not higher than the
+    /// Puts a version in force that every member supports. A version that is not higher than the
     /// present one is ignored.
     RaiseVersion {
-        /// The version in which members write to disk and to each other.
+        /// The version.
         version: Version,
-        /// The version in which members apply entries.
-        apply_version: ApplyVersion,
     },
     /// Records the result of a DNS update. It is ignored if the names of the address have changed
     /// since the update began.

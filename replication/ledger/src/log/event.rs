@@ -61,7 +61,7 @@ impl Event {
 }
 
 /// The kinds of events, by which listeners choose.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs)] // `Event` says what each is.
 pub enum EventKind {
     LeaseBegan,
@@ -155,7 +155,7 @@ impl EventId {
 }
 
 /// A URL to which the leader sends events.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Hook {
     /// The URL. No two hooks have the same one.
     pub url: String,

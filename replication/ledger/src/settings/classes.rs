@@ -14,11 +14,10 @@
 //! an expression is only in the source of the settings.
 
 use crate::{Boot, ClassNumber, LeaseTimes, Octets, OptionValue};
-use serde::{Deserialize, Serialize};
 
 /// A value that a condition tests: a field or an option of the message, or the client's subnet.
 /// Values are octets as in the message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Field {
     /// The first hlen octets of chaddr.
     HardwareAddress,
@@ -62,7 +61,7 @@ pub enum Field {
 
 /// A part of a field's value: the octets from `start` to before `end`, or to the end of a shorter
 /// value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Part {
     /// The field.
     pub field: Field,
@@ -86,7 +85,7 @@ impl Part {
 }
 
 /// A test of a value. It fails if the message has no such value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Test {
     /// The value exists.
     Exists,
@@ -131,7 +130,7 @@ fn is_within(spans: &[(u32, u32)], number: u32) -> bool {
 }
 
 /// One question of a condition.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Question {
     /// Does this part of a value pass the test?
     Value(Part, Test),
@@ -143,7 +142,7 @@ pub enum Question {
 }
 
 /// A question, and the next step for each answer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// The question.
     pub question: Question,
@@ -159,8 +158,7 @@ pub const HOLDS: u16 = u16::MAX;
 pub const FAILS: u16 = u16::MAX - 1;
 
 /// An expression as a list of questions.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Vec<Step>")]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Condition {
     /// The steps. The first one begins, and each leads only to later ones.
     pub steps: Vec<Step>,
@@ -199,7 +197,7 @@ impl Condition {
 }
 
 /// Lease times that a class or a pool sets. The others come from the subnet, and so do T1 and T2.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LeaseTimeOverrides {
     /// The lease time for a client that requests none, in seconds.
     pub default_seconds: Option<u32>,
@@ -238,7 +236,7 @@ impl LeaseTimeOverrides {
 }
 
 /// A class of clients: `[[class]]` in `network.toml`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Class {
     /// The name of the class.
     pub name: String,

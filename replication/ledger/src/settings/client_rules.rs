@@ -1,11 +1,10 @@
 //! Settings for clients, where the RFCs leave the choice to the operator.
 
 use crate::{NameRules, Octets, OptionValue, Prefix, VpnNumber};
-use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 
 /// The clients that are served without option 53 (RFC 1534 section 2).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BootpService {
     /// None: a BOOTREQUEST is silently discarded.
     #[default]
@@ -18,7 +17,7 @@ pub enum BootpService {
 
 /// The addresses that a DHCPNAK rejects although this cluster did not give them out (RFC 2131
 /// section 4.3.2).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Authoritative {
     /// None: other servers may give out addresses on the link that are not configured here.
     Nothing,
@@ -31,7 +30,7 @@ pub enum Authoritative {
 
 /// The most messages a second of one sender, on average; 0 is no limit. If a value is None, the
 /// configuration of the member has it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct MessageRates {
     /// One client.
     pub client: Option<u32>,
@@ -42,7 +41,7 @@ pub struct MessageRates {
 }
 
 /// Rules for the clients of one subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientRules {
     /// A DHCPDISCOVER with option 80 is answered with a DHCPACK (RFC 4039).
     pub rapid_commit: bool,
@@ -108,7 +107,7 @@ impl Default for ClientRules {
 
 /// The boot server and boot file of a client, as fields of RFC 2131 section 2. Empty text and
 /// 0.0.0.0 mean that nothing is set.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Boot {
     /// siaddr, the next server.
     pub next_server: Ipv4Addr,
@@ -125,7 +124,7 @@ impl Default for Boot {
 }
 
 /// Settings for the clients of one vendor class.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VendorClass {
     /// Option 60 of its clients, compared exactly (RFC 2131 section 4.3.1).
     pub identifier: Octets,
@@ -134,7 +133,7 @@ pub struct VendorClass {
 }
 
 /// Rules that apply to a message before its subnet is known.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PacketRules {
     /// Messages below 300 octets are answered too. RFC 1542 section 2.1 recommends that servers
     /// discard them.

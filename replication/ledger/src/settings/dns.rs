@@ -1,13 +1,12 @@
 //! Settings for DNS updates: the zones, their servers and keys, and rules for the names of clients.
 
 use crate::{Octets, Prefix, VpnAddress, VpnNumber};
-use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::SocketAddr;
 
 /// The algorithm that signs the updates of a zone (RFC 8945 section 6). HMAC-MD5 and HMAC-SHA224
 /// are for DNS servers whose keys cannot be changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DnsKeyAlgorithm {
     /// hmac-sha1.
     HmacSha1,
@@ -48,7 +47,7 @@ impl DnsKeyAlgorithm {
 }
 
 /// A secret shared with a DNS server (TSIG, RFC 8945).
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct DnsKey {
     /// The name of the key, as the DNS server has it too; canonical wire format.
     pub name: Octets,
@@ -66,7 +65,7 @@ impl fmt::Debug for DnsKey {
 }
 
 /// A zone that accepts dynamic updates.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DnsZone {
     /// The VPN of the zone. Addresses of other VPNs never get records in it.
     pub vpn: VpnNumber,
@@ -80,7 +79,7 @@ pub struct DnsZone {
 }
 
 /// Settings for dynamic updates of DNS.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DnsSettings {
     /// Zones for names of clients, sorted by VPN and by the octets of their names.
     pub forward: Vec<DnsZone>,
@@ -127,7 +126,7 @@ impl DnsSettings {
 }
 
 /// Rules for the DNS names of clients.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NameRules {
     /// Names of these clients are sent to DNS.
     pub updates: bool,

@@ -1,12 +1,11 @@
 //! Settings for leasequery. Their file format belongs to `ops`.
 
 use crate::{Octets, Prefix};
-use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::Ipv4Addr;
 
 /// All settings for leasequery. The defaults are those of the RFCs and drafts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeasequerySettings {
     /// The addresses of permitted requestors. Those of `requestors` are permitted too.
     pub permitted: Vec<Prefix>,
@@ -49,7 +48,7 @@ pub struct LeasequerySettings {
 }
 
 /// Settings for active leasequery (RFC 7724).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActiveLeasequerySettings {
     /// Active leasequery is served. RFC 7724 §8.1 forbids this as the default.
     pub enabled: bool,
@@ -66,7 +65,7 @@ pub struct ActiveLeasequerySettings {
 }
 
 /// Settings for single requestors.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestorSettings {
     /// The addresses of the requestors: giaddr over UDP, the source address over TCP.
     pub prefix: Prefix,
@@ -84,7 +83,7 @@ pub struct RequestorSettings {
 }
 
 /// The family of leasequery documents that a requestor uses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeasequeryDialect {
     /// RFC 4388, 6148, 6926, 7724.
     Rfc,
@@ -93,7 +92,7 @@ pub enum LeasequeryDialect {
 }
 
 /// A kind of leasequery.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum LeasequeryKind {
     /// Query by IP address.
     Ip,
@@ -112,7 +111,7 @@ pub enum LeasequeryKind {
 }
 
 /// A secret that this cluster shares with requestors (RFC 3118).
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct LeasequerySecret {
     /// Secret ID of delayed authentication (RFC 3118 §5.2); unique.
     pub id: u32,
@@ -131,7 +130,7 @@ impl fmt::Debug for LeasequerySecret {
 }
 
 /// The authentication protocols of RFC 3118.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AuthenticationProtocol {
     /// Protocol 0 (RFC 3118 §4).
     ConfigurationToken,
@@ -141,7 +140,7 @@ pub enum AuthenticationProtocol {
 
 /// The numbers that both drafts left open (draft-dtv §11, draft-ietf-dhc-leasequery-01 §6.1). No
 /// default is a number that IANA assigned to something else.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DraftNumbers {
     /// Message type DHCPLEASEDATA.
     pub lease_data: u8,

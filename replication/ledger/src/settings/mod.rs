@@ -100,7 +100,7 @@ impl fmt::Display for Prefix {
 }
 
 /// An option to send, with its encoded value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OptionValue {
     /// Option code, 1 to 254.
     pub code: u8,
@@ -111,7 +111,7 @@ pub struct OptionValue {
 }
 
 /// The replies that carry a configured option.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Sending {
     /// Replies to clients that request it, and others as far as the level of the setting says so.
     #[default]
@@ -130,7 +130,7 @@ impl OptionValue {
 }
 
 /// Lease times in force for a subnet.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LeaseTimes {
     /// The lease time for a client that requests none, in seconds.
     pub default_seconds: u32,
@@ -145,7 +145,7 @@ pub struct LeaseTimes {
 }
 
 /// The time from the start of a lease to T1 or T2.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LeasePart {
     /// Thousandths of the lease time.
     Permille(u16),
@@ -173,7 +173,7 @@ impl Default for LeaseTimes {
 }
 
 /// One subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subnet {
     /// The prefix of the subnet.
     pub prefix: Prefix,
@@ -203,7 +203,7 @@ pub struct Subnet {
 }
 
 /// The network configuration, which is the same on all members.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
     /// The number of changes so far.
     pub revision: u64,
@@ -246,7 +246,7 @@ pub struct Settings {
 /// A member that asserts partner-down by itself. It is only one of a pair: if both members of a cut
 /// pair did so, two clusters would remain.
 // [AV-E2] The other member never does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AutoPartnerDown {
     /// The member.
     pub member: MemberId,

@@ -1,10 +1,9 @@
 //! Settings for single pools of a subnet.
 
 use crate::{AddressRange, LeaseTimeOverrides, OptionValue};
-use serde::{Deserialize, Serialize};
 
 /// How a free address is chosen for a client that has none in this pool.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Allocation {
     /// The next free address after the last one given out, and from the beginning again at the end.
     #[default]
@@ -19,7 +18,7 @@ pub enum Allocation {
 }
 
 /// A pool with settings of its own: `[[subnet.pool]]` in `network.toml`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PoolRules {
     /// The addresses of the pool, including excluded ones.
     pub range: AddressRange,

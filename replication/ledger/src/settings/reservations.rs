@@ -65,7 +65,7 @@ impl fmt::Display for ReservationKey {
 }
 
 /// An address that is reserved for one client.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reservation {
     /// The key of the client.
     pub key: ReservationKey,

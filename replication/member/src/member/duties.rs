@@ -6,7 +6,7 @@ use crate::balance::plan_disowns;
 use crate::drain::plan_cancelled;
 use crate::event::{Action, LogEvent};
 use crate::facts::Facts;
-use crate::leading::{best_heir, plan_versions};
+use crate::leading::{best_heir, plan_version};
 use crate::limits;
 use crate::mode::Mode;
 use crate::phase::Phase;
@@ -64,7 +64,7 @@ impl Member {
             self.housekeeping_at = now.plus_millis(limits::HOUSEKEEPING_INTERVAL_MILLIS);
             if leads && let Some(leading) = &self.leading {
                 commands.extend(leading.plan(self.me, facts, &self.peers, ledger));
-                commands.extend(plan_versions(self.newest, facts, &self.peers, self.me, globals));
+                commands.extend(plan_version(self.newest, facts, &self.peers, self.me, globals));
                 commands.extend(plan_cancelled(globals));
             }
             // `apply` reads no clock. Without new entries the log time would stand still, and no

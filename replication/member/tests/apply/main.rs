@@ -2,10 +2,10 @@
 //! cluster.
 
 use replication_ledger::{
-    ApplyVersion, Batch, Bind, Binding, BindingState, ClientKey, Command, HardwareAddress,
-    LedgerView, LogTime, MemberId, Octets, Outcome, Ownership, Prefix, Proposal, ReferenceTable,
-    Refusal, RequestedNames, Reservation, ReservationKey, Role, Session, Settings, Subnet,
-    Timestamp, Version, Vpn, VpnAddress, VpnNumber, VpnRange, apply, invariants,
+    Batch, Bind, Binding, BindingState, ClientKey, Command, HardwareAddress, LedgerView, LogTime,
+    MemberId, Octets, Outcome, Ownership, Prefix, Proposal, ReferenceTable, Refusal,
+    RequestedNames, Reservation, ReservationKey, Role, Session, Settings, Subnet, Timestamp,
+    Version, Vpn, VpnAddress, VpnNumber, VpnRange, apply, invariants,
 };
 use replication_member::{
     DrainLeft, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees, plan_grants,
@@ -573,8 +573,7 @@ fn a_large_move_is_done_in_portions() {
 #[test]
 fn the_version_only_rises() {
     let mut cluster = Cluster::new();
-    let apply_version = ApplyVersion::FIRST;
-    let raise = |version| Command::RaiseVersion { version, apply_version };
+    let raise = |version| Command::RaiseVersion { version };
     let first = Version::FIRST;
     let (next, later) = (Version(first.0 + 1), Version(first.0 + 2));
     for (to, count, version) in

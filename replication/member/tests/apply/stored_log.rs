@@ -63,7 +63,7 @@ fn play(cluster: &mut Cluster) {
 
 /// If this test fails, this program applies some command differently from the release before.
 /// Members of both releases would then have different states. Keep the old behaviour for entries
-/// before `ApplyVersion` rises, and add a test like this one for the new behaviour.
+/// before the version rises, and add a test like this one for the new behaviour.
 #[test]
 fn a_stored_log_makes_the_state_that_it_always_made() {
     let mut cluster = Cluster::new();

@@ -165,7 +165,7 @@ mod tests {
             let commands = vec![Command::ContactLost { member }];
             let proposal = Proposal { member, session: Session(1), sequence: index, commands };
             let batch = Batch { log_time: LogTime::default(), proposals: vec![proposal] };
-            let bytes = encoding::encode_batch(Version::FIRST, &batch).into();
+            let bytes = encoding::encode_batch(Version::FIRST, &batch).expect("encodes").into();
             let entry = TailEntry::from_payload(&Payload::Normal(EncodedBatch(bytes)));
             tail.entries.lock().insert(index, entry);
             assert_eq!(tail.losses(), (1..=index).map(MemberId).collect());

@@ -12,7 +12,7 @@ use replication_ledger::{
 use std::io;
 use std::ops::Deref;
 use std::sync::Arc;
-use storage::encoding::CommittedBatch;
+use storage::encoding::{CommittedBatch, Plain};
 use storage::{CommittedEntry, EntryContent, ProposalOutcome, StorageError, encoding};
 
 /// Bytes of one chunk of a snapshot.
@@ -37,8 +37,8 @@ struct State {
 }
 
 type Encoded = (AppliedState, Vec<Identifier>, Vec<NameEntry>, Vec<ConfigRevision>);
-/// Position, membership, globals and bindings.
-type AppliedState = (Option<Vec<u8>>, Option<Vec<u8>>, Globals, Vec<Binding>);
+/// Position, membership and bindings.
+type AppliedState = (Option<Vec<u8>>, Option<Vec<u8>>, Vec<Binding>);
 /// A remote-id (true) or a relay-id (false).
 type Identifier = (bool, Octets);
 
@@ -75,15 +75,16 @@ impl State {
         let names = self.table.names().from(VpnAddress::FIRST);
         let names = names.map(|entry| NameEntry::clone(entry)).collect();
         let revisions = self.table.revisions().cloned().collect();
-        let state = (position, membership, globals, bindings);
+        let state = (position, membership, bindings);
         let encoded: Encoded = (state, remembered.collect(), names, revisions);
-        encoding::encode(&encoded).into()
+        let encoded = encoding::encode_record(globals.version, &(globals, Plain(encoded)));
+        encoded.expect("a ledger holds only what its version has").into()
     }
 
     fn decode(bytes: &[u8]) -> Result<State, StorageError> {
-        let (state, remembered, names, revisions): Encoded =
-            encoding::decode(bytes, "ledger snapshot")?;
-        let (position, membership, globals, bindings) = state;
+        let (globals, Plain((state, remembered, names, revisions))): (Globals, Plain<Encoded>) =
+            encoding::decode_record(bytes, "ledger snapshot")?;
+        let (position, membership, bindings) = state;
         let mut table = ReferenceTable::default();
         for binding in bindings {
             table.put(binding);

@@ -28,7 +28,7 @@ use crate::published::{Publication, Published};
 use crate::recovery::new_epoch;
 use openraft::{AsyncRuntime, Raft};
 use parking_lot::{Mutex, RwLock};
-use replication_ledger::{ApplyVersion, LedgerView, MemberId, Role, merged_sequence};
+use replication_ledger::{LedgerView, MemberId, Role, merged_sequence};
 use replication_member::{
     Blocks, DiskFacts, Facts, Journal, JournalGate, Member, PromiseTime, RaftFacts, Start,
 };
@@ -103,10 +103,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         // A partner-down that was asserted before the restart changes the log and the ledger. So
         // this step comes before anything else reads them.
         new_epoch::work_off(&log, &*ledger, &identity, &own).await?;
-        let apply_version = ledger.view().globals().apply_version;
-        if apply_version > ApplyVersion::NEWEST {
-            return Err(ReplicationError::ProgramTooOld(apply_version.0));
-        }
+        identity.start_in(ledger.view().globals().version);
         let found = StoredMarks::read(&*log)?;
         identity.set_session(found.session);
         let member = Member::start(Start {
@@ -122,7 +119,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             log_end: log.bounds().last.unwrap_or(0),
             assertion: found.assertion,
             replaced: found.replaced,
-            newest: (*encoding::readable().end(), ApplyVersion::NEWEST),
+            newest: *encoding::readable().end(),
         });
         let lifecycle: Arc<Lifecycle> = Arc::default();
         let ends = has_threads.then(|| lifecycle.thread_begins());

@@ -159,6 +159,12 @@ impl Identity {
         self.session.store(session.0, Ordering::Release);
     }
 
+    /// Takes the version that is in force at the start.
+    pub(crate) fn start_in(&self, version: Version) {
+        self.version.set(version);
+        self.log.follow_version(version);
+    }
+
     /// Takes the version in force from the ledger, and the state of the other disks from the ledger
     /// and the leader's progress.
     pub(crate) fn update(
@@ -169,6 +175,7 @@ impl Identity {
         now: BootTime,
     ) {
         if self.version.set(globals.version) {
+            self.log.follow_version(globals.version);
             tracing::info!(event = "version_raised", version = %globals.version);
         }
         let others = globals.members.iter().map(|(id, member)| {

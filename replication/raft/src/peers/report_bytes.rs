@@ -4,8 +4,11 @@ use crate::consensus::codec::{self, Reader};
 use crate::error::Malformed;
 use crate::limits;
 use bytes::Bytes;
-use replication_ledger::{ApplyVersion, Checksum, MemberId, Session, Timestamp, Version};
+use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version};
 use replication_member::{Mode, Report};
+
+/// Format 6 numbers the rules of `apply` apart from the version. They have only this number.
+const APPLY_VERSION: u8 = 1;
 
 pub(crate) fn encode_report(report: &Report) -> Bytes {
     let mode = Mode::ALL.iter().position(|mode| *mode == report.mode);
@@ -14,7 +17,7 @@ pub(crate) fn encode_report(report: &Report) -> Bytes {
     codec::encode(|writer| {
         writer.u64(report.member.0).u64(report.session.0).u8(mode);
         writer.u64(report.last_index).u64(report.applied_index).u64(report.settled_index);
-        writer.u8(report.newest.0).u8(report.newest_apply.0);
+        writer.u8(report.newest.0).u8(APPLY_VERSION);
         writer.u64(report.checksum.index).u64(report.checksum.value).u64(report.wall.0);
         writer.option(report.quorum_age_millis, |writer, age| {
             writer.u32(age);
@@ -43,8 +46,10 @@ pub(crate) fn decode_report(body: Bytes) -> Result<Report, Malformed> {
         last_index: reader.u64()?,
         applied_index: reader.u64()?,
         settled_index: reader.u64()?,
-        newest: Version(reader.u8()?),
-        newest_apply: ApplyVersion(reader.u8()?),
+        newest: match reader.array()? {
+            [newest, APPLY_VERSION] => Version(newest),
+            _ => return Err(reader.malformed()),
+        },
         checksum: Checksum { index: reader.u64()?, value: reader.u64()? },
         wall: Timestamp(reader.u64()?),
         quorum_age_millis: reader.option(Reader::u32)?,
@@ -76,7 +81,6 @@ mod tests {
                 applied_index: 4,
                 settled_index: 5,
                 newest: Version(7),
-                newest_apply: ApplyVersion(7),
                 checksum: Checksum { index: 8, value: 9 },
                 wall: Timestamp(10),
                 quorum_age_millis: Some(11),

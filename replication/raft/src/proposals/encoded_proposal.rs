@@ -5,7 +5,7 @@ use crate::consensus::codec::{self, Reader};
 use crate::error::{Malformed, ProposalFault};
 use bytes::Bytes;
 use replication_ledger::{Command, MemberId, Proposal, Role, Version};
-use storage::encoding;
+use storage::encoding::{self, TooNew};
 
 /// An encoded proposal, with the facts that the leader needs of it.
 #[derive(Clone, Debug)]
@@ -30,9 +30,12 @@ impl AsRef<[u8]> for EncodedProposal {
 /// A proposal as another member sent it. It is not decoded yet.
 pub(crate) type ReceivedProposal = (Version, Bytes);
 
-pub(crate) fn encode_proposal(version: Version, proposal: &Proposal) -> EncodedProposal {
-    let bytes = Bytes::from(encoding::encode_proposal(version, proposal));
-    with_facts(version, bytes, proposal)
+pub(crate) fn encode_proposal(
+    version: Version,
+    proposal: &Proposal,
+) -> Result<EncodedProposal, TooNew> {
+    let bytes = Bytes::from(encoding::encode_proposal(version, proposal)?);
+    Ok(with_facts(version, bytes, proposal))
 }
 
 fn with_facts(version: Version, bytes: Bytes, proposal: &Proposal) -> EncodedProposal {
@@ -137,7 +140,7 @@ pub(crate) fn decode_forwarded(bytes: Bytes) -> Result<Vec<ReceivedProposal>, Ma
 #[cfg(test)]
 mod tests {
     use super::*;
-    use replication_ledger::{ApplyVersion, Session, VpnAddress};
+    use replication_ledger::{Session, VpnAddress};
 
     const SENDER: MemberId = MemberId(2);
 
@@ -160,7 +163,8 @@ mod tests {
     #[test]
     fn forwarded_proposals_arrive_as_they_were() {
         let returned = proposal(Command::ContactRestored { member: SENDER, session: Session(5) });
-        let sent = [&reset(), &returned].map(|proposal| encode_proposal(Version::FIRST, proposal));
+        let sent = [&reset(), &returned]
+            .map(|proposal| encode_proposal(Version::FIRST, proposal).expect("encodes"));
         let bytes = encode_forwarded(&sent);
         let received = decode_forwarded(bytes.clone()).expect("decodes");
         assert_eq!(received.len(), sent.len());
@@ -183,7 +187,7 @@ mod tests {
 
     #[test]
     fn the_leader_refuses_what_the_sender_may_not_propose() {
-        let encoded = |proposal| encode_proposal(Version::FIRST, &proposal).bytes;
+        let encoded = |proposal| encode_proposal(Version::FIRST, &proposal).expect("encodes").bytes;
         let fault = |bytes: Bytes, sender, role| check((Version::FIRST, bytes), sender, role).err();
         assert_eq!(fault(encoded(reset()), SENDER, Role::Server), None);
         let garbage = Bytes::from_static(&[0xff; 11]);
@@ -199,8 +203,7 @@ mod tests {
         let of_another = Command::ContactRestored { member: MemberId(3), session: Session(5) };
         let of_another = fault(encoded(proposal(of_another)), SENDER, Role::Server);
         assert_eq!(of_another, Some(ProposalFault::ForeignSender));
-        let (version, apply_version) = (Version(u8::MAX), ApplyVersion::FIRST);
-        let raise = encoded(proposal(Command::RaiseVersion { version, apply_version }));
+        let raise = encoded(proposal(Command::RaiseVersion { version: Version(u8::MAX) }));
         assert_eq!(fault(raise, SENDER, Role::Server), Some(ProposalFault::LeadersOwn));
         let newer = (Version(Version::FIRST.0 + 1), encoded(reset()));
         assert_eq!(check(newer, SENDER, Role::Server).err(), Some(ProposalFault::Version));

@@ -109,7 +109,10 @@ impl ProposalGate {
             Err(rejected) => return waiter.fail(rejected.into()),
         };
         let proposal = Proposal { member: self.me, session, sequence, commands };
-        let content = encode_proposal(self.version.get(), &proposal);
+        let content = match encode_proposal(self.version.get(), &proposal) {
+            Ok(content) => content,
+            Err(too_new) => return waiter.fail(ProposeError::TooNew(too_new)),
+        };
         let taken = self.proposals.lock().take(proposer, number, content, waiter, now);
         match taken {
             Ok(()) => self.unsent.notify_one(),

@@ -16,8 +16,8 @@
 //!
 //! - *A proposal is packed after the version was raised*, because another member encoded it before.
 //!   So each proposal names its version, and all proposals of an entry have the same one.
-//! - *A member of an older release joins while the version is raised.* It cannot read the next
-//!   entries, so it stops and logs the reason.
+//! - *A member of an older release joins or comes back while the version is raised.* It cannot read
+//!   the next entries, and the others refuse it. It takes part again when it is upgraded.
 
 use replication_ledger::Version;
 use std::sync::atomic::{AtomicU8, Ordering};

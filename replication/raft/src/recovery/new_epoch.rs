@@ -47,13 +47,13 @@ use openraft::AsyncRuntime;
 use openraft::vote::RaftLeaderId;
 use replication_ledger::{
     Command, JournalRecord, LedgerTable, LedgerView, LossyRecovery, MemberId, Ownership,
-    PartnerDown, ReferenceTable, Refusal, VpnAddress, VpnRange, lease_seconds_max, merged_sequence,
+    PartnerDown, ReferenceTable, Refusal, Version, VpnAddress, VpnRange, lease_seconds_max,
+    merged_sequence,
 };
 use replication_member::{NoCase, PartnerDownCase, partner_down_case, plan_assertion};
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use storage::encoding::CommittedBatch;
+use storage::encoding::{CommittedBatch, Plain, TooNew};
 use storage::{CommittedEntry, EntryContent, LogStore, StorageError, encoding};
 use tokio::sync::oneshot;
 
@@ -61,7 +61,7 @@ use tokio::sync::oneshot;
 const LAST_CALLS: usize = 2;
 
 /// A partner-down that was asserted, as it is stored until it is carried out.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 struct AssertedPartnerDown {
     epoch: u64,
     draw: u128,
@@ -72,6 +72,20 @@ struct AssertedPartnerDown {
     barred: Vec<VpnRange>,
     /// The newest entry that was known to be committed.
     committed_index: u64,
+}
+
+impl AssertedPartnerDown {
+    fn encode(self, version: Version) -> Result<Vec<u8>, TooNew> {
+        let AssertedPartnerDown { epoch, draw, lossy, unknown, barred, committed_index } = self;
+        let rest = (unknown, Plain((barred, committed_index)));
+        encoding::encode_record(version, &(Plain((epoch, draw, lossy)), rest))
+    }
+
+    fn decode(bytes: &[u8]) -> Result<AssertedPartnerDown, StorageError> {
+        let (Plain((epoch, draw, lossy)), (unknown, Plain((barred, committed_index)))) =
+            encoding::decode_record(bytes, INTENT)?;
+        Ok(AssertedPartnerDown { epoch, draw, lossy, unknown, barred, committed_index })
+    }
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
@@ -120,12 +134,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             barred: self.journal.blocks.lock().barred_ranges(),
             committed_index: self.metrics().local_committed.map_or(0, |id| id.index),
         };
+        let intent = asserted.encode(self.identity.version.get()).map_err(stopped)?;
         // This member must promise and commit nothing more before the assertion is on its disk.
         self.lifecycle.stop();
         self.journal.close();
         self.proposals.stop();
         let stored = match self.stop_raft().await {
-            Ok(()) => put_durably(&*self.log, INTENT, marks::encode(&asserted)).await,
+            Ok(()) => put_durably(&*self.log, INTENT, intent.into()).await,
             Err(error) => Err(error),
         };
         if stored.is_ok() {
@@ -186,7 +201,8 @@ pub(crate) async fn work_off<S: StateMachineStore>(
     identity: &Identity,
     own: &MemberAddress,
 ) -> Result<Option<PartnerDown>, ReplicationError> {
-    let intent: Option<AssertedPartnerDown> = marks::read(&**log, INTENT)?;
+    let intent = log.mark(INTENT)?.filter(|bytes| !bytes.is_empty());
+    let intent = intent.map(|bytes| AssertedPartnerDown::decode(&bytes)).transpose()?;
     let plan: Option<PartnerDown> = marks::read(&**log, PLAN)?;
     let Some(intent) = intent else { return Ok(plan) };
     let plan = match plan.filter(|plan| plan.epoch == intent.epoch) {

@@ -39,7 +39,7 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::{
     Batch, Command, LedgerView, LogTime, LossyRecovery, MemberId, Outcome, PartnerDown, Proposal,
-    Role, Session, Timestamp, Version, lease_seconds_max,
+    Role, Session, Timestamp, lease_seconds_max,
 };
 use replication_member::plan_assertion;
 use std::net::Ipv4Addr;
@@ -246,7 +246,9 @@ impl Entries {
         let at = store.view().globals().log_time.at;
         let log_time = LogTime { at, wall: restoration.now };
         let batch = Batch { log_time, proposals: vec![proposal] };
-        let content = EntryContent::Batch(encoding::encode_batch(Version::FIRST, &batch).into());
+        let version = store.view().globals().version;
+        let content =
+            EntryContent::Batch(encoding::encode_batch(version, &batch).map_err(stopped)?.into());
         let position = codec::encode_log_id(&self.last).into();
         let entry = CommittedEntry { index: self.last.index, position, content };
         let applied = store.apply_all(vec![entry])?;

@@ -1,5 +1,4 @@
 use super::*;
-use replication_ledger::view::contract;
 use replication_ledger::{
     Assertion, AuthenticationProtocol, Bind, ClientDnsNames, ClientKey, Command, Conflict,
     ContactLoss, DnsNames, DnsResult, HardwareAddress, JournalKind, LeasequeryDialect,
@@ -10,11 +9,8 @@ use replication_ledger::{
 use std::net::Ipv4Addr;
 
 const V6: Version = Version(6);
+const V7: Version = Version(7);
 const RED: VpnAddress = VpnAddress { vpn: VpnNumber(0x94c1_7bd6), ip: Ipv4Addr::new(10, 0, 0, 1) };
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
 
 pub(crate) fn batch() -> Batch {
     let hardware = HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]);
@@ -43,7 +39,7 @@ pub(crate) fn batch() -> Batch {
 }
 
 /// Leasequery settings with an entry in every list.
-fn leasequery() -> LeasequerySettings {
+pub(crate) fn leasequery() -> LeasequerySettings {
     let prefix = Prefix { address: Ipv4Addr::new(10, 0, 0, 0), len: 8 };
     LeasequerySettings {
         permitted: vec![prefix],
@@ -161,73 +157,84 @@ pub(crate) fn journal_record() -> JournalRecord {
 fn packing_encoded_proposals_is_encoding_the_batch() {
     let check = |proposals_len: usize| {
         let proposals = vec![batch().proposals.remove(0); proposals_len];
-        let encoded: Vec<Vec<u8>> =
-            proposals.iter().map(|proposal| encode_proposal(V6, proposal)).collect();
+        let encoded: Vec<Vec<u8>> = proposals
+            .iter()
+            .map(|proposal| encode_proposal(V6, proposal).expect("encodes"))
+            .collect();
         let batch = Batch { log_time: batch().log_time, proposals };
-        assert_eq!(encode_batch_of(V6, batch.log_time, &encoded), encode_batch(V6, &batch));
+        assert_eq!(Ok(encode_batch_of(V6, batch.log_time, &encoded)), encode_batch(V6, &batch));
     };
     check(0);
     check(1);
     check(300);
 }
 
-/// Compares encodings with those of a file in `storage/golden`. With `UPDATE_GOLDEN`, it is
-/// written.
-fn are_what_they_were(encodings: &[(&str, Vec<u8>)]) {
-    let lines = encodings.iter().map(|(name, octets)| format!("{name} {}\n", hex(octets)));
-    let found: String = lines.collect();
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/golden/version-6.txt");
-    if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        std::fs::write(file, &found).expect("writable");
-    }
-    let known = std::fs::read_to_string(file).expect("it is there");
-    let differs: Vec<_> = found.lines().filter(|line| !known.lines().any(|l| l == *line)).collect();
-    assert!(differs.is_empty(), "these are not as in {file}: {differs:#?}");
+#[test]
+fn an_entry_with_an_unknown_command_stops_the_member() {
+    let applied = |version: Version, bytes: &[u8]| {
+        let header = encode_batch_of(version, LogTime::default(), &[[1, 1, 1, 1]]);
+        let entry = CommittedBatch::decode(&[&header, bytes].concat());
+        entry.in_force(V7).map(|batch| batch.is_some()).map_err(|error| error.to_string())
+    };
+    assert_eq!(applied(V7, &[9, 2]), Ok(true), "it removes member 2");
+    let said = "batch of commands has number 200 of Command, which this program does not know: run \
+                the release that wrote it, or a later one";
+    assert_eq!(applied(V7, &[200, 2]), Err(said.into()));
+    let unknown_setting = applied(V7, &[14, 0, 99, 1, 0]);
+    assert!(unknown_setting.is_err_and(|error| error.contains("number 99 of Settings")));
+    assert_eq!(applied(V7, &[9]), Ok(false), "no program can read it");
+    assert_eq!(applied(V6, &[200, 2]), Ok(false), "as fc4ce52 does");
 }
 
-/// If this test fails, the encoding has changed, and the version must change with it. Before 0.2.0,
-/// write the file anew with `UPDATE_GOLDEN=1`.
 #[test]
-fn version_6_is_what_it_always_was() {
-    let globals = globals();
-    are_what_they_were(&[
-        ("batch", encode_batch(V6, &batch())),
-        ("binding", encode_binding(V6, &contract::sample())),
-        ("globals", encode_globals(&globals)),
-        ("journal-record", encode_journal_record(V6, &journal_record())),
-        ("leasequery", encode(&leasequery())),
-        ("names", encode_names(V6, &name_entry())),
-        ("settings", encode(&settings_tests::clients())),
-    ]);
-    let decoded = decode(&encode(&settings_tests::clients()), "settings");
-    assert_eq!(decoded.ok(), Some(settings_tests::clients()));
-    assert_eq!(decode_names(&encode_names(V6, &name_entry())).ok(), Some(name_entry()));
-    let record = decode_journal_record(&encode_journal_record(V6, &journal_record()));
-    assert_eq!(record.ok(), Some(journal_record()));
-    assert_eq!(decode(&encode(&leasequery()), "settings").ok(), Some(leasequery()));
-    assert_eq!(decode_batch(&encode_batch(V6, &batch())).ok(), Some(batch()));
-    let binding = contract::sample();
-    assert_eq!(decode_binding(&encode_binding(V6, &binding)).ok(), Some(binding));
-    assert_eq!(decode_globals(&encode_globals(&globals)).ok(), Some(globals));
+fn what_fc4ce52_writes_after_the_version_rose_is_read() {
+    let globals = Globals { version: V7, ..globals() };
+    let mislabelled = |mut bytes: Vec<u8>| {
+        bytes[0] = V7.0;
+        bytes
+    };
+    let bytes = mislabelled(encode_record(V6, &globals).expect("encodes"));
+    assert_eq!(decode_globals(&bytes).ok(), Some(globals));
+    let bytes = mislabelled(encode_settings(V6, &settings_tests::clients()));
+    assert_eq!(decode_settings(&bytes).ok(), Some(settings_tests::clients()));
+}
+
+#[test]
+fn a_short_record_cannot_fill_the_memory() {
+    let with_empty_subnets = |count: u16| {
+        let [low, high] = count.to_le_bytes();
+        let subnets = vec![0; count.into()];
+        decode_settings(&[&[7, 0xff, 10, 251, low, high], &subnets[..], &[0]].concat())
+    };
+    assert_eq!(with_empty_subnets(300).map(|settings| settings.subnets.len()).ok(), Some(300));
+    assert!(with_empty_subnets(60_000).is_err());
 }
 
 #[test]
 fn damaged_bytes_are_refused_and_never_panic() {
-    let whole = encode_batch(V6, &batch());
+    let mut batch = batch();
+    let settings = Box::new(settings_tests::clients());
+    batch.proposals[0].commands.push(Command::Configure { replaces_revision: 1, settings });
+    for version in [V6, V7] {
+        damage(&encode_batch(version, &batch).expect("encodes"));
+    }
+}
+
+fn damage(whole: &[u8]) {
     for end in 0..whole.len() {
         assert!(decode_batch(&whole[..end]).is_err(), "cut at {end}");
     }
-    let mut longer = whole.clone();
+    let mut longer = whole.to_vec();
     longer.push(0);
     assert!(decode_batch(&longer).is_err());
-    let mut other_version = whole.clone();
+    let mut other_version = whole.to_vec();
     other_version[0] = 1;
     let refused = decode_batch(&other_version).map_err(|error| error.to_string());
-    let said = "batch of commands is written in version 1, and this program reads versions 6 to 6: run the release that wrote it, or a later one";
+    let said = "batch of commands is written in version 1, and this program reads versions 6 to 7: run the release that wrote it, or a later one";
     assert_eq!(refused, Err(said.into()));
     for position in 0..whole.len() {
         for bit in 0..8 {
-            let mut flipped = whole.clone();
+            let mut flipped = whole.to_vec();
             flipped[position] ^= 1 << bit;
             let _ = decode_batch(&flipped);
         }

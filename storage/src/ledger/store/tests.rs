@@ -26,7 +26,9 @@ pub(crate) fn entry(index: u64, commands: Vec<Command>) -> CommittedEntry {
     CommittedEntry {
         index,
         position: index.to_be_bytes().to_vec(),
-        content: EntryContent::Batch(encoding::encode_batch(Version::FIRST, &batch).into()),
+        content: EntryContent::Batch(
+            encoding::encode_batch(Version::FIRST, &batch).expect("encodes").into(),
+        ),
     }
 }
 
@@ -304,8 +306,23 @@ fn a_directory_of_another_format_is_refused_with_both_versions() {
             opened => break opened.err().map(|error| error.to_string()),
         }
     };
-    let said = format!("has format [0, 0, 0, 1], this program needs {}", schema::FORMAT_VERSION);
-    assert!(error.as_ref().is_some_and(|text| text.contains(&said)), "{error:?}");
+    let said = "has layout 1, and the newest that this program opens is 10";
+    assert!(error.as_ref().is_some_and(|text| text.contains(said)), "{error:?}");
+}
+
+#[test]
+fn the_layout_follows_the_version_in_force() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let store = open(&dir);
+    let layout_after = |index, version| {
+        let raise = Command::RaiseVersion { version: Version(version) };
+        store.apply_all(vec![entry(index, vec![raise])]).expect("applies");
+        let mark =
+            store.with_image(|db| Ok(db.get_cf(column_family(db, schema::META)?, schema::FORMAT)));
+        mark.expect("the image is written").expect("it is read")
+    };
+    assert_eq!(layout_after(1, 6), Some(vec![0, 0, 0, 9]));
+    assert_eq!(layout_after(2, 7), Some(vec![0, 0, 0, 10]));
 }
 
 #[test]

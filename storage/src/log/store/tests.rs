@@ -321,3 +321,15 @@ fn a_crash_in_a_purge_leaves_a_log_that_opens() {
     let left = indexes(&reopened, first..last + 1);
     assert!(left.into_iter().eq(first..=last), "a hole after {first}");
 }
+
+#[test]
+fn the_layout_follows_the_version_in_force_and_never_falls() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    for (index, version, layout) in [(1, 6, 9), (2, 7, 10), (3, 6, 10)] {
+        let store = RocksLogStore::open(dir.path()).expect("opens");
+        store.follow_version(Version(version));
+        append(&store, index..index + 1);
+        let mark = store.shared.db.get_cf(store.column_family(schema::MARKS), schema::FORMAT);
+        assert_eq!(mark.expect("it is read"), Some(vec![0, 0, 0, layout]));
+    }
+}

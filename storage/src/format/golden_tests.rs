@@ -1,0 +1,192 @@
+//! Compares the formats with the files in `storage/golden`. Each version has two: `names` lists
+//! what it introduced, and `version` has samples of its bytes. `UPDATE_GOLDEN=1` writes those of
+//! versions that are not released.
+
+use super::encoding::tests::{batch, globals, journal_record, leasequery, name_entry};
+use super::encoding::{self, NEWEST};
+use super::records::{FIELDS, VARIANTS};
+use super::schema;
+use crate::fuzz::tests::{about_an_address, about_hosts, about_members, host};
+use crate::ledger::{image::ImageHeader, snapshot};
+use replication_ledger::view::contract;
+use replication_ledger::{self as ledger, Batch, Octets, Version};
+use serde::de::value::Error;
+use serde::de::{DeserializeOwned, Deserializer, Error as _, Visitor};
+use std::collections::BTreeSet;
+
+/// The newest version that a released commit writes (docs/CONTRIBUTING.md).
+const RELEASED: Version = Version(6);
+
+/// Variants that plain enums got after version 6. Nothing may make one before its version is in
+/// force.
+const LATER_VARIANTS: &[(&str, u8)] = &[];
+
+fn versions() -> impl Iterator<Item = Version> {
+    (Version::FIRST.0..=NEWEST.0).map(Version)
+}
+
+fn compare(kind: &str, version: Version, lines: &[String]) {
+    let file = format!("{}/golden/{kind}-{version}.txt", env!("CARGO_MANIFEST_DIR"));
+    if version > RELEASED && std::env::var_os("UPDATE_GOLDEN").is_some() {
+        let text: String = lines.iter().flat_map(|line| [line, "\n"]).collect();
+        std::fs::write(&file, text).expect("writable");
+    }
+    let known = std::fs::read_to_string(&file).expect("each version has this file");
+    let known: BTreeSet<&str> = known.lines().collect();
+    let found: BTreeSet<&str> = lines.iter().map(String::as_str).collect();
+    let advice = match version > RELEASED {
+        true => "if that is intended, run this test with UPDATE_GOLDEN=1",
+        false => "this version is released: give what is new the newest version",
+    };
+    let differing: Vec<_> = found.symmetric_difference(&known).collect();
+    assert!(differing.is_empty(), "{file} differs; {advice}: {differing:#?}");
+}
+
+/// Learns the fields or variants of a type from its derived `Deserialize`.
+struct Members<'a>(&'a mut Vec<(String, u32, Version)>);
+
+impl<'de> Deserializer<'de> for Members<'_> {
+    type Error = Error;
+
+    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Error> {
+        panic!("it is neither a struct nor an enum")
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        fields: &'static [&'static str],
+        _: V,
+    ) -> Result<V::Value, Error> {
+        let fields = (0..).zip(fields);
+        self.0.extend(fields.map(|(at, field)| (format!("{name}.{field}"), at, Version::FIRST)));
+        Err(Error::custom("that is all"))
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        name: &'static str,
+        variants: &'static [&'static str],
+        _: V,
+    ) -> Result<V::Value, Error> {
+        for (number, variant) in (0..).zip(variants) {
+            let name = format!("{name}.{variant}");
+            let later = LATER_VARIANTS.iter().find(|(later, _)| *later == name);
+            self.0.push((name, number, later.map_or(Version::FIRST, |(_, since)| Version(*since))));
+        }
+        Err(Error::custom("that is all"))
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit
+        unit_struct newtype_struct seq tuple tuple_struct map identifier ignored_any
+    }
+}
+
+fn add_members<T: DeserializeOwned>(names: &mut Vec<(String, u32, Version)>) {
+    assert!(T::deserialize(Members(names)).is_err());
+}
+
+/// Returns everything that a format is made of, with its number and its first version.
+fn names() -> Vec<(String, u32, Version)> {
+    let rows = FIELDS.iter().chain(VARIANTS).copied().flatten();
+    let mut names: Vec<_> = rows.map(|row| (row.name.to_owned(), row.number, row.since)).collect();
+    macro_rules! plain {
+        ($($type:ident)*) => { $(add_members::<ledger::$type>(&mut names);)* };
+    }
+    plain! {
+        Bind Binding BindingState Checksum ClientDnsNames CommittedBinding ConfigChange Conflict
+        ContactLoss DnsNames DnsResult Event EventId Holding ImportedLease JournalKind JournalRecord
+        LeaseEnd LogTime LossyRecovery Merge NameEntry Ownership PartnerDown Prefix Refusal
+        RequestedNames VpnAddress WallClock
+    }
+    add_members::<ImageHeader>(&mut names);
+    add_members::<crate::BackupOrigin>(&mut names);
+    let groups = snapshot::GROUPS.iter();
+    names.extend(groups.map(|(kind, since)| ("snapshot".to_owned(), u32::from(*kind), *since)));
+    let (log, ledger) = (schema::log::column_families(), schema::ledger::column_families());
+    for (database, families) in [("log", log), ("ledger", ledger)] {
+        let families = families.iter().map(|family| format!("{database}/{}", family.name()));
+        names.extend(families.map(|name| (name, 0, Version::FIRST)));
+    }
+    names
+}
+
+#[test]
+fn nothing_is_added_without_its_version() {
+    let names = names();
+    for (name, _, since) in &names {
+        assert!(versions().any(|version| version == *since), "{name}: there is no version {since}");
+    }
+    for version in versions() {
+        let of_version = names.iter().filter(|(_, _, since)| *since == version);
+        let lines = of_version.map(|(name, number, _)| format!("{name} {number}"));
+        compare("names", version, &lines.collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn numbers_ascend_with_their_versions() {
+    for rows in FIELDS.iter().chain(VARIANTS) {
+        for pair in rows.windows(2) {
+            let ascends = pair[0].number < pair[1].number && pair[0].since <= pair[1].since;
+            assert!(ascends, "{} does not follow {}", pair[1].name, pair[0].name);
+        }
+    }
+    assert!(FIELDS.iter().all(|rows| rows[0].number > 0), "the tag 0 ends a struct");
+}
+
+/// Returns samples in a version, after checking that each is decoded as it was.
+fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
+    fn sample<T: PartialEq + std::fmt::Debug>(
+        value: T,
+        encode: impl Fn(&T) -> Vec<u8>,
+        decode: impl Fn(&[u8]) -> Result<T, crate::StorageError>,
+    ) -> Vec<u8> {
+        let bytes = encode(&value);
+        assert_eq!(decode(&bytes).ok(), Some(value));
+        bytes
+    }
+    use encoding::*;
+    let entry = |batch: Batch| {
+        sample(batch, |batch| encode_batch(version, batch).expect("encodes"), decode_batch)
+    };
+    let mut all_commands = batch();
+    all_commands.proposals[0].commands =
+        [about_an_address(), about_hosts(), about_members()].concat();
+    let binding = sample(contract::sample(), |it| encode_binding(version, it), decode_binding);
+    let journal =
+        sample(journal_record(), |it| encode_journal_record(version, it), decode_journal_record);
+    let leasequery = sample(
+        leasequery(),
+        |it| encode_record(version, it).expect("encodes"),
+        |bytes| decode_record(bytes, "settings"),
+    );
+    let settings =
+        sample(settings_tests::clients(), |it| encode_settings(version, it), decode_settings);
+    let globals = ledger::Globals { version, ..globals() };
+    let mut samples = vec![
+        ("batch", entry(batch())),
+        ("binding", binding),
+        ("globals", sample(globals, encode_globals, decode_globals)),
+        ("journal-record", journal),
+        ("leasequery", leasequery),
+        ("names", sample(name_entry(), |it| encode_names(version, it), decode_names)),
+        ("settings", settings),
+    ];
+    // In version 6, these are seeds of the fuzzer.
+    if version > Version::FIRST {
+        samples.push(("commands", entry(all_commands)));
+        samples.push(("host", sample(host(), |it| encode_host(version, it), decode_host)));
+    }
+    samples
+}
+
+#[test]
+fn each_version_has_its_bytes() {
+    for version in versions() {
+        let samples = samples(version).into_iter();
+        let lines = samples.map(|(name, bytes)| format!("{name} {}", Octets::from(bytes)));
+        compare("version", version, &lines.collect::<Vec<_>>());
+    }
+}

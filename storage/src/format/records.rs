@@ -1,0 +1,205 @@
+//! Every field and variant that is stored, with its number and the version that introduced it.
+//!
+//! A new one gets the next number of its type, under the newest version. The zero of a new field
+//! must mean what older releases do. Rows of a released version never change: `storage/golden` has
+//! them.
+
+use super::stored::{Reader, Stored, TooNew, Unreadable, Writer, plain};
+use super::tagged::{Fields, Row, fields, row, variants};
+use replication_ledger::{
+    ActiveLeasequerySettings, AddressRange, Allocation, Assertion, AuthenticationProtocol,
+    Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService, BucketMap, Checksum, Class,
+    ClientKey, ClientRules, Command, Condition, ConfigChange, Conflict, ContactLoss, DnsKey,
+    DnsKeyAlgorithm, DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId, EventKind, Field,
+    Fingerprint, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease, LeasePart,
+    LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
+    LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
+    NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PoolRules,
+    Prefix, Proposal, Question, ReplacedHost, RequestorSettings, Reservation, ReservationKey, Role,
+    Sending, Session, Settings, Step, Subnet, Test, Timestamp, VendorClass, Version, Vpn,
+    VpnAddress, VpnNumber, VpnRange, WallClock,
+};
+use std::collections::VecDeque;
+
+fields! {
+    Globals {
+        since 6: 1 applied_index, 2 log_time, 3 epoch, 4 members, 5 buckets, 6 settings,
+            7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
+            13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
+    }
+    MemberRecord {
+        since 6: 1 name, 2 role, 3 server_identifier, 4 key, 5 session, 6 settled_index, 7 lost,
+            8 removed, 9 merged_sequence;
+    }
+    Assertion {
+        since 6: 1 at, 2 index, 3 survivor, 4 known_index, 5 lossy, 6 wait_until, 7 lacks_entries;
+    }
+    Settings {
+        since 6: 1 revision, 2 change, 3 source, 4 mclt_seconds, 5 mclt_max_seconds,
+            6 margin_seconds, 7 takeover_secs, 8 auto_partner_down, 9 options, 10 subnets,
+            11 leasequery, 12 packet_rules, 13 vendor_classes, 14 classes, 15 dns,
+            16 history_keep_seconds, 17 hooks;
+    }
+    AutoPartnerDown { since 6: 1 member, 2 seconds; }
+    Subnet {
+        since 6: 1 prefix, 2 network, 3 pools, 4 pool_rules, 5 allocation, 6 relays, 7 options,
+            8 lease, 9 boot, 10 reservations, 11 clients, 12 vpn;
+    }
+    PoolRules { since 6: 1 range, 2 classes, 3 options, 4 lease, 5 allocation; }
+    Reservation { since 6: 1 key, 2 address, 3 host_name, 4 options, 5 boot, 6 condition; }
+    OptionValue { since 6: 1 code, 2 data, 3 sending; }
+    LeaseTimes { since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds, 4 renew, 5 rebind; }
+    LeaseTimeOverrides { since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds; }
+    Boot { since 6: 1 next_server, 2 server_name, 3 file; }
+    ClientRules {
+        since 6: 1 rapid_commit, 2 bootp, 3 authoritative, 4 known_only, 5 ignore_client_id,
+            6 quarantine_seconds, 7 ping_check_millis, 8 auto_configure,
+            9 addresses_per_remote_id_max, 10 addresses_per_circuit_id_max,
+            11 addresses_per_mac_max, 12 rates, 13 fqdn, 14 name_suffix, 15 names;
+    }
+    MessageRates { since 6: 1 client, 2 circuit, 3 relay; }
+    NameRules {
+        since 6: 1 updates, 2 without_fqdn, 3 client_updates, 4 client_refuses, 5 client_domain,
+            6 hyphenate, 7 generated_prefix, 8 ttl_permille, 9 ttl_min_seconds, 10 ttl_max_seconds;
+    }
+    PacketRules {
+        since 6: 1 short_messages, 2 subnet_selection, 3 vss, 4 vpn_option, 5 permitted_relays;
+    }
+    VendorClass { since 6: 1 identifier, 2 options; }
+    Class {
+        since 6: 1 name, 2 condition, 3 options, 4 boot, 5 lease, 6 addresses_per_remote_id_max,
+            7 addresses_per_circuit_id_max, 8 addresses_max, 9 is_ignored;
+    }
+    Step { since 6: 1 question, 2 yes, 3 no; }
+    Part { since 6: 1 field, 2 start, 3 end; }
+    LeasequerySettings {
+        since 6: 1 permitted, 2 requestors, 3 rfc, 4 draft, 5 without_giaddr, 6 permitted_options,
+            7 associated_ip_with_ciaddr, 8 connections_max, 9 connections_per_requestor_max,
+            10 queries_per_connection_max, 11 rfc_data_timeout_seconds,
+            12 draft_data_timeout_seconds, 13 first_query_timeout_seconds, 14 active, 15 secrets,
+            16 authentication_required, 17 numbers;
+    }
+    ActiveLeasequerySettings {
+        since 6: 1 enabled, 2 insecure, 3 idle_timeout_seconds, 4 send_timeout_seconds,
+            5 history_seconds;
+    }
+    RequestorSettings { since 6: 1 prefix, 2 dialect, 3 queries, 4 secret_ids, 5 certificate_name; }
+    LeasequerySecret { since 6: 1 id, 2 protocol, 3 secret; }
+    DraftNumbers {
+        since 6: 1 lease_data, 2 lease_done, 3 lease_query_fail, 4 lease_query, 5 known, 6 unknown,
+            7 flag_reservation, 8 client_last_transaction_time, 9 associated_ip,
+            10 client_requested_host_name, 11 status_code;
+    }
+    DnsSettings { since 6: 1 forward, 2 reverse, 3 keys, 4 conflict_retry_seconds; }
+    DnsZone { since 6: 1 vpn, 2 name, 3 servers, 4 key; }
+    DnsKey { since 6: 1 name, 2 algorithm, 3 secret; }
+    Hook { since 6: 1 url, 2 secret, 3 events; }
+    Host {
+        since 6: 1 name, 2 vpn, 3 subnet, 4 keys, 5 addresses, 6 host_name, 7 options,
+            8 options_source, 9 boot, 10 classes, 11 is_blocked, 12 note, 13 changed_index;
+    }
+    HostChange { since 6: 1 name, 2 replaces, 3 host; }
+}
+
+variants! {
+    Command {
+        since 6:
+            0 Bind(bind),
+            1 Release { address, client, base_index },
+            2 Decline { address, client, base_index, quarantine_seconds },
+            3 Reset { address },
+            4 Expire { addresses },
+            5 Free { addresses },
+            6 Disown { range },
+            7 Grant { range, owner },
+            8 Enroll { member, name, role, server_identifier, key },
+            9 Remove { member },
+            10 ContactLost { member },
+            11 ContactRestored { member, session },
+            12 Settle { indexes },
+            13 SetBuckets { buckets },
+            14 Configure { replaces_revision, settings },
+            15 Merge(merge),
+            16 AssertPartnerDown(assertion),
+            17 Drain { member, draining },
+            18 RaiseVersion { version },
+            19 RecordDnsResult { address, serial, result, again_seconds },
+            20 AdvanceHook { url, taken },
+            21 ImportLeases(leases),
+            22 ChangeHosts { change, hosts };
+    }
+    Role { since 6: 0 Server, 1 Witness; }
+    ReservationKey {
+        since 6: 0 Hardware(hardware), 1 ClientIdentifier(octets), 2 CircuitId(octets),
+            3 RemoteId(octets), 4 SubscriberId(octets), 5 RelayId(octets), 6 Matching(text);
+    }
+    ReplacedHost { since 6: 0 Any, 1 None, 2 Version(index); }
+    Allocation { since 6: 0 Rotating, 1 Sequential, 2 Random, 3 LeastRecentlyUsed; }
+    Sending { since 6: 0 Usual, 1 Always, 2 Never; }
+    LeasePart { since 6: 0 Permille(permille), 1 Seconds(seconds); }
+    BootpService { since 6: 0 Refused, 1 Reserved, 2 Automatic; }
+    Authoritative { since 6: 0 Nothing, 1 Link, 2 Clients; }
+    Question { since 6: 0 Value(part, test), 1 Member(class), 2 Known; }
+    Test {
+        since 6: 0 Exists, 1 Among(values), 2 Within(spans), 3 StartsWith(octets),
+            4 EndsWith(octets), 5 Contains(octets);
+    }
+    Field {
+        since 6: 0 HardwareAddress, 1 HardwareType, 2 HardwareLength, 3 Hops, 4 Seconds, 5 Flags,
+            6 TransactionId, 7 ClientAddress, 8 RelayAddress, 9 ServerName, 10 File, 11 MessageType,
+            12 Option(code), 13 SubOption(code, sub_option), 14 Enterprise(code, enterprise),
+            15 EnterpriseSubOption(code, enterprise, sub_option), 16 RelaySubOption(code),
+            17 Subnet, 18 Network;
+    }
+    LeasequeryDialect { since 6: 0 Rfc, 1 Draft; }
+    LeasequeryKind { since 6: 0 Ip, 1 Mac, 2 ClientId, 3 RemoteId, 4 RelayId, 5 All, 6 Active; }
+    AuthenticationProtocol { since 6: 0 ConfigurationToken, 1 Delayed; }
+    DnsKeyAlgorithm {
+        since 6: 0 HmacSha1, 1 HmacSha256, 2 HmacSha384, 3 HmacSha512, 4 HmacMd5, 5 HmacSha224;
+    }
+    EventKind {
+        since 6: 0 LeaseBegan, 1 LeaseEnded, 2 Conflict, 3 HostChanged, 4 HostRemoved,
+            5 ConfigChanged, 6 MemberLost, 7 MemberBack, 8 PartnerDown;
+    }
+}
+
+// These have the same bytes in all versions. Most are written for each lease.
+plain! {
+    AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
+    EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId, Merge,
+    Octets, OwnershipMap, PartnerDown, Prefix, Session, Timestamp, Vpn, VpnAddress, VpnNumber,
+    VpnRange, WallClock, VecDeque<Conflict>,
+}
+
+impl Stored for Batch {
+    fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
+        writer.plain(&self.log_time);
+        self.proposals.write(writer)
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        Ok(Batch { log_time: reader.plain()?, proposals: Stored::read(reader)? })
+    }
+}
+
+impl Stored for Proposal {
+    fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
+        writer.plain(&(self.member, self.session, self.sequence));
+        self.commands.write(writer)
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        let (member, session, sequence) = reader.plain()?;
+        Ok(Proposal { member, session, sequence, commands: Stored::read(reader)? })
+    }
+}
+
+impl Stored for Condition {
+    fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
+        self.steps.write(writer)
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        Vec::<Step>::read(reader)?.try_into().map_err(|_| Unreadable::Damaged)
+    }
+}
