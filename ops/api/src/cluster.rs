@@ -134,6 +134,8 @@ pub struct Member {
     pub buckets: u64,
     /// The newest version that its program can read; null without contact.
     pub reads_version: Option<u8>,
+    /// The release of its program, such as 0.2.0; null without contact.
+    pub release: Option<String>,
     /// The progress of its drain; null if it is not drained.
     pub drain: Option<Drain>,
 }

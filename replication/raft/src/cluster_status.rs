@@ -80,6 +80,8 @@ pub struct MemberStatus {
     /// The newest version that its program can read (docs/develop/decisions/0007). None without
     /// contact.
     pub newest: Option<Version>,
+    /// The release of its program, such as 0.2.0. None without contact.
+    pub release: Option<String>,
     /// The progress of its drain. None if it is not drained.
     pub drain: Option<DrainProgress>,
 }

@@ -49,6 +49,8 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     /// The last refused member, the reason, and the time of its log message. A replaced member
     /// tries again for ever, so the same refusal is logged only once a minute.
     pub(crate) last_refusal: Mutex<Option<(Option<u64>, &'static str, BootTime)>>,
+    /// The releases of other members, each with the run of the process that has named it.
+    pub(crate) releases: Mutex<BTreeMap<MemberId, (u128, String)>>,
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {

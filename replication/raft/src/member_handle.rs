@@ -322,6 +322,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
                 heard_ago: state.map(|state| millis(now.millis_since(state.received_at))),
                 // Without contact, the member may run another program by now.
                 newest: report.filter(|_| in_contact).map(|report| report.newest),
+                release: report.filter(|_| in_contact).and_then(|it| context.release_of(it)),
                 drain: drains.get(&id).copied(),
             }
         });

@@ -7,15 +7,20 @@ use crate::error::{HandshakeRefusal, TransportError};
 use crate::limits;
 use crate::marks::{self, FORMER, FormerMembers};
 use crate::peers::network::Peer;
-use crate::peers::report_bytes::{decode_report, encode_report};
+use crate::peers::report_bytes::{decode_answer, decode_report, encode_answer, encode_report};
 use crate::peers::transport::{Lane, kind};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use parking_lot::Mutex;
-use replication_ledger::{LedgerView, MemberId};
+use replication_ledger::{LedgerView, MemberId, Version};
 use replication_member::{Event, Phase, ReplacedReason, Report};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// The release of this program.
+const RELEASE: &str = env!("CARGO_PKG_VERSION");
+/// The only release whose newest format is 6. It does not say its number.
+const RELEASE_OF_FORMAT_6: &str = "0.1.0";
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// Task: sends reports to every other member.
@@ -66,11 +71,26 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         published.report_to(peer, &self.clocks, self.ledger.view().globals())
     }
 
+    /// Returns the release of the process that has sent this report, if it is known.
+    pub(crate) fn release_of(&self, report: &Report) -> Option<String> {
+        if report.member == self.me() {
+            return Some(RELEASE.to_owned());
+        }
+        match self.releases.lock().get(&report.member) {
+            Some((run, release)) if *run == report.send_time.run => Some(release.clone()),
+            _ => (report.newest == Version::FIRST).then(|| RELEASE_OF_FORMAT_6.to_owned()),
+        }
+    }
+
     async fn exchange_reports(&self, member: MemberId, peer: &Peer<RT>) {
         let lane = peer.lane(Lane::Control);
         let body = encode_report(&self.report(member));
-        match lane.call(kind::PING, body, limits::REPORT_TIMEOUT).await.map(decode_report) {
-            Ok(Ok(theirs)) if theirs.member == member => self.notify(Event::Answer(theirs)),
+        match lane.call(kind::PING, body, limits::REPORT_TIMEOUT).await.map(decode_answer) {
+            Ok(Ok((theirs, release))) if theirs.member == member => {
+                let release = release.map(|release| (theirs.send_time.run, release));
+                self.releases.lock().extend(release.map(|release| (member, release)));
+                self.notify(Event::Answer(theirs));
+            }
             Ok(Ok(_)) => tracing::warn!(event = "peer_report_of_another", %member),
             Ok(Err(malformed)) => tracing::warn!(event = "peer_report_malformed", %malformed),
             Err(error) if error.is_refused() => self.notify(Event::PeerDown(member)),
@@ -105,7 +125,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
         // The answer confirms the send time of the report that it answers.
         let report = Report { seen: Some(theirs.send_time), ..self.report(theirs.member) };
+        let release = (theirs.newest > Version::FIRST).then_some(RELEASE);
         self.notify(Event::Report(theirs));
-        Ok(encode_report(&report))
+        Ok(encode_answer(&report, release))
     }
 }

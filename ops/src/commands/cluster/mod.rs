@@ -385,7 +385,7 @@ fn contact(member: &Member) -> String {
 impl Row for Member {
     const COLUMNS: &'static [&'static str] = &[
         "id", "name", "role", "mode", "leader", "voter", "contact", "settled", "lag", "skew",
-        "rtt", "free", "buckets", "address", "drain",
+        "rtt", "free", "buckets", "address", "drain", "release",
     ];
 
     fn cells(&self) -> Vec<String> {
@@ -410,6 +410,7 @@ impl Row for Member {
             self.buckets.to_string(),
             self.address.clone(),
             self.drain.as_ref().map(drain::text).unwrap_or_default(),
+            self.release.clone().unwrap_or_default(),
         ]
     }
 }
@@ -460,6 +461,7 @@ mod tests {
             reason: None,
             buckets: 128,
             reads_version: contact.then_some(4),
+            release: None,
             drain: None,
         }
     }

@@ -33,6 +33,10 @@ impl Reader {
         Reader { bytes, what }
     }
 
+    pub(crate) fn has_more(&self) -> bool {
+        !self.bytes.is_empty()
+    }
+
     pub(crate) fn malformed(&self) -> Malformed {
         Malformed { what: self.what }
     }

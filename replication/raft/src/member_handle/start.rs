@@ -231,6 +231,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             lanes: Mutex::default(),
             tokens: Mutex::default(),
             last_refusal: Mutex::default(),
+            releases: Mutex::default(),
         });
         drop(RT::spawn(Arc::clone(&context).serve(listener)));
         drop(RT::spawn(Arc::clone(&sending).send_proposals()));

@@ -10,7 +10,15 @@ use replication_member::{Mode, Report};
 /// Format 6 numbers the rules of `apply` apart from the version. They have only this number.
 const APPLY_VERSION: u8 = 1;
 
+/// The most bytes of the number of a release.
+const RELEASE_LEN_MAX: usize = 32;
+
 pub(crate) fn encode_report(report: &Report) -> Bytes {
+    encode_answer(report, None)
+}
+
+/// Encodes the answer to a report. A program that reads only format 6 takes none with a release.
+pub(crate) fn encode_answer(report: &Report, release: Option<&str>) -> Bytes {
     let mode = Mode::ALL.iter().position(|mode| *mode == report.mode);
     // The list names every mode, and there are fewer than 256.
     let mode = mode.and_then(|position| u8::try_from(position).ok()).unwrap_or(u8::MAX);
@@ -31,11 +39,30 @@ pub(crate) fn encode_report(report: &Report) -> Bytes {
         writer.list(report.reached.iter().take(limits::REACHED_MEMBERS_MAX), |writer, member| {
             writer.u64(member.0);
         });
+        if let Some(release) = release {
+            writer.text(release);
+        }
     })
 }
 
 pub(crate) fn decode_report(body: Bytes) -> Result<Report, Malformed> {
     let mut reader = Reader::new("report", body);
+    let report = read_report(&mut reader)?;
+    reader.finish(report)
+}
+
+pub(crate) fn decode_answer(body: Bytes) -> Result<(Report, Option<String>), Malformed> {
+    let mut reader = Reader::new("report", body);
+    let report = read_report(&mut reader)?;
+    let release = reader.has_more().then(|| reader.text()).transpose()?;
+    let is_number = |text: &String| {
+        text.len() <= RELEASE_LEN_MAX
+            && text.bytes().all(|octet| octet.is_ascii_alphanumeric() || b".-+".contains(&octet))
+    };
+    reader.finish((report, release.filter(is_number)))
+}
+
+fn read_report(reader: &mut Reader) -> Result<Report, Malformed> {
     let (member, session) = (MemberId(reader.u64()?), Session(reader.u64()?));
     let mode = usize::from(reader.u8()?);
     let mode = Mode::ALL.get(mode).copied().ok_or(reader.malformed())?;
@@ -61,7 +88,7 @@ pub(crate) fn decode_report(body: Bytes) -> Result<Report, Malformed> {
     if report.reached.len() > limits::REACHED_MEMBERS_MAX {
         return Err(reader.malformed());
     }
-    reader.finish(report)
+    Ok(report)
 }
 
 #[cfg(test)]
@@ -90,6 +117,10 @@ mod tests {
                 reached: vec![MemberId(2), MemberId(3)],
             };
             let bytes = encode_report(&report);
+            let release = |sent| decode_answer(encode_answer(&report, sent)).map(|answer| answer.1);
+            assert_eq!(release(Some("0.2.0-rc.1")), Ok(Some("0.2.0-rc.1".to_owned())));
+            assert_eq!(release(Some("\x1b[2J")), Ok(None));
+            assert_eq!(release(None), Ok(None));
             assert_eq!(decode_report(bytes.clone()), Ok(report));
             for len in 0..bytes.len() {
                 assert!(decode_report(bytes.slice(..len)).is_err(), "cut to {len}");

@@ -42,6 +42,7 @@ pub(crate) fn from_status(
             reason: mode.and_then(reason_of),
             buckets: buckets(member.id),
             reads_version: member.newest.map(|version| version.0),
+            release: member.release.clone(),
             drain: member.drain.map(drain_of),
         }
     };
