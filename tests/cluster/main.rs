@@ -27,6 +27,7 @@ mod reconciliation;
 mod restart_alone;
 mod secrets;
 mod takeover;
+mod tokens;
 mod truth;
 mod upgrade;
 mod vpns;

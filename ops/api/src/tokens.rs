@@ -1,13 +1,20 @@
 //! The JSON shapes of `/v1/tokens`.
 
+use crate::open_enum::open_enum;
+use replication_ledger::TokenRole;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use utoipa::ToSchema;
 
-/// All tokens of this member.
+/// All tokens that this member accepts.
 pub const TOKENS_PATH: &str = "/v1/tokens";
 /// One token.
 pub const TOKEN_PATH: &str = "/v1/tokens/{name}";
+/// Moves the tokens in the files of all members into the cluster.
+pub const ADOPT_TOKENS_PATH: &str = "/v1/cluster/adopt-tokens";
+/// In the answer to a removal: the ids of the members that accept the token until they are back,
+/// separated by commas.
+pub const AWAY_HEADER: &str = "Leasehold-Away";
 
 /// The permission of a token. Each one includes those before it.
 #[derive(
@@ -43,6 +50,48 @@ impl fmt::Display for Permission {
     }
 }
 
+impl From<TokenRole> for Permission {
+    fn from(role: TokenRole) -> Permission {
+        match role {
+            TokenRole::Read => Permission::Read,
+            TokenRole::Operate => Permission::Operate,
+            TokenRole::Admin => Permission::Admin,
+        }
+    }
+}
+
+impl From<Permission> for TokenRole {
+    fn from(permission: Permission) -> TokenRole {
+        match permission {
+            Permission::Read => TokenRole::Read,
+            Permission::Operate => TokenRole::Operate,
+            Permission::Admin => TokenRole::Admin,
+        }
+    }
+}
+
+open_enum! {
+    /// Where a token is valid.
+    TokenScope {
+        /// At the member that has it in its file.
+        Member = "member",
+        /// At all members.
+        Cluster = "cluster",
+    }
+}
+
+open_enum! {
+    /// Whether a token is accepted.
+    TokenState {
+        /// It is.
+        Valid = "valid",
+        /// Its time is over.
+        Expired = "expired",
+        /// This member refuses it. The others do when this one has a quorum again.
+        Removed = "removed",
+    }
+}
+
 /// A new token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -51,6 +100,10 @@ pub struct NewToken {
     pub name: String,
     /// The permission of its holder.
     pub role: Permission,
+    /// The time after which it is refused, in seconds from now. Without it, the token never
+    /// expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lifetime_seconds: Option<u32>,
 }
 
 /// The secret of a new token. It is not stored, so it cannot be read again.
@@ -58,6 +111,11 @@ pub struct NewToken {
 pub struct TokenSecret {
     /// 64 hexadecimal digits.
     pub secret: String,
+    /// cluster, or member if the cluster could not take it.
+    #[serde(default)]
+    pub scope: TokenScope,
+    /// Anything else that the caller should know, as a text for people.
+    pub warning: Option<String>,
 }
 
 /// Answer of `GET /v1/tokens`.
@@ -76,4 +134,26 @@ pub struct TokenEntry {
     pub name: String,
     /// The permission of its holder.
     pub role: Permission,
+    /// cluster or member.
+    #[serde(default)]
+    pub scope: TokenScope,
+    /// valid, expired or removed.
+    #[serde(default)]
+    pub state: TokenState,
+    /// The id of the member at which it was made.
+    pub member: Option<u64>,
+    /// When it expires, in seconds since 1970; null if never.
+    pub expires: Option<u64>,
+    /// When it was last used, in seconds since 1970. A use at another member may show a minute
+    /// later. For a token in a file, only uses since the member's start count.
+    pub last_used: Option<u64>,
+}
+
+/// The result of an adoption.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Adoption {
+    /// The tokens that the cluster has taken, or would take.
+    pub adopted: Vec<TokenEntry>,
+    /// The tokens that stay in a file, and the members that did not answer, as texts for people.
+    pub left: Vec<String>,
 }

@@ -33,7 +33,7 @@ impl Links {
         self.0.push(Link { sha256: Sha256::digest(secret).into(), token, until });
     }
 
-    /// Removes the link with this secret. Returns the name of its token if it was valid.
+    /// Removes the link with this secret. Returns its token if it was valid.
     pub fn take(&mut self, secret: &str, now: u64) -> Option<String> {
         let sha256: [u8; 32] = Sha256::digest(secret).into();
         let position = self.0.iter().position(|link| link.sha256 == sha256)?;

@@ -2,6 +2,7 @@
 
 use crate::feed::console_records::ConsoleRecords;
 use crate::history_copy;
+use crate::http::auth::token_store::TokenStore;
 use crate::http::handlers::console::data as console_data;
 use crate::http::handlers::why;
 use crate::questions::ServerQuestion;
@@ -16,6 +17,7 @@ pub(crate) fn answer(
     running: &RunningMember,
     records: &ConsoleRecords,
     console_url: &str,
+    tokens: &TokenStore,
 ) -> Vec<u8> {
     match encoding::decode(question, "a question") {
         Ok(ServerQuestion::Why(question)) => {
@@ -26,6 +28,19 @@ pub(crate) fn answer(
         }
         Ok(ServerQuestion::Replies) => console_data::answer(records),
         Ok(ServerQuestion::ConsoleUrl) => console_url.into(),
+        Ok(ServerQuestion::TokenFile) => token_file(tokens),
         Err(_) => Vec::new(),
     }
+}
+
+/// Answers a question at a witness, which knows nothing about clients.
+pub(crate) fn answer_as_witness(question: &[u8], tokens: &TokenStore) -> Vec<u8> {
+    match encoding::decode(question, "a question") {
+        Ok(ServerQuestion::TokenFile) => token_file(tokens),
+        _ => Vec::new(),
+    }
+}
+
+fn token_file(tokens: &TokenStore) -> Vec<u8> {
+    tokens.in_force().others.to_toml().unwrap_or_default().into()
 }

@@ -15,4 +15,6 @@ pub(crate) enum ServerQuestion {
     Replies,
     /// The URL of the admin port, for the browsers of operators.
     ConsoleUrl,
+    /// The text of tokens.toml. A witness answers this, too.
+    TokenFile,
 }

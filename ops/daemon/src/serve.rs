@@ -9,6 +9,8 @@ use crate::data_directory::DataDirectory;
 use crate::error::ServeError;
 use crate::feed::console_records::{self, ConsoleRecords};
 use crate::feed::{lease_log, webhooks};
+use crate::http::auth::callers::Callers;
+use crate::http::auth::token_keeper;
 use crate::http::auth::token_store::TokenStore;
 use crate::http::port;
 use crate::http::router::router;
@@ -111,20 +113,27 @@ pub async fn serve(
     let records = Arc::new(ConsoleRecords::new(replies));
     let (packets, requestors) = match (listeners, &config.dhcp) {
         (Some(listeners), Some(dhcp)) => {
-            let packets = serve_dhcp(&config, dhcp, listeners, &running, &records)?;
+            let packets = serve_dhcp(&config, dhcp, listeners, &running, &records, &tokens)?;
             let me = AnsweringMember { id: config.id, server_identifier: dhcp.server_id };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
         }
-        _ => (None, None),
+        _ => {
+            let tokens = Arc::clone(&tokens);
+            running.member.on_question(Arc::new(move |question| {
+                answers::answer_as_witness(&question, &tokens).into()
+            }));
+            (None, None)
+        }
     };
+    let callers = Arc::new(Callers::new(Arc::clone(&tokens), running.clone()));
     let (stop_admin, stopping) = watch::channel(false);
     let api = Api {
         backend: running.clone(),
         metrics: metrics.clone(),
         records: records.clone(),
         pools: PoolGauges::default(),
-        tokens: tokens.clone(),
+        callers: Arc::clone(&callers),
         certificates: certificates.clone(),
         stopping: stopping.clone(),
     };
@@ -144,6 +153,7 @@ pub async fn serve(
     let watchers = [
         // Listeners may read and write much. They must not delay messages between members.
         admin_runtime.spawn(keep_metrics(metrics)),
+        admin_runtime.spawn(token_keeper::run(callers)),
         admin_runtime.spawn(webhooks::run(running.clone())),
         admin_runtime.spawn(history_copy::run(running.clone())),
         admin_runtime.spawn(console_records::count(running.clone(), records.clone())),
@@ -314,6 +324,7 @@ fn serve_dhcp(
     listeners: Listeners,
     running: &RunningMember,
     records: &Arc<ConsoleRecords>,
+    tokens: &Arc<TokenStore>,
 ) -> Result<server_net::PacketThreads, ServeError> {
     let me = MemberFacts {
         id: config.id,
@@ -327,9 +338,9 @@ fn serve_dhcp(
     let service = Service::new(running.member.clone(), me, offers).with_rates(rates);
     let (recent, backend, records) =
         (service.recent_clients(), running.clone(), Arc::clone(records));
-    let console_url = config.console_url();
+    let (console_url, tokens) = (config.console_url(), Arc::clone(tokens));
     running.member.on_question(Arc::new(move |question| {
-        answers::answer(&question, &recent, &backend, &records, &console_url).into()
+        answers::answer(&question, &recent, &backend, &records, &console_url, &tokens).into()
     }));
     server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
 }

@@ -252,6 +252,12 @@ impl AdminClient {
         self.call(Method::DELETE, path, "text/plain", String::new()).map(drop)
     }
 
+    /// Sends a DELETE request, and returns a header of the response.
+    pub(crate) fn delete_with_header(&self, path: &str, name: &str) -> Result<Option<String>> {
+        let response = self.call(Method::DELETE, path, "text/plain", String::new())?;
+        Ok(response.headers().get(name).and_then(|value| value.to_str().ok()).map(str::to_owned))
+    }
+
     fn call(
         &self,
         method: Method,

@@ -1,4 +1,4 @@
-//! `leasehold token`: the tokens of a member's admin API.
+//! `leasehold token`: the tokens of the admin API.
 
 use crate::client::profile::Profile;
 use crate::client::{AdminClient, AdminTarget, fill};
@@ -8,7 +8,8 @@ use clap::{Args, Subcommand};
 use ops_api::certificates::AUTHORITY_PATH;
 use ops_api::cluster::{CLUSTER_PATH, Cluster};
 use ops_api::tokens::{
-    NewToken, Permission, TOKEN_PATH, TOKENS_PATH, TokenEntry, TokenPage, TokenSecret,
+    ADOPT_TOKENS_PATH, AWAY_HEADER, Adoption, NewToken, Permission, TOKEN_PATH, TOKENS_PATH,
+    TokenEntry, TokenPage, TokenSecret,
 };
 use ops_daemon::private_file;
 use std::io;
@@ -21,8 +22,10 @@ pub(crate) enum Command {
     New(NewArguments),
     /// List the tokens, without secrets
     List(ListArguments),
-    /// Remove a token; its next call is refused
+    /// Remove all tokens with a name; their next call is refused
     Remove(RemoveArguments),
+    /// Move the tokens in the files of all members into the cluster
+    Adopt(AdoptArguments),
 }
 
 #[derive(Debug, Args)]
@@ -32,6 +35,9 @@ pub(crate) struct NewArguments {
     /// Its role; each role includes those before it
     #[arg(long, value_enum)]
     role: Permission,
+    /// The time after which it is refused, such as 90d; without it, the token never expires
+    #[arg(long, value_name = "DURATION", value_parser = ops_config::value::duration)]
+    expires: Option<u32>,
     /// Write a profile instead: a file with address, token and authority, with which `leasehold`
     /// commands on another machine need no arguments
     #[arg(long, value_name = "FILE")]
@@ -56,12 +62,29 @@ pub(crate) struct RemoveArguments {
     target: AdminTarget,
 }
 
+#[derive(Debug, Args)]
+pub(crate) struct AdoptArguments {
+    /// Only show which tokens would become valid at all members
+    #[arg(long)]
+    check: bool,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::New(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let body = NewToken { name: arguments.name, role: arguments.role };
-            let make = || api.post(TOKENS_PATH, &body).map(|made: TokenSecret| made.secret);
+            let (name, role, lifetime_seconds) =
+                (arguments.name, arguments.role, arguments.expires);
+            let make = || {
+                let made: TokenSecret =
+                    api.post(TOKENS_PATH, &NewToken { name, role, lifetime_seconds })?;
+                made.warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
+                Ok(made.secret)
+            };
             match &arguments.profile {
                 None => println!("{}", make()?),
                 Some(path) => write_profile(&api, path, make)?,
@@ -69,14 +92,37 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::List(arguments) => {
             let page: TokenPage = AdminClient::new(&arguments.target)?.get(TOKENS_PATH)?;
-            let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-            listing.page(&page.items)?;
-            listing.finish()?;
+            print(&page.items, &arguments.output)?;
         }
         Command::Remove(arguments) => {
-            let path = fill(TOKEN_PATH, &arguments.name);
-            AdminClient::new(&arguments.target)?.delete(&path)?;
+            remove(&AdminClient::new(&arguments.target)?, &arguments.name)?
         }
+        Command::Adopt(arguments) => {
+            let path = format!("{ADOPT_TOKENS_PATH}?dry_run={}", arguments.check);
+            let adoption: Adoption = AdminClient::new(&arguments.target)?.post(&path, &())?;
+            print(&adoption.adopted, &arguments.output)?;
+            if !adoption.left.is_empty() {
+                bail!("these are not adopted:\n  {}", adoption.left.join("\n  "));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn print(tokens: &[TokenEntry], output: &Output) -> Result<()> {
+    let mut listing = Listing::new(io::stdout().lock(), output.output);
+    listing.page(tokens)?;
+    Ok(listing.finish()?)
+}
+
+fn remove(api: &AdminClient, name: &str) -> Result<()> {
+    // Afterwards the caller's own token may be gone.
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
+    let away = api.delete_with_header(&fill(TOKEN_PATH, name), AWAY_HEADER)?.unwrap_or_default();
+    for id in away.split(',').filter_map(|id| id.parse::<u64>().ok()) {
+        let member = cluster.members.iter().find(|member| member.id == id);
+        let member = member.map_or_else(|| format!("member {id}"), |member| member.name.clone());
+        println!("{member} is away: the removal of `{name}` takes effect there at its return");
     }
     Ok(())
 }
@@ -119,10 +165,23 @@ fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
 }
 
 impl Row for TokenEntry {
-    const COLUMNS: &'static [&'static str] = &["name", "role"];
+    const COLUMNS: &'static [&'static str] =
+        &["name", "role", "scope", "state", "member", "expires", "last_used"];
 
     fn cells(&self) -> Vec<String> {
-        vec![self.name.clone(), self.role.to_string()]
+        let moment = |seconds: Option<u64>| {
+            let moment = jiff::Timestamp::from_second(seconds?.try_into().ok()?).ok()?;
+            Some(moment.to_string())
+        };
+        vec![
+            self.name.clone(),
+            self.role.to_string(),
+            self.scope.to_string(),
+            self.state.to_string(),
+            self.member.map(|id| id.to_string()).unwrap_or_default(),
+            moment(self.expires).unwrap_or_default(),
+            moment(self.last_used).unwrap_or_default(),
+        ]
     }
 }
 

@@ -178,6 +178,19 @@ impl<T: LedgerTable> Applying<'_, T> {
             Command::RecordDnsResult { address, serial, result, again_seconds } => {
                 Ok(self.record_dns_result(address, serial, result, again_seconds))
             }
+            Command::AddTokens { base_index, tokens } => {
+                let count = self.table.globals_mut().tokens.add(base_index, tokens)?;
+                Ok(Outcome::Done { count })
+            }
+            Command::RemoveTokens(hashes) => {
+                let count = self.table.globals_mut().tokens.remove(&hashes, self.index);
+                Ok(Outcome::Done { count })
+            }
+            Command::RecordTokenUses(uses) => {
+                let globals = self.table.globals_mut();
+                let count = globals.tokens.record_uses(&uses, globals.log_time.wall.seconds());
+                Ok(Outcome::Done { count })
+            }
         }
     }
 

@@ -38,6 +38,7 @@ pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role
 pub use cluster::partner_down::{
     Assertion, LossyRecovery, PartnerDown, lease_seconds_max, waits_for_unseen,
 };
+pub use cluster::tokens::{SecretHash, TOKENS_LEN_MAX, Token, TokenRole, Tokens};
 pub use hosts::reserved::{Reserved, reserved_in, rival_of_hosts};
 pub use hosts::revisions::HostRevision;
 pub use hosts::{Host, HostChange, HostKey, HostTable, ReplacedHost};

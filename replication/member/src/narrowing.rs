@@ -88,6 +88,9 @@ impl Narrowing {
             | Command::Drain { .. }
             | Command::RaiseVersion { .. }
             | Command::RecordDnsResult { .. }
+            | Command::AddTokens { .. }
+            | Command::RemoveTokens(_)
+            | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }
     }

@@ -6,7 +6,7 @@ use super::encoding::tests::{batch, globals, journal_record, leasequery, name_en
 use super::encoding::{self, NEWEST};
 use super::records::{FIELDS, VARIANTS};
 use super::schema;
-use crate::fuzz::tests::{about_an_address, about_hosts, about_members, host};
+use crate::fuzz::tests::{about_an_address, about_hosts, about_members, about_tokens, host};
 use crate::ledger::{image::ImageHeader, snapshot};
 use replication_ledger::view::contract;
 use replication_ledger::{self as ledger, Batch, Octets, Version};
@@ -19,7 +19,8 @@ const RELEASED: Version = Version(6);
 
 /// Variants that plain enums got after version 6. Nothing may make one before its version is in
 /// force.
-const LATER_VARIANTS: &[(&str, u8)] = &[];
+const LATER_VARIANTS: &[(&str, u8)] =
+    &[("Refusal.TokenExists", 7), ("Refusal.TooManyTokens", 7), ("Refusal.TokenRemovedSince", 7)];
 
 fn versions() -> impl Iterator<Item = Version> {
     (Version::FIRST.0..=NEWEST.0).map(Version)
@@ -153,7 +154,7 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     };
     let mut all_commands = batch();
     all_commands.proposals[0].commands =
-        [about_an_address(), about_hosts(), about_members()].concat();
+        [about_an_address(), about_hosts(), about_members(), about_tokens()].concat();
     let binding = sample(contract::sample(), |it| encode_binding(version, it), decode_binding);
     let journal =
         sample(journal_record(), |it| encode_journal_record(version, it), decode_journal_record);
@@ -188,5 +189,14 @@ fn each_version_has_its_bytes() {
         let samples = samples(version).into_iter();
         let lines = samples.map(|(name, bytes)| format!("{name} {}", Octets::from(bytes)));
         compare("version", version, &lines.collect::<Vec<_>>());
+    }
+}
+
+#[test]
+fn tokens_cannot_be_proposed_before_version_7() {
+    for command in about_tokens() {
+        let proposal = ledger::Proposal { commands: vec![command], ..batch().proposals.remove(0) };
+        let refused = encoding::encode_proposal(Version(6), &proposal);
+        assert_eq!(refused.map_err(|too_new| too_new.since), Err(Version(7)));
     }
 }

@@ -16,8 +16,8 @@ use replication_ledger::{
     LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
     NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PoolRules,
     Prefix, Proposal, Question, ReplacedHost, RequestorSettings, Reservation, ReservationKey, Role,
-    Sending, Session, Settings, Step, Subnet, Test, Timestamp, VendorClass, Version, Vpn,
-    VpnAddress, VpnNumber, VpnRange, WallClock,
+    SecretHash, Sending, Session, Settings, Step, Subnet, Test, Timestamp, Token, TokenRole,
+    Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
 };
 use std::collections::VecDeque;
 
@@ -26,7 +26,10 @@ fields! {
         since 6: 1 applied_index, 2 log_time, 3 epoch, 4 members, 5 buckets, 6 settings,
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
+        since 7: 18 tokens;
     }
+    Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
+    Token { since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds; }
     MemberRecord {
         since 6: 1 name, 2 role, 3 server_identifier, 4 key, 5 session, 6 settled_index, 7 lost,
             8 removed, 9 merged_sequence;
@@ -127,7 +130,12 @@ variants! {
             20 AdvanceHook { url, taken },
             21 ImportLeases(leases),
             22 ChangeHosts { change, hosts };
+        since 7:
+            23 AddTokens { base_index, tokens },
+            24 RemoveTokens(hashes),
+            25 RecordTokenUses(uses);
     }
+    TokenRole { since 7: 0 Read, 1 Operate, 2 Admin; }
     Role { since 6: 0 Server, 1 Witness; }
     ReservationKey {
         since 6: 0 Hardware(hardware), 1 ClientIdentifier(octets), 2 CircuitId(octets),
@@ -167,8 +175,8 @@ variants! {
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId, Merge,
-    Octets, OwnershipMap, PartnerDown, Prefix, Session, Timestamp, Vpn, VpnAddress, VpnNumber,
-    VpnRange, WallClock, VecDeque<Conflict>,
+    Octets, OwnershipMap, PartnerDown, Prefix, SecretHash, Session, Timestamp, VecDeque<Conflict>,
+    Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
 }
 
 impl Stored for Batch {

@@ -8,7 +8,7 @@ use replication_ledger::view::contract;
 use replication_ledger::{
     BucketMap, Class, ClientKey, Condition, ConfigChange, DnsResult, Field, HardwareAddress, Host,
     HostChange, LossyRecovery, Merge, OptionValue, Part, PartnerDown, Question, ReplacedHost,
-    ReservationKey, RunningTime, Step, Test, VpnAddress, VpnRange,
+    ReservationKey, RunningTime, SecretHash, Step, Test, Token, TokenRole, VpnAddress, VpnRange,
 };
 
 const IN_FORCE: Version = Version::FIRST;
@@ -101,6 +101,24 @@ pub(crate) fn about_hosts() -> Vec<Command> {
     vec![change("modem", Some(Box::new(host()))), change("other", None)]
 }
 
+/// Commands that make a token, use it and remove another one.
+pub(crate) fn about_tokens() -> Vec<Command> {
+    let token = Token {
+        name: "anna".to_owned(),
+        role: TokenRole::Admin,
+        member: MemberId(1),
+        is_adopted: true,
+        expires_seconds: Some(99),
+        used_seconds: Some(8),
+    };
+    let hash = SecretHash([1; 32]);
+    vec![
+        Command::AddTokens { base_index: 1, tokens: [(hash, token)].into() },
+        Command::RecordTokenUses(vec![(hash, 1)]),
+        Command::RemoveTokens(vec![SecretHash([2; 32])]),
+    ]
+}
+
 /// A log entry whose name claims 2^60 octets.
 fn long_name() -> Vec<u8> {
     let (member, name) = (MemberId(3), "a".to_owned());
@@ -156,6 +174,7 @@ fn seeds_are_in_the_present_formats() {
         ("log_entry/about_members", entry(about_members())),
         ("log_entry/configure", entry(vec![configure.clone()])),
         ("log_entry/tagged", entry_in(NEWEST, [vec![configure], about_hosts()].concat())),
+        ("log_entry/about_tokens", entry_in(NEWEST, about_tokens())),
         ("log_entry/refused_long_name", long_name()),
         ("log_entry/refused_reversed_range", reversed_range()),
         ("log_entry/refused_endless_expression", endless_expression()),

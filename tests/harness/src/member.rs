@@ -337,20 +337,34 @@ impl MemberProcess {
     /// # Errors
     /// The member does not answer.
     pub fn get(&self, path: &str) -> Result<(u16, String)> {
+        self.get_with(path, self.authorization().ok())
+    }
+
+    /// True if the member answers the holder of this secret, and false if it refuses the token.
+    ///
+    /// # Errors
+    /// The member gives another answer, or none.
+    pub fn accepts(&self, secret: &str) -> Result<bool> {
+        let (status, body) = self.get_with("/v1/cluster", Some(format!("Bearer {secret}")))?;
+        ensure!(matches!(status, 200 | 401), "{}: {status} {body}", self.name);
+        Ok(status == 200)
+    }
+
+    fn get_with(&self, path: &str, token: Option<String>) -> Result<(u16, String)> {
         match &self.namespace {
-            Some(namespace) => namespace.run(|| self.get_from_here(path)),
-            None => self.get_from_here(path),
+            Some(namespace) => namespace.run(|| self.get_from_here(path, token)),
+            None => self.get_from_here(path, token),
         }
     }
 
-    fn get_from_here(&self, path: &str) -> Result<(u16, String)> {
+    fn get_from_here(&self, path: &str, token: Option<String>) -> Result<(u16, String)> {
         let agent: ureq::Agent = ureq::Agent::config_builder()
             .timeout_global(Some(Duration::from_secs(5)))
             .http_status_as_error(false)
             .build()
             .into();
         let mut request = agent.get(format!("{}{path}", self.admin_url()));
-        if let Ok(token) = self.authorization() {
+        if let Some(token) = token {
             request = request.header("authorization", token);
         }
         let mut answer = request.call()?;

@@ -11,7 +11,8 @@ use ops_api::problem::{ProblemDocument, ProblemLine};
 use ops_api::tokens::Permission;
 use ops_config::InvalidFile;
 use replication_ledger::Refusal;
-use replication_raft::{ErrorClass, ProposeError, ReplicationError};
+use replication_raft::{ClusterStatus, ErrorClass, ProposeError, ReplicationError};
+use storage::encoding::TooNew;
 use thiserror::Error;
 
 /// The reason why a call was refused or failed.
@@ -21,6 +22,12 @@ pub(crate) enum ApiError {
     /// There is no token, or an unknown one.
     #[error("a valid token is required")]
     Unauthorized,
+    /// The time of the token is over.
+    #[error("the token `{name}` has expired; an administrator can make a new one")]
+    Expired {
+        /// The name of the token.
+        name: String,
+    },
     /// The token has no permission for this.
     #[error("the token `{name}` may {held}, and this call needs {needed}")]
     Forbidden {
@@ -95,6 +102,14 @@ pub(crate) enum ApiError {
         /// The conflict, and the next step.
         reason: String,
     },
+    /// The change needs a version that is not in force. Nothing was changed.
+    #[error("refused: {too_new}, and the upgrade to it waits for {waits_for}")]
+    NotInForce {
+        /// The part of the change that is too new.
+        too_new: TooNew,
+        /// The names of the members that are not known to read that version.
+        waits_for: String,
+    },
     /// The change may or may not have been committed.
     #[error(transparent)]
     Propose(#[from] ProposeError),
@@ -104,10 +119,22 @@ pub(crate) enum ApiError {
 }
 
 impl ApiError {
+    /// Returns the error for a failed proposal. If it is too new, the error names the members that
+    /// must be upgraded.
+    pub(crate) fn not_proposed(error: ProposeError, status: &ClusterStatus) -> ApiError {
+        let ProposeError::TooNew(too_new) = error else { return ApiError::Propose(error) };
+        let older = status.members.iter().filter(|member| member.newest < Some(too_new.since));
+        let names: Vec<&str> = older.map(|member| member.name.as_str()).collect();
+        let waits_for = if names.is_empty() { "the leader".into() } else { names.join(" and ") };
+        ApiError::NotInForce { too_new, waits_for }
+    }
+
     /// Returns the status and the last part of the type.
     fn kind(&self) -> (StatusCode, &'static str) {
         match self {
-            ApiError::Unauthorized => (StatusCode::UNAUTHORIZED, "unauthorized"),
+            ApiError::Unauthorized | ApiError::Expired { .. } => {
+                (StatusCode::UNAUTHORIZED, "unauthorized")
+            }
             ApiError::Forbidden { .. } => (StatusCode::FORBIDDEN, "forbidden"),
             ApiError::ForeignPage => (StatusCode::FORBIDDEN, "foreign-page"),
             ApiError::BadRequest { .. } => (StatusCode::BAD_REQUEST, "bad-request"),
@@ -125,6 +152,9 @@ impl ApiError {
                 (StatusCode::CONFLICT, "refused")
             }
             ApiError::Propose(ProposeError::Witness) => (StatusCode::CONFLICT, "refused"),
+            ApiError::NotInForce { .. } | ApiError::Propose(ProposeError::TooNew(_)) => {
+                (StatusCode::CONFLICT, "not-upgraded")
+            }
             ApiError::Propose(_) => (StatusCode::SERVICE_UNAVAILABLE, "not-committed"),
             ApiError::Replication(error) => match error.class() {
                 ErrorClass::Retry => (StatusCode::SERVICE_UNAVAILABLE, "try-again"),
@@ -145,7 +175,9 @@ impl ApiError {
             ApiError::Propose(error @ (ProposeError::Overloaded | ProposeError::Stopping)) => {
                 format!("{error}; nothing was changed, try again or ask another member")
             }
-            ApiError::Propose(error @ ProposeError::Witness) => error.to_string(),
+            ApiError::Propose(error @ (ProposeError::Witness | ProposeError::TooNew(_))) => {
+                error.to_string()
+            }
             ApiError::Propose(error) => {
                 format!(
                     "{error}; the change may still happen; check the result before you repeat \

@@ -162,6 +162,13 @@ impl Operation {
         self.responds(204, ResponseBuilder::new().description("Done"))
     }
 
+    /// Sets an answer without a body that may have this header.
+    pub(super) fn returns_header(self, name: &str, meaning: &str) -> Operation {
+        let text = ObjectBuilder::new().schema_type(Type::String);
+        let header = HeaderBuilder::new().schema(Some(text)).description(Some(meaning));
+        self.responds(204, ResponseBuilder::new().description("Done").header(name, header.build()))
+    }
+
     /// Adds the statuses of refusals, beside those that follow from its permission and parameters.
     pub(super) fn refuses(mut self, statuses: &[u16]) -> Operation {
         for (status, name, _) in REFUSALS.iter().filter(|(status, ..)| statuses.contains(status)) {

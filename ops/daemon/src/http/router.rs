@@ -28,8 +28,8 @@ pub(crate) fn router(api: Api) -> Router {
     for Route { operation, handler, permission } in routes() {
         let handler = match permission {
             Some(permission) => {
-                let (tokens, refusals) = (api.tokens.clone(), refusals.clone());
-                let gate = Gate { tokens, refusals, permission };
+                let (callers, refusals) = (api.callers.clone(), refusals.clone());
+                let gate = Gate { callers, refusals, permission };
                 handler.route_layer(from_fn_with_state(gate, admit))
             }
             None => handler,

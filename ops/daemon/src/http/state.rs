@@ -1,6 +1,6 @@
 //! The state that all handlers share.
 
-use super::auth::token_store::TokenStore;
+use super::auth::callers::Callers;
 use super::error::ApiError;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::pool_gauges::PoolGauges;
@@ -24,8 +24,8 @@ pub(crate) struct Api {
     pub(crate) records: Arc<ConsoleRecords>,
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
-    /// The tokens with their permissions.
-    pub(crate) tokens: Arc<TokenStore>,
+    /// Everybody who may call.
+    pub(crate) callers: Arc<Callers>,
     /// The certificates of this member.
     pub(crate) certificates: Certificates,
     /// True when the member stops. Then answers without an end are ended, too.
@@ -55,7 +55,9 @@ pub(crate) async fn commit(api: &Api, command: Command) -> Result<Outcome, ApiEr
     if api.backend.status().cluster.is_none() {
         return Err(ApiError::Replication(ReplicationError::NotInitialized));
     }
-    let mut outcomes = api.backend.propose(vec![command]).await?;
+    let outcomes = api.backend.propose(vec![command]).await;
+    let mut outcomes =
+        outcomes.map_err(|error| ApiError::not_proposed(error, &api.backend.status()))?;
     // `propose` returns one outcome for each command.
     outcomes.pop().ok_or(ApiError::Propose(ProposeError::Stopping))
 }

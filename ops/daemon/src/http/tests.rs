@@ -1,5 +1,6 @@
 //! The tests call the API of a real member over a real socket.
 
+use super::auth::callers::Callers;
 use super::auth::gate::REFUSAL_DELAY;
 use super::auth::token_store::{AUTHORIZATION, TokenStore, read_secret};
 use super::error::ApiError;
@@ -57,15 +58,14 @@ impl Called {
     }
 
     fn of(member: TestMember) -> Called {
-        let tokens = TokenStore::open(member.directory(), None, Arc::new(SystemClock));
-        let tokens = Arc::new(tokens.expect("the directory has no tokens yet"));
+        let tokens = member.tokens.clone();
         let secret = read_secret(&member.directory().join(AUTHORIZATION)).expect("it was made");
         let api = Api {
             backend: member.running.clone(),
             metrics: PrometheusBuilder::new().build_recorder().handle(),
             records: member.records.clone(),
             pools: PoolGauges::default(),
-            tokens: tokens.clone(),
+            callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
             stopping: tokio::sync::watch::channel(false).1,
         };

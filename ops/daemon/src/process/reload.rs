@@ -58,8 +58,7 @@ impl Reload {
         let in_use = self.leasequery.as_ref().and(leasequery.tls.as_ref());
         let renewed = in_use.map(pem::leasequery_server).transpose()?;
         // This comes last, because it may write a new secret, which must then be used.
-        let tokens = self.tokens.read()?;
-        self.tokens.replace(tokens);
+        self.tokens.reload()?;
         if admin.is_some() {
             self.admin.send_replace(admin);
         }

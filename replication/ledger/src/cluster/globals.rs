@@ -3,7 +3,7 @@
 
 use crate::{
     Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets, OwnershipMap,
-    Session, Settings, Timestamp, Version, VpnNumber, WallClock,
+    Session, Settings, Timestamp, Tokens, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -117,6 +117,8 @@ pub struct Globals {
     pub wall_clock: WallClock,
     /// The newest event that each [`Hook`](crate::Hook) has taken, by its URL.
     pub hooks: BTreeMap<String, EventId>,
+    /// The tokens of the admin port.
+    pub tokens: Tokens,
 }
 
 impl Globals {

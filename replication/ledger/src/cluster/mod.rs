@@ -3,3 +3,4 @@
 pub(crate) mod buckets;
 pub(crate) mod globals;
 pub(crate) mod partner_down;
+pub(crate) mod tokens;

@@ -3,9 +3,11 @@
 use crate::{
     BucketMap, ClientKey, ConfigChange, DnsResult, EventId, Fingerprint, HardwareAddress,
     HostChange, LimitedClasses, MemberId, Merge, Merged, Octets, PartnerDown, RequestedNames,
-    ReservationKey, Role, Session, Settings, Timestamp, Version, VpnAddress, VpnRange,
+    ReservationKey, Role, SecretHash, Session, Settings, Timestamp, Token, Version, VpnAddress,
+    VpnRange,
 };
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 /// A promise to a client: it has the address for `lease_seconds` from the log time of the entry.
@@ -198,6 +200,17 @@ pub enum Command {
         /// The changes.
         hosts: Vec<HostChange>,
     },
+    /// Adds tokens of the admin port. Those that the cluster knows already are left out.
+    AddTokens {
+        /// The applied index of the sender. If any token was removed since, none is added.
+        base_index: u64,
+        /// The tokens.
+        tokens: BTreeMap<SecretHash, Token>,
+    },
+    /// Removes tokens of the admin port, also from the files of members.
+    RemoveTokens(Vec<SecretHash>),
+    /// Records that tokens were used, each so many seconds ago.
+    RecordTokenUses(Vec<(SecretHash, u32)>),
 }
 
 impl Command {
@@ -296,6 +309,12 @@ pub enum Refusal {
     HostKeyTaken,
     /// An address of the host is reserved for another client.
     HostAddressTaken,
+    /// A token with this name was made at the same member.
+    TokenExists,
+    /// The cluster has no room for these tokens.
+    TooManyTokens,
+    /// A token was removed after the command was sent.
+    TokenRemovedSince,
 }
 
 impl Refusal {
@@ -329,6 +348,9 @@ impl Refusal {
             Refusal::HostExists => "host_exists",
             Refusal::HostKeyTaken => "host_key_taken",
             Refusal::HostAddressTaken => "host_address_taken",
+            Refusal::TokenExists => "token_exists",
+            Refusal::TooManyTokens => "too_many_tokens",
+            Refusal::TokenRemovedSince => "token_removed_since",
         }
     }
 }
@@ -375,6 +397,9 @@ impl std::fmt::Display for Refusal {
             Refusal::HostAddressTaken => {
                 "an address would be reserved for a host and for somebody else"
             }
+            Refusal::TokenExists => "there is a token with this name already",
+            Refusal::TooManyTokens => "the cluster would have too many tokens; remove some",
+            Refusal::TokenRemovedSince => "tokens were removed meanwhile; try again",
         })
     }
 }

@@ -79,6 +79,8 @@ pub(crate) fn check_received(
 pub(crate) enum Proposes {
     /// Servers: for clients, for operators and from their journal.
     Servers,
+    /// Every member, also a witness.
+    Members,
     /// This member, about itself.
     Only(MemberId),
     /// The leader. A new leader plans the command again.
@@ -97,7 +99,10 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::RecordDnsResult { .. }
         | Command::AdvanceHook { .. }
         | Command::ChangeHosts { .. }
+        | Command::AddTokens { .. }
+        | Command::RemoveTokens(_)
         | Command::ImportLeases(_) => Proposes::Servers,
+        Command::RecordTokenUses(_) => Proposes::Members,
         Command::ContactRestored { member, .. } => Proposes::Only(*member),
         Command::Expire { .. }
         | Command::Free { .. }
@@ -119,7 +124,7 @@ fn check_right(command: &Command, sender: MemberId, role: Role) -> Result<(), Pr
         Proposes::Servers if role == Role::Witness => Err(ProposalFault::FromWitness),
         Proposes::Only(member) if member != sender => Err(ProposalFault::ForeignSender),
         Proposes::Leader => Err(ProposalFault::LeadersOwn),
-        Proposes::Servers | Proposes::Only(_) => Ok(()),
+        Proposes::Servers | Proposes::Members | Proposes::Only(_) => Ok(()),
     }
 }
 

@@ -1,8 +1,8 @@
 //! Checks the token of a call before its handler runs.
 
+use super::callers::Callers;
 use super::refusals::RefusedCalls;
 use super::sign_in;
-use super::token_store::TokenStore;
 use super::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::port::{self, CallerConnection};
@@ -24,7 +24,7 @@ const LOGGED_PATH_LEN: usize = 100;
 
 #[derive(Clone)]
 pub(crate) struct Gate {
-    pub(crate) tokens: Arc<TokenStore>,
+    pub(crate) callers: Arc<Callers>,
     pub(crate) refusals: Arc<Mutex<RefusedCalls>>,
     pub(crate) permission: Permission,
 }
@@ -37,12 +37,13 @@ pub(crate) async fn admit(
     next: Next,
 ) -> Result<Response, ApiError> {
     let admitted = match request.headers().contains_key(header::AUTHORIZATION) {
-        true => gate.tokens.admit(request.headers(), gate.permission),
-        false => sign_in::admit(&gate.tokens, &request, gate.permission),
+        true => gate.callers.admit(request.headers(), gate.permission),
+        false => sign_in::admit(&gate.callers, &request, gate.permission),
     };
-    let has_valid_token = !matches!(admitted, Err(ApiError::Unauthorized));
+    let has_valid_token =
+        !matches!(admitted, Err(ApiError::Unauthorized | ApiError::Expired { .. }));
     connection.has_valid_token.store(has_valid_token, Ordering::Relaxed);
-    let (name, permission) = match admitted {
+    let caller = match admitted {
         Ok(admitted) => admitted,
         Err(refusal) => {
             record_refusal(&gate, &connection, &request, &refusal);
@@ -51,9 +52,10 @@ pub(crate) async fn admit(
         }
     };
     let mut request = request.map(port::with_timeout);
-    let caller = CallerName(format!("{name} at {}", connection.address));
+    let name = CallerName(format!("{} at {}", caller.name, connection.address));
+    request.extensions_mut().insert(name);
+    request.extensions_mut().insert(CallerPermission(caller.role));
     request.extensions_mut().insert(caller);
-    request.extensions_mut().insert(CallerPermission(permission));
     Ok(next.run(request).await)
 }
 

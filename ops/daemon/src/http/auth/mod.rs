@@ -1,7 +1,11 @@
 //! Authentication and authorization: tokens, and the sessions of browsers.
 
+pub(crate) mod callers;
 pub(crate) mod gate;
 pub(crate) mod refusals;
 pub(crate) mod sign_in;
+mod token_changes;
+pub(crate) mod token_keeper;
 pub mod token_store;
+mod token_uses;
 pub(crate) mod tokens;

@@ -4,7 +4,7 @@
 //! a cookie is accepted only from a page of this port. Calls with a token in the header
 //! `Authorization` need no such check.
 
-use super::token_store::TokenStore;
+use super::callers::{Caller, Callers};
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::port::CallerConnection;
@@ -54,28 +54,25 @@ pub(crate) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Returns name and permission of the token with which the browser of this call is signed in.
+/// Returns the caller as whom the browser of this call is signed in.
 pub(crate) fn admit(
-    tokens: &TokenStore,
+    callers: &Callers,
     request: &Request,
     needed: Permission,
-) -> Result<(String, Permission), ApiError> {
+) -> Result<Caller, ApiError> {
     let headers = request.headers();
-    let (name, held, _) = session(tokens, headers).ok_or(ApiError::Unauthorized)?;
+    let (caller, _) = session(callers, headers).ok_or(ApiError::Unauthorized)?;
     let text = |header: HeaderName| headers.get(header).and_then(|value| value.to_str().ok());
     let is_own = is_own_page(text(SEC_FETCH_SITE), text(header::ORIGIN), text(header::HOST));
     if !request.method().is_safe() && !is_own {
         return Err(ApiError::ForeignPage);
     }
-    match held >= needed {
-        true => Ok((name, held)),
-        false => Err(ApiError::Forbidden { name, held, needed }),
-    }
+    caller.permitted(needed)
 }
 
 /// Returns the session in the cookies. Those of other members and other programs on this host are
 /// ignored.
-fn session(tokens: &TokenStore, headers: &HeaderMap) -> Option<(String, Permission, u64)> {
+fn session(callers: &Callers, headers: &HeaderMap) -> Option<(Caller, u64)> {
     let now = now().seconds();
     let values = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
     let cookies = values.flat_map(|value| value.split(';')).filter_map(|one| one.split_once('='));
@@ -83,23 +80,23 @@ fn session(tokens: &TokenStore, headers: &HeaderMap) -> Option<(String, Permissi
         let name = name.trim();
         name.strip_prefix(HOST_PREFIX).unwrap_or(name).starts_with(COOKIE)
     });
-    ours.into_iter().find_map(|(_, value)| tokens.open_session(value.trim(), now))
+    ours.into_iter().find_map(|(_, value)| callers.open_session(value.trim(), now))
 }
 
 /// Returns the signed-in user. Without a cookie, returns only the name of this member, for the
 /// sign-in page.
 async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<SignedInUser> {
-    let session = session(&api.tokens, &headers);
+    let session = session(&api.callers, &headers);
     Json(reader(&api, session))
 }
 
-fn reader(api: &Api, session: Option<(String, Permission, u64)>) -> SignedInUser {
+fn reader(api: &Api, session: Option<(Caller, u64)>) -> SignedInUser {
     let status = api.backend.status();
     let me = status.members.into_iter().find(|member| member.id == status.me);
     let member = me.map_or_else(|| format!("member {}", status.me), |me| me.name);
     let serves = status.mode.serves();
     let (name, role, until) = match session {
-        Some((name, role, until)) => (Some(name), Some(role), Some(until)),
+        Some((Caller { name, role, .. }, until)) => (Some(name), Some(role), Some(until)),
         None => (None, None, None),
     };
     SignedInUser { member, serves, name, role, until }
@@ -114,8 +111,8 @@ async fn begin(
     headers: HeaderMap,
 ) -> Result<SignedIn, ApiError> {
     // A cookie is not enough. Otherwise a stolen one could be renewed for ever.
-    let (name, role) = api.tokens.admit(&headers, Permission::Read)?;
-    sign_in(&api, &connection, name, role)
+    let caller = api.callers.admit(&headers, Permission::Read)?;
+    Ok(sign_in(&api, &connection, caller))
 }
 
 /// Makes a link with which a browser gets the cookie for the token of this call.
@@ -123,8 +120,8 @@ async fn make_link(
     State(api): State<Api>,
     headers: HeaderMap,
 ) -> Result<Json<SignInLink>, ApiError> {
-    let (name, _) = api.tokens.admit(&headers, Permission::Read)?;
-    let secret = api.tokens.make_link(name, now().seconds())?;
+    let caller = api.callers.admit(&headers, Permission::Read)?;
+    let secret = api.callers.make_link(&caller, now().seconds())?;
     Ok(Json(SignInLink { secret, seconds: links::LIFETIME_SECONDS }))
 }
 
@@ -135,21 +132,15 @@ async fn open_link(
     Extension(connection): Extension<Arc<CallerConnection>>,
     Body(link): Body<OpenedLink>,
 ) -> Result<SignedIn, ApiError> {
-    let token = api.tokens.take_link(&link.secret, now().seconds());
-    let (name, role) = token.ok_or(ApiError::Unauthorized)?;
-    sign_in(&api, &connection, name, role)
+    let caller = api.callers.take_link(&link.secret, now().seconds());
+    Ok(sign_in(&api, &connection, caller.ok_or(ApiError::Unauthorized)?))
 }
 
-fn sign_in(
-    api: &Api,
-    connection: &CallerConnection,
-    name: String,
-    role: Permission,
-) -> Result<SignedIn, ApiError> {
+fn sign_in(api: &Api, connection: &CallerConnection, caller: Caller) -> SignedIn {
     let until = now().seconds() + LIFETIME_SECONDS;
-    let value = api.tokens.seal_session(&name, until)?;
+    let value = api.callers.seal_session(&caller, until);
     let cookie = cookie(api, connection, &value, LIFETIME_SECONDS);
-    Ok((cookie, Json(reader(api, Some((name, role, until))))))
+    (cookie, Json(reader(api, Some((caller, until)))))
 }
 
 /// Deletes the cookie.

@@ -1,19 +1,18 @@
-//! The files with the tokens of a member, and the tokens in use.
+//! The files with the tokens of one member.
 //!
 //! `authorization` in the data directory has the secret of the token `local`, an administrator. An
-//! account that can read this file can already read everything that the member stores. All other
-//! tokens are in tokens.toml, which the member writes itself.
+//! account that can read this file can already read everything that the member stores. tokens.toml
+//! has the tokens that are valid at this member only. `tokens-removed` has one hash on each line:
+//! the tokens that were removed here, until the cluster has committed that.
 
-use super::tokens::{self, LOCAL, Token, Tokens};
+use super::tokens::{self, Token, Tokens};
 use crate::error::ServeError;
 use crate::http::error::ApiError;
 use crate::private_file;
-use axum::http::HeaderMap;
 use ops_api::tokens::Permission;
-use ops_console::links::Links;
-use ops_console::session::{self, Claim};
-use replication_ledger::Octets;
+use replication_ledger::{Octets, SecretHash};
 use replication_raft::Entropy;
+use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
@@ -21,30 +20,27 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 /// The file in the data directory with the secret of the token `local`.
 pub const AUTHORIZATION: &str = "authorization";
 const TOKENS: &str = "tokens.toml";
+const REMOVED: &str = "tokens-removed";
 /// The start of the file `authorization`, so that `curl -H @FILE` can use it.
 const HEADER: &str = "Authorization: Bearer ";
 
-/// The tokens of one member.
+/// The files of one member.
 pub struct TokenStore {
     authorization: PathBuf,
     tokens: PathBuf,
+    removed: PathBuf,
     entropy: Arc<dyn Entropy>,
-    in_force: RwLock<Arc<TokensInForce>>,
-    /// Locked while the files are changed.
+    in_force: RwLock<Arc<TokenFiles>>,
+    /// Locked while the files are read or changed.
     changing: Mutex<()>,
-    links: Mutex<Links>,
 }
 
-/// All tokens of a member, as they were read.
-pub struct TokensInForce {
-    local: Token,
-    others: Tokens,
-}
-
-impl TokensInForce {
-    fn find(&self, name: &str) -> Option<&Token> {
-        std::iter::once(&self.local).chain(self.others.iter()).find(|token| token.name == name)
-    }
+/// The contents of the files.
+#[derive(Clone)]
+pub(crate) struct TokenFiles {
+    pub(crate) local: SecretHash,
+    pub(crate) others: Tokens,
+    pub(crate) removed: BTreeSet<SecretHash>,
 }
 
 impl TokenStore {
@@ -60,76 +56,42 @@ impl TokenStore {
     ) -> Result<TokenStore, ServeError> {
         let authorization = data_dir.join(AUTHORIZATION);
         let tokens = token_file.map_or_else(|| data_dir.join(TOKENS), Path::to_owned);
-        let read = read_all(&authorization, &tokens, &*entropy)?;
-        let in_force = RwLock::new(Arc::new(read));
-        let (changing, links) = Default::default();
-        Ok(TokenStore { authorization, tokens, entropy, in_force, changing, links })
+        let removed = data_dir.join(REMOVED);
+        let (others, waiting) = (read_tokens(&tokens)?, read_removed(&removed)?);
+        let local = read_local(&authorization, &*entropy)?;
+        let in_force = RwLock::new(Arc::new(TokenFiles { local, others, removed: waiting }));
+        let changing = Mutex::default();
+        Ok(TokenStore { authorization, tokens, removed, entropy, in_force, changing })
     }
 
-    /// Reads the files again. Nothing changes before [`TokenStore::replace`].
+    /// Reads the files again that an operator may change.
     ///
     /// # Errors
-    /// Those of [`TokenStore::open`].
-    pub fn read(&self) -> Result<TokensInForce, ServeError> {
-        read_all(&self.authorization, &self.tokens, &*self.entropy)
+    /// Those of [`TokenStore::open`]. Then nothing has changed.
+    pub fn reload(&self) -> Result<(), ServeError> {
+        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let others = read_tokens(&self.tokens)?;
+        let local = read_local(&self.authorization, &*self.entropy)?;
+        self.update(|files| (files.local, files.others) = (local, others));
+        Ok(())
     }
 
-    /// Uses these tokens from now on.
-    pub fn replace(&self, tokens: TokensInForce) {
-        *self.in_force.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(tokens);
-    }
-
-    fn in_force(&self) -> Arc<TokensInForce> {
+    pub(crate) fn in_force(&self) -> Arc<TokenFiles> {
         self.in_force.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Returns name and permission of the token with which a call was made.
-    pub(crate) fn admit(
-        &self,
-        headers: &HeaderMap,
-        needed: Permission,
-    ) -> Result<(String, Permission), ApiError> {
-        let in_force = self.in_force();
-        let all = std::iter::once(&in_force.local).chain(in_force.others.iter());
-        tokens::admit(all, headers, needed).map(|token| (token.name.clone(), token.role))
+    fn update(&self, change: impl FnOnce(&mut TokenFiles)) {
+        change(Arc::make_mut(&mut self.in_force.write().unwrap_or_else(PoisonError::into_inner)));
     }
 
-    /// Returns the value of the cookie with which the owner of this token is signed in until then.
-    pub(crate) fn seal_session(&self, token: &str, until: u64) -> Result<String, ApiError> {
-        let in_force = self.in_force();
-        let token = in_force.find(token).ok_or(ApiError::Unauthorized)?;
-        Ok(session::seal(&in_force.local.sha256, &token.name, &token.sha256, until))
+    /// Returns a new secret.
+    pub(crate) fn draw_secret(&self) -> Result<String, ApiError> {
+        draw(&*self.entropy).map_err(|source| not_written(&self.tokens, &source))
     }
 
-    /// Returns name and permission of the token in this value of a cookie, and the end of the
-    /// session. `now` is in seconds since 1970.
-    pub(crate) fn open_session(&self, value: &str, now: u64) -> Option<(String, Permission, u64)> {
-        let in_force = self.in_force();
-        let claim = Claim::parse(value)?;
-        let token = in_force.find(claim.token)?;
-        // The hash of the secret of `local` is not stored, so only this member knows it.
-        let is_valid = claim.is_valid(&in_force.local.sha256, &token.sha256, now);
-        is_valid.then(|| (token.name.clone(), token.role, claim.until))
-    }
-
-    /// Makes a link for the owner of this token and returns its secret.
-    pub(crate) fn make_link(&self, token: String, now: u64) -> Result<String, ApiError> {
-        let secret = draw(&*self.entropy).map_err(|source| self.not_written(&source))?;
-        self.links.lock().unwrap_or_else(PoisonError::into_inner).add(&secret, token, now);
-        Ok(secret)
-    }
-
-    /// Removes a link. Returns name and permission of its token, if both still exist.
-    pub(crate) fn take_link(&self, secret: &str, now: u64) -> Option<(String, Permission)> {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        let name = links.take(secret, now)?;
-        let role = self.in_force().find(&name)?.role;
-        Some((name, role))
-    }
-
-    /// Makes a token and returns its secret, which is not stored.
+    /// Makes a token in tokens.toml and returns its secret, which is not stored.
     pub(crate) fn make(&self, name: String, role: Permission) -> Result<String, ApiError> {
-        let secret = draw(&*self.entropy).map_err(|source| self.not_written(&source))?;
+        let secret = self.draw_secret()?;
         let token = Token::new(name, role, &secret);
         self.change(|tokens| {
             tokens.add(token).map_err(|problem| ApiError::BadRequest { reason: problem })
@@ -137,17 +99,18 @@ impl TokenStore {
         Ok(secret)
     }
 
-    pub(crate) fn remove(&self, name: &str) -> Result<(), ApiError> {
-        self.change(|tokens| match tokens.remove(name) {
-            true => Ok(()),
-            false => Err(ApiError::NotFound { what: format!("token `{name}`") }),
+    /// Takes tokens out of tokens.toml.
+    pub(crate) fn remove(&self, hashes: &[SecretHash]) -> Result<(), ApiError> {
+        self.change(|tokens| {
+            tokens.remove(hashes);
+            Ok(())
         })
     }
 
-    /// Returns names and roles, in the order of the file.
-    pub(crate) fn list(&self) -> Vec<(String, Permission)> {
-        let in_force = self.in_force();
-        in_force.others.iter().map(|token| (token.name.clone(), token.role)).collect()
+    /// Writes tokens.toml if there is none. Programs for release 0.1.0 copy that file to the other
+    /// members after they have made a token.
+    pub(crate) fn create_file(&self) -> Result<(), ApiError> {
+        if self.tokens.exists() { Ok(()) } else { self.change(|_| Ok(())) }
     }
 
     /// Changes the present tokens.toml on disk, then uses it.
@@ -156,34 +119,65 @@ impl TokenStore {
         change: impl FnOnce(&mut Tokens) -> Result<(), ApiError>,
     ) -> Result<(), ApiError> {
         let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut read = self.read().map_err(|error| self.not_written(&error))?;
-        change(&mut read.others)?;
-        let text = read.others.to_toml().map_err(|error| self.not_written(&error))?;
-        private_file::write(&self.tokens, &text).map_err(|error| self.not_written(&error))?;
-        self.replace(read);
+        let path = &self.tokens;
+        let mut tokens = read_tokens(path).map_err(|error| not_written(path, &error))?;
+        change(&mut tokens)?;
+        let text = tokens.to_toml().map_err(|error| not_written(path, &error))?;
+        private_file::write(path, &text).map_err(|error| not_written(path, &error))?;
+        self.update(|files| files.others = tokens);
         Ok(())
     }
 
-    fn not_written(&self, error: &dyn std::error::Error) -> ApiError {
-        let (file, cause) = (self.tokens.display().to_string(), crate::error::chain(error));
-        ApiError::TokensNotWritten { file, cause }
+    /// Changes the list of removed tokens on disk, then uses it.
+    pub(crate) fn change_removed(
+        &self,
+        change: impl FnOnce(&mut BTreeSet<SecretHash>),
+    ) -> Result<(), ApiError> {
+        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut removed = self.in_force().removed.clone();
+        change(&mut removed);
+        let text: String = removed.iter().map(|hash| tokens::hash_text(hash) + "\n").collect();
+        let path = &self.removed;
+        private_file::write(path, &text).map_err(|error| not_written(path, &error))?;
+        self.update(|files| files.removed = removed);
+        Ok(())
     }
 }
 
-fn read_all(
-    authorization: &Path,
-    tokens: &Path,
-    entropy: &dyn Entropy,
-) -> Result<TokensInForce, ServeError> {
-    let failed = |source| ServeError::Authorization { path: authorization.to_owned(), source };
-    let others = match std::fs::read_to_string(tokens) {
-        Ok(text) => Tokens::parse(tokens, &text).map_err(|reason| ServeError::Tokens { reason })?,
-        Err(error) if error.kind() == ErrorKind::NotFound => Tokens::default(),
-        Err(source) => {
-            let (key, path) = ("admin.token_file", tokens.to_owned());
-            return Err(ServeError::Unreadable { key, path, source });
-        }
+fn not_written(path: &Path, error: &dyn std::error::Error) -> ApiError {
+    let (file, cause) = (path.display().to_string(), crate::error::chain(error));
+    ApiError::TokensNotWritten { file, cause }
+}
+
+/// Returns the text of a file. One that does not exist is empty.
+fn read_text(key: &'static str, path: &Path) -> Result<String, ServeError> {
+    match std::fs::read_to_string(path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+        read => read.map_err(|source| ServeError::Unreadable { key, path: path.into(), source }),
+    }
+}
+
+fn read_tokens(path: &Path) -> Result<Tokens, ServeError> {
+    let text = read_text("admin.token_file", path)?;
+    Tokens::parse(path, &text).map_err(|reason| ServeError::Tokens { reason })
+}
+
+fn read_removed(path: &Path) -> Result<BTreeSet<SecretHash>, ServeError> {
+    let damaged = |line: usize| ServeError::Tokens {
+        reason: format!(
+            "{}:{line}: this is no hash of a removed token; delete the line, start again, and check \
+             `leasehold token list` for a token that you had removed",
+            path.display()
+        ),
     };
+    let text = read_text("member.data_dir", path)?;
+    let lines = (1..).zip(text.lines());
+    lines.map(|(line, text)| tokens::parse_hash(text).ok_or_else(|| damaged(line))).collect()
+}
+
+/// Returns the hash of the token `local`, which is made if there is none.
+fn read_local(authorization: &Path, entropy: &dyn Entropy) -> Result<SecretHash, ServeError> {
+    let failed = |source| ServeError::Authorization { path: authorization.to_owned(), source };
     let secret = match read_secret(authorization) {
         Err(error) if error.kind() == ErrorKind::NotFound => {
             let secret = draw(entropy).map_err(failed)?;
@@ -192,8 +186,7 @@ fn read_all(
         }
         read => read.map_err(failed)?,
     };
-    let local = Token::new(LOCAL.to_owned(), Permission::Admin, &secret);
-    Ok(TokensInForce { local, others })
+    Ok(tokens::hash(&secret))
 }
 
 /// Reads a file with one secret. It may have the form of the header `Authorization`, as in the file
@@ -223,7 +216,6 @@ fn draw(entropy: &dyn Entropy) -> io::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use axum::http::header;
     use std::os::unix::fs::PermissionsExt;
     use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -234,11 +226,6 @@ mod tests {
         fn draw(&self) -> io::Result<u128> {
             Ok(self.0.fetch_add(1, Ordering::Relaxed).into())
         }
-    }
-
-    fn headers(secret: &str) -> HeaderMap {
-        let value = format!("Bearer {secret}").parse().expect("a header value");
-        HeaderMap::from_iter([(header::AUTHORIZATION, value)])
     }
 
     #[test]
@@ -256,17 +243,16 @@ mod tests {
         assert_eq!(local.len(), 64);
         let secret = store.make("anna".to_owned(), Permission::Operate).expect("it can be made");
         assert_ne!(secret, local);
-        for store in [store, open()] {
-            let admitted = store.admit(&headers(&local), Permission::Admin);
-            assert_eq!(admitted.expect("it is an administrator").0, LOCAL);
-            let admitted = store.admit(&headers(&secret), Permission::Operate);
-            assert_eq!(admitted.expect("it may operate").0, "anna");
-            assert!(store.admit(&headers(&secret), Permission::Admin).is_err());
+        let hash = tokens::hash(&secret);
+        store.change_removed(|removed| removed.extend([hash])).expect("it can be written");
+        for files in [store, open()].map(|store| store.in_force()) {
+            assert_eq!(files.local, tokens::hash(&local));
+            let listed: Vec<_> = files.others.iter().map(|(hash, it)| (hash, it.role)).collect();
+            assert_eq!(listed, [(hash, Permission::Operate)]);
+            assert_eq!(files.removed, [hash].into());
         }
-        let store = open();
-        store.remove("anna").expect("it is there");
-        assert!(store.admit(&headers(&secret), Permission::Read).is_err());
-        assert!(store.remove("anna").is_err());
+        open().remove(&[hash]).expect("it can be written");
+        assert_eq!(open().in_force().others, Tokens::default());
     }
 
     #[test]
@@ -278,12 +264,12 @@ mod tests {
         let old = read_secret(&file).expect("it is good");
         std::fs::remove_file(&file).expect("it is there");
         std::fs::write(directory.path().join(TOKENS), "[[token]]").expect("it is writable");
-        assert!(store.read().is_err());
-        assert!(store.admit(&headers(&old), Permission::Admin).is_ok());
+        assert!(store.reload().is_err());
+        assert_eq!(store.in_force().local, tokens::hash(&old));
         std::fs::remove_file(directory.path().join(TOKENS)).expect("it is there");
-        store.replace(store.read().expect("the files are good"));
+        store.reload().expect("the files are good");
         let new = read_secret(&file).expect("it was made again");
-        assert!(store.admit(&headers(&old), Permission::Admin).is_err());
-        assert!(store.admit(&headers(&new), Permission::Admin).is_ok());
+        assert_ne!(new, old);
+        assert_eq!(store.in_force().local, tokens::hash(&new));
     }
 }

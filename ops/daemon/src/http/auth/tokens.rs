@@ -1,13 +1,11 @@
-//! The tokens of the admin API and their permissions.
+//! The text of tokens.toml, which has the tokens that are valid at one member only.
 //!
 //! tokens.toml has one `[[token]]` for each, with `name`, `role` (`read`, `operate` or `admin`) and
 //! `sha256`, the SHA-256 hash of the secret in hexadecimal. Each role includes those before it.
 //! Secrets are 256 random bits, so a plain hash is safe.
 
-use crate::http::error::ApiError;
-use axum::http::{HeaderMap, header};
 use ops_api::tokens::Permission;
-use replication_ledger::Octets;
+use replication_ledger::{MemberId, Octets, SecretHash};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::path::Path;
@@ -37,7 +35,23 @@ pub(crate) struct Token {
 
 impl Token {
     pub(crate) fn new(name: String, role: Permission, secret: &str) -> Token {
-        Token { name, role, sha256: hash(secret) }
+        Token { name, role, sha256: hash_text(&hash(secret)) }
+    }
+
+    /// Returns this token as the cluster would have it.
+    pub(crate) fn adopted_from(&self, member: MemberId) -> replication_ledger::Token {
+        replication_ledger::Token {
+            name: self.name.clone(),
+            role: self.role.into(),
+            member,
+            is_adopted: true,
+            expires_seconds: None,
+            used_seconds: None,
+        }
+    }
+
+    fn has(&self, hash: &SecretHash) -> bool {
+        parse_hash(&self.sha256) == Some(*hash)
     }
 }
 
@@ -63,8 +77,7 @@ impl Tokens {
         })?;
         let mut tokens = Tokens::default();
         for token in file.token {
-            let digits = token.sha256.bytes().filter(u8::is_ascii_hexdigit).count();
-            if digits != 2 * <Sha256 as Digest>::output_size() || digits != token.sha256.len() {
+            if parse_hash(&token.sha256).is_none() {
                 return Err(format!(
                     "{path}: token.sha256: that of `{}` is not a SHA-256 hash of 64 hexadecimal \
                      digits; let `leasehold token new` make the token",
@@ -88,18 +101,9 @@ impl Tokens {
     /// The problem, as a text for the operator.
     pub(crate) fn add(&mut self, token: Token) -> Result<(), String> {
         let name = &token.name;
-        let is_good = |c: char| c.is_ascii_alphanumeric() || "-_.@".contains(c);
-        if name.is_empty() || name.len() > NAME_LEN_MAX || !name.chars().all(is_good) {
-            return Err(format!(
-                "`{}` is not a name; write 1 to {NAME_LEN_MAX} letters, digits or -_.@",
-                name.escape_debug()
-            ));
-        }
-        if name == LOCAL {
-            return Err(format!("`{LOCAL}` is the token in the file `authorization`"));
-        }
+        check_name(name)?;
         if self.token.iter().any(|token| token.name == *name) {
-            return Err(format!("there is a token `{name}` already; remove it first"));
+            return Err(name_taken(name));
         }
         if self.token.len() >= TOKENS_MAX {
             return Err(format!("there are {TOKENS_MAX} tokens already; remove some"));
@@ -108,43 +112,55 @@ impl Tokens {
         Ok(())
     }
 
-    /// Removes a token. Returns false if there is none with this name.
-    pub(crate) fn remove(&mut self, name: &str) -> bool {
-        let count = self.token.len();
-        self.token.retain(|token| token.name != name);
-        self.token.len() < count
+    /// Removes the tokens with these hashes.
+    pub(crate) fn remove(&mut self, hashes: &[SecretHash]) {
+        self.token.retain(|token| !hashes.iter().any(|hash| token.has(hash)));
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Token> {
-        self.token.iter()
+    /// Returns the tokens with their hashes, in the order of the file.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (SecretHash, &Token)> {
+        self.token.iter().filter_map(|token| Some((parse_hash(&token.sha256)?, token)))
     }
 }
 
-/// Returns the token with which a call was made.
+/// Checks the name of a new token.
 ///
 /// # Errors
-/// There is no such token, or its role does not permit the call.
-pub(crate) fn admit<'a>(
-    mut tokens: impl Iterator<Item = &'a Token>,
-    headers: &HeaderMap,
-    needed: Permission,
-) -> Result<&'a Token, ApiError> {
-    let given = headers
-        .get(header::AUTHORIZATION)
-        .and_then(|value| value.to_str().ok())
-        .and_then(|value| value.strip_prefix("Bearer "))
-        .ok_or(ApiError::Unauthorized)?;
-    // The time of this comparison depends only on hashes, which reveal nothing about a secret.
-    let sha256 = hash(given.trim());
-    let token = tokens.find(|token| token.sha256 == sha256).ok_or(ApiError::Unauthorized)?;
-    match token.role >= needed {
-        true => Ok(token),
-        false => Err(ApiError::Forbidden { name: token.name.clone(), held: token.role, needed }),
+/// The problem, as a text for the operator.
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
+    let is_good = |c: char| c.is_ascii_alphanumeric() || "-_.@".contains(c);
+    if name.is_empty() || name.len() > NAME_LEN_MAX || !name.chars().all(is_good) {
+        return Err(format!(
+            "`{}` is not a name; write 1 to {NAME_LEN_MAX} letters, digits or -_.@",
+            name.escape_debug()
+        ));
+    }
+    match name {
+        LOCAL => Err(format!("`{LOCAL}` is the token in the file `authorization`")),
+        _ => Ok(()),
     }
 }
 
-fn hash(secret: &str) -> String {
-    Octets::from(&Sha256::digest(secret)[..]).to_string()
+pub(crate) fn name_taken(name: &str) -> String {
+    format!("there is a token `{name}` already; remove it first")
+}
+
+pub(crate) fn hash(secret: &str) -> SecretHash {
+    SecretHash(Sha256::digest(secret).into())
+}
+
+pub(crate) fn hash_text(hash: &SecretHash) -> String {
+    Octets::from(&hash.0[..]).to_string()
+}
+
+/// Parses 64 hexadecimal digits.
+pub(crate) fn parse_hash(text: &str) -> Option<SecretHash> {
+    let mut digits = text.chars().map(|digit| u8::try_from(digit.to_digit(16)?).ok());
+    let mut hash = [0; 32];
+    for octet in &mut hash {
+        *octet = digits.next()?? << 4 | digits.next()??;
+    }
+    digits.next().is_none().then_some(SecretHash(hash))
 }
 
 #[cfg(test)]
@@ -163,38 +179,14 @@ mod tests {
     }
 
     #[test]
-    fn a_token_may_do_what_its_role_says_and_no_more() {
-        let tokens = tokens();
-        let check = |value: &str, needed, expected: Result<&str, &str>| {
-            let value = value.parse().expect("a header value");
-            let headers = HeaderMap::from_iter([(header::AUTHORIZATION, value)]);
-            let found = admit(tokens.iter(), &headers, needed);
-            let found = found.map(|token| token.name.clone()).map_err(|error| error.to_string());
-            assert_eq!(found.as_deref().map_err(String::as_str), expected, "{headers:?}");
-        };
-        let unknown = Err("a valid token is required");
-        check("Bearer one", Permission::Read, Ok("prometheus"));
-        check("Bearer two", Permission::Operate, Ok("anna"));
-        check(
-            "Bearer one",
-            Permission::Operate,
-            Err("the token `prometheus` may read, and this call needs operate"),
-        );
-        check("Bearer on", Permission::Read, unknown);
-        check("Bearer one1", Permission::Read, unknown);
-        check("Bearer ", Permission::Read, unknown);
-        check("Basic one", Permission::Read, unknown);
-        assert!(admit(tokens.iter(), &HeaderMap::new(), Permission::Read).is_err());
-    }
-
-    #[test]
     fn the_file_holds_no_secret_and_is_read_as_it_was_written() {
         let text = tokens().to_toml().expect("it can be written");
         assert!(text.contains("name = \"anna\"") && !text.contains("two"), "{text}");
         assert_eq!(Tokens::parse(Path::new("t.toml"), &text), Ok(tokens()));
         assert_eq!(Tokens::parse(Path::new("t.toml"), ""), Ok(Tokens::default()));
         let mut tokens = tokens();
-        assert!(tokens.remove("anna") && !tokens.remove("anna"));
+        tokens.remove(&[hash("two")]);
+        assert_eq!(tokens.iter().map(|(hash, _)| hash).collect::<Vec<_>>(), [hash("one")]);
     }
 
     #[test]

@@ -1,20 +1,23 @@
 //! `/v1/events`: the events of the cluster, as server-sent events.
 
 use crate::feed::event_reader::EventReader;
+use crate::http::auth::callers::{Caller, Callers};
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;
 use crate::http::state::Api;
+use axum::Extension;
 use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::{IntoResponse, Response};
-use futures_util::stream;
+use futures_util::{StreamExt, stream};
 use ops_api::events::EVENTS_PATH;
 use ops_api::tokens::Permission::Read;
 use serde::Deserialize;
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 use utoipa::IntoParams;
 
@@ -22,6 +25,8 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 /// The interval of comments while there are no events. Without them, neither side would notice a
 /// lost connection.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
+/// The interval at which the token of an open stream is checked.
+const TOKEN_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The query of the URL.
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -44,6 +49,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 async fn show(
     State(api): State<Api>,
+    Extension(caller): Extension<Caller>,
     headers: HeaderMap,
     query: Result<Query<EventsQuery>, QueryRejection>,
 ) -> Result<Response, ApiError> {
@@ -63,9 +69,17 @@ async fn show(
         };
         Some((chunk, (reader, stopping)))
     });
+    let chunks = chunks.take_until(token_ends(api.callers, caller));
     let headers =
         [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];
     Ok((headers, Body::from_stream(chunks)).into_response())
+}
+
+/// Waits until the caller's token is removed or has expired.
+async fn token_ends(callers: Arc<Callers>, caller: Caller) {
+    while callers.find(caller.hash).is_some() {
+        tokio::time::sleep(TOKEN_INTERVAL).await;
+    }
 }
 
 /// Returns the next octets of the answer.

@@ -1,76 +1,103 @@
-//! `/v1/tokens`: makes, lists and removes tokens of this member.
+//! `/v1/tokens`: makes, lists, removes and adopts tokens.
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
-use crate::http::openapi::Operation;
+use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::{Body, Path};
 use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::process::{events, targets};
-use axum::extract::State;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use ops_api::tokens::Permission::Admin;
-use ops_api::tokens::{NewToken, TOKEN_PATH, TOKENS_PATH, TokenEntry, TokenPage, TokenSecret};
+use ops_api::tokens::{
+    ADOPT_TOKENS_PATH, AWAY_HEADER, Adoption, NewToken, TOKEN_PATH, TOKENS_PATH, TokenEntry,
+    TokenPage, TokenSecret,
+};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+struct AdoptQuery {
+    /// Only lists what would be adopted.
+    dry_run: bool,
+}
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(TOKENS_PATH, "Lists the tokens of this member, without secrets")
+        Operation::get(TOKENS_PATH, "Lists the tokens of the cluster and of this member's file")
             .returns::<TokenPage>()
             .route(Admin, list),
-        Operation::post(TOKENS_PATH, "Makes a token for this member")
+        Operation::post(TOKENS_PATH, "Makes a token")
             .body::<NewToken>()
             .returns::<TokenSecret>()
-            .refuses(&[409])
+            .refuses(CHANGE)
             .route(Admin, make),
-        Operation::delete(TOKEN_PATH, "Removes a token; its next call is refused")
-            .returns_nothing()
+        Operation::delete(TOKEN_PATH, "Removes all tokens with this name")
+            .returns_header(AWAY_HEADER, "The ids of members that accept it until they are back")
             .refuses(&[404, 409])
             .route(Admin, remove),
+        Operation::post(ADOPT_TOKENS_PATH, "Moves the tokens in all members' files to the cluster")
+            .query::<AdoptQuery>()
+            .returns::<Adoption>()
+            .refuses(CHANGE)
+            .route(Admin, adopt),
     ]
 }
 
 async fn make(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
-    Body(NewToken { name, role }): Body<NewToken>,
+    Body(new): Body<NewToken>,
 ) -> Result<Json<TokenSecret>, ApiError> {
-    let token = name.clone();
-    let secret = blocking(move || api.tokens.make(name, role)).await?;
-    let what = "token new";
+    let (what, token, role) = ("token new", new.name.clone(), new.role);
+    let made = api.callers.make(new).await?;
     tracing::info!(
         target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what, token,
         %role
     );
-    Ok(Json(TokenSecret { secret }))
+    Ok(Json(made))
 }
 
 async fn list(State(api): State<Api>) -> Json<TokenPage> {
-    let tokens = api.tokens.list().into_iter();
-    let items = tokens.map(|(name, role)| TokenEntry { name, role }).collect();
+    let mut items: Vec<_> = api.callers.list(|_, _| true).into_iter().map(|(_, it)| it).collect();
+    items.sort_by(|one, other| (&one.name, one.member).cmp(&(&other.name, other.member)));
     Json(TokenPage { items, next: None })
 }
 
 async fn remove(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
-    Path(name): Path<String>,
-) -> Result<StatusCode, ApiError> {
-    let token = name.clone();
-    blocking(move || api.tokens.remove(&name)).await?;
+    Path(token): Path<String>,
+) -> Result<Response, ApiError> {
+    let away = api.callers.remove(&token).await?;
     let what = "token remove";
     tracing::info!(
         target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what, token
     );
-    Ok(StatusCode::NO_CONTENT)
+    let away: Vec<String> = away.iter().map(ToString::to_string).collect();
+    let header = (!away.is_empty()).then(|| [(AWAY_HEADER, away.join(","))]);
+    Ok((StatusCode::NO_CONTENT, header, ()).into_response())
 }
 
-/// Changes files on a thread where that delays no other call.
-async fn blocking<T: Send + 'static>(
-    change: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
-) -> Result<T, ApiError> {
-    match tokio::task::spawn_blocking(change).await {
-        Ok(changed) => changed,
-        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+async fn adopt(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    query: Result<Query<AdoptQuery>, QueryRejection>,
+) -> Result<Json<Adoption>, ApiError> {
+    let Query(query) = query.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
+    let adoption = api.callers.adopt(query.dry_run).await?;
+    let what = "token adopt";
+    for TokenEntry { name: token, role, .. } in adoption.adopted.iter().filter(|_| !query.dry_run) {
+        tracing::info!(
+            target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what,
+            token, %role
+        );
     }
+    Ok(Json(adoption))
 }

@@ -28,6 +28,7 @@ pub(super) struct TestMember {
     pub(super) running: RunningMember,
     pub(super) recent: Arc<RecentClientTable>,
     pub(super) records: Arc<ConsoleRecords>,
+    pub(super) tokens: Arc<TokenStore>,
     pub(super) runtime: Runtime,
     directory: TempDir,
 }
@@ -91,15 +92,18 @@ impl TestMember {
         });
         let recent = Arc::new(RecentClientTable::new(64));
         let records = Arc::new(ConsoleRecords::new(Arc::default()));
-        TestMember { running, recent, records, runtime, directory }
+        let tokens =
+            Arc::new(TokenStore::open(path, None, Arc::new(SystemClock)).expect("it is new"));
+        TestMember { running, recent, records, tokens, runtime, directory }
     }
 
     /// Makes a cluster. Only its founder answers questions, so other servers show as silent.
     fn founded(self) -> TestMember {
         let (running, recent, records) =
             (self.running.clone(), self.recent.clone(), self.records.clone());
+        let (url, tokens) = ("https://192.0.2.1:6780", self.tokens.clone());
         self.running.member.on_question(Arc::new(move |question| {
-            answers::answer(&question, &recent, &running, &records, "https://192.0.2.1:6780").into()
+            answers::answer(&question, &recent, &running, &records, url, &tokens).into()
         }));
         self.runtime.block_on(self.running.init()).expect("it has no cluster yet");
         self.wait_for(Mode::Quorum);

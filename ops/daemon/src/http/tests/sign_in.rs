@@ -77,7 +77,7 @@ fn a_cookie_is_as_good_as_its_token_but_only_in_the_console() {
     assert_eq!(change(None, "/v1/cluster/transfer"), 403);
     assert_eq!(change(Some("same-origin"), "/v1/cluster/init"), 403, "an administrator may");
     assert_eq!(change(Some("same-origin"), "/sign-in"), 401, "a session does not renew itself");
-    called.tokens.remove("anna").expect("it is there");
+    assert_eq!(called.call("DELETE", "/v1/tokens/anna", "text/plain", "").0, 204);
     assert_eq!(called.send("GET", "/v1/cluster", &signed_in).0, 401);
     let (status, headers, _) = called.send("DELETE", "/sign-in", &signed_in);
     assert_eq!(status, 204);

@@ -1,7 +1,8 @@
 //! The permission of each route, and the calls that change tokens.
 
 use super::*;
-use ops_api::tokens::TokenSecret;
+use ops_api::tokens::{Adoption, TokenEntry, TokenPage, TokenScope, TokenSecret, TokenState};
+use std::io::Read;
 
 #[test]
 fn every_route_but_the_probes_needs_its_permission() {
@@ -16,7 +17,8 @@ fn every_route_but_the_probes_needs_its_permission() {
             assert!(!is_refused || started.elapsed() >= REFUSAL_DELAY, "{method} {path}");
         }
     };
-    let actions = ["init", "token", "join", "transfer", "remove", "drain", "undrain"];
+    let actions =
+        ["init", "token", "join", "transfer", "remove", "drain", "undrain", "adopt-tokens"];
     // Each refusal takes a second, so all calls are made at the same time.
     std::thread::scope(|scope| {
         for path in ["/livez", "/readyz"] {
@@ -41,21 +43,90 @@ fn every_route_but_the_probes_needs_its_permission() {
     });
 }
 
+impl Called {
+    fn make_token(&self, body: &str) -> Result<TokenSecret, (u16, String)> {
+        match self.call("POST", "/v1/tokens", "application/json", body) {
+            (200, body) => Ok(serde_json::from_str(&body).expect("a secret")),
+            (status, body) => Err((
+                status,
+                serde_json::from_str::<ProblemDocument>(&body).expect("a problem").detail,
+            )),
+        }
+    }
+
+    fn token_list(&self) -> Vec<TokenEntry> {
+        serde_json::from_str::<TokenPage>(&self.get("/v1/tokens").1).expect("a page").items
+    }
+
+    fn status_for(&self, secret: &str) -> u16 {
+        self.call_with(secret, "GET", "/v1/cluster", "text/plain", "").0
+    }
+
+    fn remove_token(&self, name: &str) -> u16 {
+        self.call("DELETE", &format!("/v1/tokens/{name}"), "text/plain", "").0
+    }
+}
+
 #[test]
 fn tokens_are_made_listed_and_removed() {
     let called = Called::new();
-    let make = |body: &str| called.call("POST", "/v1/tokens", "application/json", body);
-    let (status, body) = make(r#"{"name":"anna","role":"operate"}"#);
-    assert_eq!(status, 200, "{body}");
-    let made: TokenSecret = serde_json::from_str(&body).expect("a secret");
-    let as_anna = || called.call_with(&made.secret, "GET", "/v1/cluster", "text/plain", "").0;
-    assert_eq!(as_anna(), 200);
-    let (status, body) = make(r#"{"name":"anna","role":"read"}"#);
-    assert_eq!(status, 400);
-    assert!(body.contains("there is a token `anna` already; remove it first"), "{body}");
-    let listed = (200, r#"{"items":[{"name":"anna","role":"operate"}],"next":null}"#.to_owned());
-    assert_eq!(called.get("/v1/tokens"), listed);
-    assert_eq!(called.call("DELETE", "/v1/tokens/anna", "text/plain", "").0, 204);
-    assert_eq!(as_anna(), 401);
-    assert_eq!(called.call("DELETE", "/v1/tokens/anna", "text/plain", "").0, 404);
+    let made = called.make_token(r#"{"name":"anna","role":"operate"}"#).expect("the name is new");
+    assert_eq!((made.scope, made.warning), (TokenScope::Cluster, None));
+    assert_eq!(called.token_list()[0].last_used, None);
+    assert_eq!(called.status_for(&made.secret), 200);
+    let refused = |body: &str, said: &str| {
+        let (status, detail) = called.make_token(body).expect_err(body);
+        assert!(status == 400 && detail.contains(said), "{status} {detail}");
+    };
+    refused(r#"{"name":"anna","role":"read"}"#, "there is a token `anna` already; remove it first");
+    refused(r#"{"name":"local","role":"read"}"#, "the file `authorization`");
+    refused(r#"{"name":"a\nb","role":"read"}"#, "`a\\nb` is not a name");
+    refused(r#"{"name":"ben","role":"read","lifetime_seconds":0}"#, "at least one second");
+    let [listed] = &called.token_list()[..] else { panic!("there is one token") };
+    assert_eq!((listed.name.as_str(), listed.role), ("anna", Permission::Operate));
+    assert!(listed.last_used.is_some() && listed.expires.is_none());
+    assert_eq!(called.remove_token("anna"), 204);
+    assert_eq!(called.status_for(&made.secret), 401);
+    assert_eq!(called.remove_token("anna"), 404);
+}
+
+#[test]
+fn an_expired_token_is_refused_and_its_stream_ends() {
+    let called = Called::new();
+    let made = called.make_token(r#"{"name":"anna","role":"read","lifetime_seconds":5}"#);
+    let secret = made.expect("the name is new").secret;
+    let request = ureq::get(format!("{}/v1/events", called.base));
+    let request = request.header("authorization", format!("Bearer {secret}")).config();
+    let request = request.timeout_global(Some(std::time::Duration::from_secs(60))).build();
+    let mut events = request.call().expect("it is valid").into_body().into_reader();
+    events.read_to_end(&mut Vec::new()).expect("the stream ends before the timeout");
+    let (status, body) = called.call_with(&secret, "GET", "/v1/cluster", "text/plain", "");
+    assert!(status == 401 && body.contains("the token `anna` has expired"), "{status} {body}");
+    assert_eq!(called.token_list()[0].state, TokenState::Expired);
+}
+
+#[test]
+fn a_token_from_before_the_cluster_is_adopted_and_no_file_brings_it_back() {
+    let called = Called::of(TestMember::unjoined());
+    let expiring = called.make_token(r#"{"name":"ben","role":"read","lifetime_seconds":9}"#);
+    assert_eq!(expiring.map_err(|(status, _)| status), Err(409), "a file cannot hold it");
+    let made = called.make_token(r#"{"name":"anna","role":"read"}"#).expect("the name is new");
+    assert_eq!(made.scope, TokenScope::Member);
+    assert!(made.warning.is_some_and(|warning| warning.contains("leasehold token adopt")));
+    assert_eq!(called.call("POST", "/v1/cluster/init", "application/json", "").0, 200);
+    called.member.wait_for(Mode::Quorum);
+    let adopt = |query: &str| {
+        let path = format!("/v1/cluster/adopt-tokens{query}");
+        let (_, body) = called.call("POST", &path, "application/json", "");
+        let adoption: Adoption = serde_json::from_str(&body).expect(&body);
+        (adoption.adopted.len(), called.token_list().remove(0).scope)
+    };
+    assert_eq!(adopt("?dry_run=true"), (1, TokenScope::Member));
+    assert_eq!(adopt(""), (1, TokenScope::Cluster));
+    assert_eq!(adopt(""), (0, TokenScope::Cluster));
+    assert_eq!((called.token_list().len(), called.status_for(&made.secret)), (1, 200));
+    assert_eq!(called.remove_token("anna"), 204);
+    called.tokens.reload().expect("the files are good");
+    assert_eq!(called.tokens.in_force().others.iter().count(), 1, "nothing has tidied the file");
+    assert_eq!(called.status_for(&made.secret), 401);
 }

@@ -1,0 +1,248 @@
+//! Makes, removes and adopts tokens.
+//!
+//! A token belongs to the cluster if the cluster can take it, and else to this member's file. A
+//! removal needs no quorum: this member writes it down and refuses the token at once, and commits
+//! the removal as soon as it can.
+
+use super::callers::{self, Callers};
+use super::tokens::{self, Tokens};
+use crate::http::error::ApiError;
+use crate::http::state::blocking;
+use crate::questions::ServerQuestion;
+use crate::restore::now;
+use ops_api::tokens::{Adoption, NewToken, Permission, TokenScope, TokenSecret};
+use replication_ledger::{
+    Command, LedgerView, MemberId, Outcome, Refusal, Role, SecretHash, Token,
+};
+use replication_member::Mode;
+use replication_raft::{MemberStatus, ProposeError, ReplicationError};
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// The longest wait of a new token for a member that has just started or joined.
+const START_WAIT: Duration = Duration::from_secs(2);
+/// The longest wait until the other members have applied a change.
+const SPREAD_WAIT: Duration = Duration::from_secs(1);
+const SPREAD_PAUSE: Duration = Duration::from_millis(20);
+/// Attempts to add tokens while other callers remove some.
+const ADD_ATTEMPTS: usize = 8;
+
+impl Callers {
+    /// Makes a token and returns its secret, which is not stored.
+    pub(crate) async fn make(self: &Arc<Self>, new: NewToken) -> Result<TokenSecret, ApiError> {
+        let NewToken { name, role, lifetime_seconds } = new;
+        let bad_request = |reason| ApiError::BadRequest { reason };
+        tokens::check_name(&name).map_err(bad_request)?;
+        if lifetime_seconds == Some(0) {
+            return Err(bad_request("a lifetime must be at least one second".to_owned()));
+        }
+        let member = self.member.member.member_id();
+        let namesakes = self.list(|_, known| known == name);
+        if namesakes.iter().any(|(_, known)| known.member == Some(member.0)) {
+            return Err(bad_request(tokens::name_taken(&name)));
+        }
+        if self.member.member.cluster_id().is_some() {
+            self.member.member.wait_for_mode(Mode::serves, START_WAIT).await;
+        }
+        let secret = self.files.draw_secret()?;
+        let token = Token {
+            name: name.clone(),
+            role: role.into(),
+            member,
+            is_adopted: false,
+            expires_seconds: lifetime_seconds.map(|seconds| now().seconds() + u64::from(seconds)),
+            used_seconds: None,
+        };
+        let files = Arc::clone(&self.files);
+        match self.add([(tokens::hash(&secret), token)].into()).await {
+            Ok(()) => {
+                // The token does not depend on the file.
+                let _ = blocking(move || files.create_file()).await;
+                let warning = (!namesakes.is_empty()).then(|| {
+                    format!("there is another token `{name}`; `token remove` removes them together")
+                });
+                Ok(TokenSecret { secret, scope: TokenScope::Cluster, warning })
+            }
+            Err(ApiError::Refused(Refusal::TokenExists)) => {
+                Err(bad_request(tokens::name_taken(&name)))
+            }
+            Err(error) => {
+                // A file has no place for an expiry.
+                let Some(reason) = why_not_now(&error).filter(|_| lifetime_seconds.is_none())
+                else {
+                    return Err(error);
+                };
+                let secret = blocking(move || files.make(name, role)).await?;
+                let warning = Some(format!("the token is valid at this member only: {reason}"));
+                Ok(TokenSecret { secret, scope: TokenScope::Member, warning })
+            }
+        }
+    }
+
+    /// Removes all tokens with this name. Returns the members that accept one of them until they
+    /// are back.
+    pub(crate) async fn remove(self: &Arc<Self>, name: &str) -> Result<Vec<MemberId>, ApiError> {
+        let found = self.list(|_, known| known == name);
+        if found.is_empty() {
+            return Err(ApiError::NotFound { what: format!("token `{name}`") });
+        }
+        let is_of_cluster = found.iter().any(|(_, token)| token.scope == TokenScope::Cluster);
+        let hashes: Vec<SecretHash> = found.into_iter().map(|(hash, _)| hash).collect();
+        let (files, removed) = (Arc::clone(&self.files), hashes.clone());
+        if !is_of_cluster {
+            blocking(move || files.remove(&removed)).await?;
+            // Other members may have a copy of the file. If the cluster cannot tell them now, the
+            // removal counts only here, as the token did.
+            let _ = self.commit(Command::RemoveTokens(hashes)).await;
+            return Ok(Vec::new());
+        }
+        if self.member.member.role() == Role::Witness {
+            return Err(ApiError::Propose(ProposeError::Witness));
+        }
+        let noted = blocking(move || files.change_removed(|all| all.extend(removed))).await;
+        match (self.commit_removal(hashes).await, noted) {
+            (Ok(away), _) => Ok(away),
+            (Err(_), Ok(())) => Ok(self.others().map(|member| member.id).collect()),
+            (Err(_), Err(not_noted)) => Err(not_noted),
+        }
+    }
+
+    /// Commits the removal of tokens, and takes them off this member's list. Returns the members
+    /// that have not applied it.
+    pub(super) async fn commit_removal(
+        &self,
+        hashes: Vec<SecretHash>,
+    ) -> Result<Vec<MemberId>, ApiError> {
+        let away = self.commit(Command::RemoveTokens(hashes.clone())).await?;
+        let files = Arc::clone(&self.files);
+        blocking(move || files.change_removed(|all| all.retain(|hash| !hashes.contains(hash))))
+            .await?;
+        Ok(away)
+    }
+
+    /// Moves the tokens in the files of all members into the cluster.
+    pub(crate) async fn adopt(&self, is_dry_run: bool) -> Result<Adoption, ApiError> {
+        self.check_can_commit()?;
+        let (mut found, mut left) = (BTreeMap::<SecretHash, Token>::new(), Vec::new());
+        for member in self.member.status().members {
+            let at = &member.name;
+            let file = match self.file_of(member.id).await {
+                Ok(file) => file,
+                Err(cause) => {
+                    left.push(format!("the tokens of {at}: {cause}; repeat this when it answers"));
+                    continue;
+                }
+            };
+            let view = self.member.member.view();
+            for (hash, token) in file.iter().filter(|(hash, _)| !view.globals().tokens.knows(hash))
+            {
+                // Whoever controls a witness must not gain rights at the servers.
+                if member.role == Role::Witness && token.role > Permission::Read {
+                    let name = &token.name;
+                    left.push(format!(
+                        "`{name}` of {at}: only readers are adopted from a witness; remove it \
+                         there, and make a new token at a server"
+                    ));
+                } else if found.get(&hash).is_none_or(|copy| token.role > copy.role.into()) {
+                    found.insert(hash, token.adopted_from(member.id));
+                }
+            }
+        }
+        let mut adopted: Vec<_> = found.values().map(callers::entry).collect();
+        adopted.sort_by(|one, other| (&one.name, one.member).cmp(&(&other.name, other.member)));
+        if !is_dry_run {
+            self.add(found).await?;
+        }
+        Ok(Adoption { adopted, left })
+    }
+
+    async fn file_of(&self, member: MemberId) -> Result<Tokens, String> {
+        if member == self.member.member.member_id() {
+            return Ok(self.files.in_force().others.clone());
+        }
+        let answer = self.member.ask_one(member, &ServerQuestion::TokenFile).await?;
+        match String::from_utf8(answer) {
+            Ok(text) if !text.is_empty() => Tokens::parse(Path::new("tokens.toml"), &text),
+            _ => Err("its release has no answer".to_owned()),
+        }
+    }
+
+    async fn add(&self, tokens: BTreeMap<SecretHash, Token>) -> Result<(), ApiError> {
+        for _ in 0..ADD_ATTEMPTS {
+            let base_index = self.applied_index();
+            match self.commit(Command::AddTokens { base_index, tokens: tokens.clone() }).await {
+                Err(ApiError::Refused(Refusal::TokenRemovedSince)) => {}
+                added => return added.map(drop),
+            }
+        }
+        Err(ApiError::Refused(Refusal::TokenRemovedSince))
+    }
+
+    fn check_can_commit(&self) -> Result<(), ApiError> {
+        let member = &self.member.member;
+        match (member.cluster_id(), member.role(), member.mode()) {
+            (None, ..) => Err(ReplicationError::NotInitialized.into()),
+            (_, Role::Witness, _) => Err(ProposeError::Witness.into()),
+            (_, _, Mode::Isolated) => Err(ReplicationError::NoQuorum { what: "the change" }.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Commits a change of tokens, and waits for the other members. Returns those that have not
+    /// applied it.
+    async fn commit(&self, command: Command) -> Result<Vec<MemberId>, ApiError> {
+        self.check_can_commit()?;
+        let outcome = self.member.member.propose(command).await;
+        if let Outcome::Refused(refusal) =
+            outcome.map_err(|error| ApiError::not_proposed(error, &self.member.status()))?
+        {
+            return Err(ApiError::Refused(refusal));
+        }
+        let (index, deadline) = (self.applied_index(), Instant::now() + SPREAD_WAIT);
+        self.save().await?;
+        loop {
+            let behind: Vec<_> = self.others().filter(|it| it.applied_index < index).collect();
+            if behind.iter().all(|member| !member.in_contact) || Instant::now() >= deadline {
+                return Ok(behind.iter().map(|member| member.id).collect());
+            }
+            sleep(SPREAD_PAUSE).await;
+        }
+    }
+
+    /// Writes the ledger to disk. A member that starts without a quorum may not know which of its
+    /// last entries are committed, and would accept a removed token again.
+    pub(super) async fn save(&self) -> Result<(), ApiError> {
+        let ledger = Arc::clone(self.member.member.ledger());
+        let flushed = blocking(move || ledger.flush()).await;
+        flushed.map(drop).map_err(|error| ReplicationError::from(error).into())
+    }
+
+    fn applied_index(&self) -> u64 {
+        self.member.member.view().globals().applied_index
+    }
+
+    fn others(&self) -> impl Iterator<Item = MemberStatus> + use<> {
+        let status = self.member.status();
+        status.members.into_iter().filter(move |member| member.id != status.me)
+    }
+}
+
+/// Says why the cluster cannot take a token now, and what to do. `None` if the token itself is the
+/// reason.
+fn why_not_now(error: &ApiError) -> Option<String> {
+    let reason = match error {
+        ApiError::Propose(ProposeError::Witness) => {
+            return Some("it is a witness; make tokens at a server".to_owned());
+        }
+        ApiError::Replication(ReplicationError::NotInitialized) => "it has no cluster yet".into(),
+        ApiError::Propose(_) | ApiError::Replication(ReplicationError::NoQuorum { .. }) => {
+            "it has no quorum".into()
+        }
+        ApiError::NotInForce { waits_for, .. } => format!("the upgrade waits for {waits_for}"),
+        _ => return None,
+    };
+    Some(format!("{reason}. Run `leasehold token adopt` afterwards"))
+}
