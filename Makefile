@@ -31,7 +31,7 @@ CONSOLE_PICTURES ?=
 FUZZ_SECONDS ?= 60
 FUZZ_TARGETS ?=
 
-.PHONY: help toolchain compilers build demo package test simulate mutations endurance soak fuzz schemathesis
+.PHONY: help toolchain compilers build demo package test simulate mutations endurance soak upgrade fuzz schemathesis
 .PHONY: console audit bench alerts lint fix shell
 
 help:
@@ -48,6 +48,7 @@ help:
 	@echo "make alerts  every alert is fired by its fault, seen by a real Prometheus; needs root"
 	@echo "make soak    an hour of faults, upgrades and attacks under load; needs root"
 	@echo "             (SOAK_SECONDS=..., SOAK_SEED=...)"
+	@echo "make upgrade  builds fc4ce52, and upgrades clusters from it under load and faults; needs root"
 	@echo "make fuzz    fuzzes every parser of untrusted input"
 	@echo "             (FUZZ_SECONDS=..., FUZZ_TARGETS=... chooses some by name)"
 	@echo "make schemathesis  calls the HTTP API in 1,500 right and wrong ways; needs PyPI"
@@ -98,6 +99,9 @@ endurance: build
 
 soak: build
 	SOAK_SECONDS=$(SOAK_SECONDS) SOAK_SEED=$(SOAK_SEED) $(WITH_ROCKSDB) tests/run.sh soak
+
+upgrade: build
+	$(WITH_ROCKSDB) tests/run.sh upgrade
 
 alerts: build
 	tests/run.sh alerts

@@ -2,7 +2,7 @@
 # run.sh: every test that CI runs, in the order in which a fault is found soonest.
 #
 # Usage: run.sh [packages] [build] [lint] [unit] [monitoring] [released] [conformance] [abuse]
-#        [cluster] [namespaces] [install] [availability] [alerts] [soak] [audit]   (none: all but the last three)
+#        [cluster] [namespaces] [install] [availability] [alerts] [soak] [upgrade] [audit]   (none: all but the last four)
 #   packages     installs what is missing (install-packages.sh)
 #   build        the whole workspace, release
 #   lint         formatting and clippy, without warnings; licences and sources of dependencies; the
@@ -24,6 +24,7 @@
 #                what takes long
 #   alerts       each alert is fired by its fault, seen by a real Prometheus; as root as above
 #   soak         of the availability suite, only the soak: SOAK_SECONDS=3600 SOAK_SEED=7
+#   upgrade      of the availability suite, the upgrades from fc4ce52, which it builds first
 #   audit        known weaknesses of dependencies, from a database on github.com. CI does not run
 #                it, because the answer changes from one day to the next
 # Exit status: 0 all passed (or skipped with a notice), else that of what failed.
@@ -106,14 +107,19 @@ for part in "$@"; do
       "${as_root[@]}" tests/packages/suite.sh "$target/packages"
       "${as_root[@]}" tests/packages/pages.sh "$target/packages"
       ;;
-    availability | soak)
+    availability | soak | upgrade)
       if [ "$(id -u)" != 0 ] && may_be_root; then
         # cargo stays this user's; the tests run as root.
         runner=CARGO_TARGET_$(rustc -vV | sed -n 's/^host: //p' | tr 'a-z-' 'A-Z_')_RUNNER
-        export "$runner"="sudo -n --preserve-env=LEASEHOLD_BIN,LEASEHOLD_KEEP,LEASEHOLD_LONG,SOAK_SECONDS,SOAK_SEED"
+        export "$runner"="sudo -n --preserve-env=LEASEHOLD_BIN,LEASEHOLD_OLD_BIN,LEASEHOLD_KEEP,LEASEHOLD_LONG,SOAK_SECONDS,SOAK_SEED"
       fi
       only=()
       if [ "$part" = soak ]; then only=(-- soak); fi
+      if [ "$part" = upgrade ]; then
+        LEASEHOLD_OLD_BIN=$(tests/released/build.sh fc4ce52)
+        export LEASEHOLD_OLD_BIN
+        only=(-- "upgrade from")
+      fi
       cargo test --release --workspace --locked --test availability "${only[@]}"
       ;;
     audit)

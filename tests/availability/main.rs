@@ -18,8 +18,9 @@
 //! long clients wait.
 //!
 //! Usage: `availability [--list] [TEXT...]`: the stories whose names contain one of the texts. With
-//! `LEASEHOLD_LONG=1`, stories that take minutes run, too. Without root, the suite prints a notice
-//! and succeeds.
+//! `LEASEHOLD_LONG=1`, stories that take minutes run, too. With the program of fc4ce52 in
+//! `LEASEHOLD_OLD_BIN`, so do the upgrades from it. Without root, the suite prints a notice and
+//! succeeds.
 
 mod attack;
 mod fault;
@@ -29,6 +30,7 @@ mod sides;
 mod soak;
 mod stage;
 mod stories;
+mod upgrade;
 mod vpns;
 
 use std::process::ExitCode;

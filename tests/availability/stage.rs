@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
@@ -10,7 +10,7 @@ use tests::check::{Listing, check};
 use tests::cluster::Cluster;
 use tests::lab::{Lab, address, relay};
 use tests::load::{Ack, AckKind, AckTail, Background, LoadOptions, Retransmit, Summary, read_acks};
-use tests::member::{MemberProcess, Role};
+use tests::member::{MemberProcess, Role, binary};
 use tests::wait;
 
 use crate::fault::{Fault, build_library};
@@ -81,11 +81,22 @@ pub(crate) struct Stage {
 impl Stage {
     /// Starts a cluster on whose members `fault` can be let loose.
     pub(crate) fn set(shape: Shape, network: &str, fault: Fault) -> Result<Self> {
+        Stage::set_with(&binary()?, shape, network, fault)
+    }
+
+    /// As [`Stage::set`], with members that run this program.
+    pub(crate) fn set_with(
+        program: &Path,
+        shape: Shape,
+        network: &str,
+        fault: Fault,
+    ) -> Result<Self> {
         let mut lab = Lab::up(shape.servers() + u64::from(shape == Shape::PairWithWitness))?;
         let mut cluster = lab.cluster(shape.servers())?;
         let library = build_library(cluster.folder())?;
         for member in &mut cluster.members {
             fault.prepare(&mut lab, member, &library)?;
+            member.install(program);
             member.limit_descriptors(DESCRIPTORS);
             member.start()?;
         }

@@ -13,6 +13,7 @@ use crate::scarce;
 use crate::sides;
 use crate::soak;
 use crate::stage::{NETWORK, Shape, Stage, Window, hold_rest, wall_us};
+use crate::upgrade;
 use crate::vpns;
 
 /// One story; it builds and ends its own lab.
@@ -75,6 +76,13 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
             let play = move || hang_disks(shape, seconds * SECOND);
             let name = format!("{shape_name}: a disk hangs for {seconds} s");
             stories.push(Story { name, play: Box::new(play) });
+        }
+    }
+    if let Some(old) = std::env::var_os("LEASEHOLD_OLD_BIN") {
+        for (shape_name, shape) in shapes.into_iter().take(2) {
+            let old = std::path::PathBuf::from(&old);
+            let name = format!("{shape_name}: the upgrade from fc4ce52");
+            stories.push(Story { name, play: Box::new(move || upgrade::play(shape, &old)) });
         }
     }
     let mut add = |name: &str, play: fn() -> Result<()>| {

@@ -1,6 +1,6 @@
 //! Rolling upgrades: members of two releases are in one cluster, and the version rises when the
-//! last one is upgraded. Then an older release is refused (docs/develop/decisions/0007). The newer
-//! release is this one, which pretends to have a higher version.
+//! last one is upgraded. Then an older release is refused (docs/develop/decisions/0007). The older
+//! release is this one, which pretends to read only format 6. `make upgrade` has the real one.
 
 use anyhow::{Context, Result, ensure};
 use tests::cluster::{Cluster, has_its_share, status};
@@ -10,8 +10,8 @@ use crate::formation::refused;
 use crate::machine_alone;
 use crate::maintenance::{Load, away_and_back, join};
 
-/// The version of this release, and that of the next one.
-const VERSIONS: [u64; 2] = [7, 8];
+/// The version of the release before, and that of this one.
+const VERSIONS: [u64; 2] = [6, 7];
 
 /// Sets the release that a member runs from its next start on.
 fn runs(cluster: &mut Cluster, place: usize, release: u64) {
@@ -32,6 +32,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     let [old, new] = VERSIONS;
     let _machine = machine_alone();
     let mut cluster = Cluster::unformed(3, true)?;
+    (0..4).for_each(|place| runs(&mut cluster, place, old));
     for place in [0, 1, 3] {
         cluster.members[place].start()?;
     }
@@ -81,7 +82,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     cluster.members[1].stop()?;
     ensure!(cluster.members[1].start().is_err(), "it cannot read its own disk");
     let words = cluster.members[1].last_words();
-    let said = "has layout 11, and the newest that this program opens is 10";
+    let said = "has layout 10, and the newest that this program opens is 9";
     ensure!(words.contains(said), "{said:?} is not in {words}");
     cluster.members[1].kill()?;
     runs(&mut cluster, 1, new);

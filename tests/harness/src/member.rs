@@ -50,6 +50,8 @@ pub struct MemberProcess {
     /// The addresses on which it listens.
     pub addresses: ListenAddresses,
     folder: PathBuf,
+    /// `None` for [`binary`].
+    program: Option<PathBuf>,
     environment: BTreeMap<String, String>,
     namespace: Option<Namespace>,
     descriptor_limit: Option<u32>,
@@ -93,6 +95,7 @@ impl MemberProcess {
             role,
             addresses,
             folder,
+            program: None,
             environment: BTreeMap::new(),
             namespace: None,
             descriptor_limit: None,
@@ -148,6 +151,15 @@ impl MemberProcess {
         let text = fs::read_to_string(self.config_path())?;
         fs::write(self.config_path(), format!("{text}\n{sections}"))
             .context("cannot write member.toml")
+    }
+
+    /// Sets the program for the next starts of the member, and for its commands.
+    pub fn install(&mut self, program: &Path) {
+        self.program = Some(program.to_owned());
+    }
+
+    fn program(&self) -> Result<PathBuf> {
+        self.program.clone().map_or_else(binary, Ok)
     }
 
     /// Sets an environment variable for the next starts of the member.
@@ -240,7 +252,7 @@ impl MemberProcess {
             let script = format!("ulimit -n {limit}; exec \"$0\" \"$@\"");
             program.extend(["sh", "-c", &script].map(PathBuf::from));
         }
-        program.push(binary()?);
+        program.push(self.program()?);
         let child = process::spawn(&program[0], |command| {
             command
                 .args(&program[1..])
@@ -415,10 +427,10 @@ impl MemberProcess {
         let mut command = match &self.namespace {
             Some(namespace) => {
                 let mut command = namespace.command();
-                command.arg(binary()?);
+                command.arg(self.program()?);
                 command
             }
-            None => Command::new(binary()?),
+            None => Command::new(self.program()?),
         };
         command.args(arguments).env("LEASEHOLD_DATA", self.data_dir());
         // A command has the release of its member.
