@@ -59,11 +59,6 @@ start() { # NAME
     "$LEASEHOLD_BIN" serve --config "$STATE/$1/member.toml" >>"$STATE/$1.out" 2>&1 </dev/null &
   member[$1]=$!
   within $LIMIT serves "$1" livez
-  [ ! -e "$WORK/tokens.toml" ] || take_tokens "$1"
-}
-take_tokens() { # NAME: it accepts the tokens of Prometheus
-  cp "$WORK/tokens.toml" "$STATE/$1/data/"
-  kill -HUP "${member[$1]}"
 }
 end() { # NAME
   kill -KILL "${member[$1]}"
@@ -133,11 +128,8 @@ write_authorities() {
   cat "$WORK/one" "$WORK/three" >"$WORK/leasehold-ca.pem"
 }
 write_prometheus() {
-  local name
   admin server1 token new prometheus --role read >"$WORK/leasehold.secret"
-  cp "$STATE/server1/data/tokens.toml" "$WORK"
   write_authorities
-  for name in server2 witness; do take_tokens "$name"; done
   sed 's/^\( *\(for\|interval\):\) .*/\1 4s/; s/\[[25]m\]/[1m]/g' "$DEPLOY/alerts.yml" >"$WORK/alerts.yml"
   cat >"$WORK/prometheus.yml" <<CONF
 global: { scrape_interval: 2s, scrape_timeout: 2s, evaluation_interval: 1s }

@@ -216,7 +216,7 @@ page docs/operate/admin-port.md "From other machines"
 page docs/operate/certificates.md "Certificates"
 page docs/operate/certificates.md "Call the admin port from other machines"
 page docs/operate/certificates.md "Certificates of your own"
-copy a /var/lib/leasehold/tokens.toml b /var/lib/leasehold
+page docs/operate/admin-port.md "Tokens of one member"
 page docs/operate/monitoring.md "Let Prometheus read the members"
 
 connect office 192.0.2.30/24
@@ -231,10 +231,10 @@ on b systemctl restart leasehold
 page docs/operate/maintenance.md "Change addresses"
 page docs/operate/maintenance.md "Stop a server without any client noticing"
 dpkg-deb --raw-extract "$packages"/leasehold_*.deb "$work/next"
-sed -i 's/^Version: .*/Version: 0.2.0/' "$work/next/DEBIAN/control"
-dpkg-deb --root-owner-group -Zzstd --build "$work/next" "$work/a/leasehold_0.2.0_amd64.deb" >/dev/null
-on a cp /exchange/leasehold_0.2.0_amd64.deb /root
-page docs/operate/install.md "Upgrade" "VERSION=0.2.0"
+sed -i 's/^Version: .*/Version: 9.0.0/' "$work/next/DEBIAN/control"
+dpkg-deb --root-owner-group -Zzstd --build "$work/next" "$work/a/leasehold_9.0.0_amd64.deb" >/dev/null
+on a cp /exchange/leasehold_9.0.0_amd64.deb /root
+page docs/operate/install.md "Upgrade" "VERSION=9.0.0"
 
 # The router of some subscribers is an access concentrator.
 connect router 192.0.2.20/24
