@@ -32,7 +32,7 @@ const ADD_ATTEMPTS: usize = 8;
 
 impl Callers {
     /// Makes a token and returns its secret, which is not stored.
-    pub(crate) async fn make(self: &Arc<Self>, new: NewToken) -> Result<TokenSecret, ApiError> {
+    pub(crate) async fn make(&self, new: NewToken) -> Result<TokenSecret, ApiError> {
         let NewToken { name, role, lifetime_seconds } = new;
         let bad_request = |reason| ApiError::BadRequest { reason };
         tokens::check_name(&name).map_err(bad_request)?;
@@ -56,8 +56,13 @@ impl Callers {
             expires_seconds: lifetime_seconds.map(|seconds| now().seconds() + u64::from(seconds)),
             used_seconds: None,
         };
-        let files = Arc::clone(&self.files);
-        match self.add([(tokens::hash(&secret), token)].into()).await {
+        let (files, hash) = (Arc::clone(&self.files), tokens::hash(&secret));
+        let added = self.add([(hash, token)].into()).await;
+        if let Err(ApiError::Propose(ProposeError::NoQuorum)) = added {
+            // It may still be committed. Nobody has its secret, so it would only block the name.
+            let _ = self.note_removal(vec![hash]).await;
+        }
+        match added {
             Ok(()) => {
                 // The token does not depend on the file.
                 let _ = blocking(move || files.create_file()).await;
@@ -84,43 +89,58 @@ impl Callers {
 
     /// Removes all tokens with this name. Returns the members that accept one of them until they
     /// are back.
-    pub(crate) async fn remove(self: &Arc<Self>, name: &str) -> Result<Vec<MemberId>, ApiError> {
+    pub(crate) async fn remove(&self, name: &str) -> Result<Vec<MemberId>, ApiError> {
         let found = self.list(|_, known| known == name);
         if found.is_empty() {
             return Err(ApiError::NotFound { what: format!("token `{name}`") });
         }
-        let is_of_cluster = found.iter().any(|(_, token)| token.scope == TokenScope::Cluster);
-        let hashes: Vec<SecretHash> = found.into_iter().map(|(hash, _)| hash).collect();
-        let (files, removed) = (Arc::clone(&self.files), hashes.clone());
-        if !is_of_cluster {
-            blocking(move || files.remove(&removed)).await?;
+        let in_scope = |scope: TokenScope| -> Vec<SecretHash> {
+            found.iter().filter(|(_, it)| it.scope == scope).map(|(hash, _)| *hash).collect()
+        };
+        let (of_file, of_cluster) = (in_scope(TokenScope::Member), in_scope(TokenScope::Cluster));
+        if !of_file.is_empty() {
+            let (files, hashes) = (Arc::clone(&self.files), of_file.clone());
+            blocking(move || files.remove(&hashes)).await?;
             // Other members may have a copy of the file. If the cluster cannot tell them now, the
-            // removal counts only here, as the token did.
-            let _ = self.commit(Command::RemoveTokens(hashes)).await;
+            // removal counts only here.
+            let _ = self.commit(Command::RemoveTokens(of_file)).await;
+        }
+        if of_cluster.is_empty() {
             return Ok(Vec::new());
         }
         if self.member.member.role() == Role::Witness {
             return Err(ApiError::Propose(ProposeError::Witness));
         }
-        let noted = blocking(move || files.change_removed(|all| all.extend(removed))).await;
-        match (self.commit_removal(hashes).await, noted) {
+        let noted = self.note_removal(of_cluster.clone()).await;
+        match (self.commit(Command::RemoveTokens(of_cluster)).await, noted) {
             (Ok(away), _) => Ok(away),
             (Err(_), Ok(())) => Ok(self.others().map(|member| member.id).collect()),
             (Err(_), Err(not_noted)) => Err(not_noted),
         }
     }
 
-    /// Commits the removal of tokens, and takes them off this member's list. Returns the members
-    /// that have not applied it.
-    pub(super) async fn commit_removal(
-        &self,
-        hashes: Vec<SecretHash>,
-    ) -> Result<Vec<MemberId>, ApiError> {
-        let away = self.commit(Command::RemoveTokens(hashes.clone())).await?;
+    /// Refuses these tokens from now on, also after a restart.
+    async fn note_removal(&self, hashes: Vec<SecretHash>) -> Result<(), ApiError> {
         let files = Arc::clone(&self.files);
-        blocking(move || files.change_removed(|all| all.retain(|hash| !hashes.contains(hash))))
-            .await?;
-        Ok(away)
+        blocking(move || files.change_removed(|removed| removed.extend(hashes))).await
+    }
+
+    /// Commits the removals that this member has noted, and then forgets them.
+    pub(super) async fn finish_removals(&self) -> Result<(), ApiError> {
+        let noted = self.files.in_force().removed.clone();
+        if noted.is_empty() {
+            return Ok(());
+        }
+        let exists = |hash: &SecretHash| {
+            self.member.member.view().globals().tokens.by_hash.contains_key(hash)
+        };
+        let left: Vec<SecretHash> = noted.iter().copied().filter(exists).collect();
+        match left.is_empty() {
+            true => self.save().await?,
+            false => drop(self.commit(Command::RemoveTokens(left)).await?),
+        }
+        let files = Arc::clone(&self.files);
+        blocking(move || files.change_removed(|all| all.retain(|it| !noted.contains(it)))).await
     }
 
     /// Moves the tokens in the files of all members into the cluster.
