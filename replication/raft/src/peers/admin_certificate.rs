@@ -9,7 +9,7 @@
 //! must show one that is good for clients too, so nobody becomes a member with them.
 
 use super::credentials::{
-    Credentials, authority_certificate, common_name, member_common_name, unusable,
+    Credentials, authority_certificate, common_name, draw_key, member_common_name, unusable,
 };
 use crate::error::TransportError;
 use rcgen::{
@@ -53,7 +53,7 @@ impl Credentials {
                 (parameters.self_signed(&key).map_err(unusable)?.pem(), key)
             }
         };
-        let key = KeyPair::generate().map_err(unusable)?;
+        let key = draw_key()?;
         let issuer = Issuer::new(parameters, &issuer_key);
         let signed = port_certificate(names, valid)?.signed_by(&key, &issuer).map_err(unusable)?;
         Ok(AdminCertificate { certificate: signed.pem(), key: key.serialize_pem(), authority })

@@ -67,18 +67,22 @@ pub(crate) fn member_name(member: MemberId) -> String {
     format!("member-{member}")
 }
 
+/// Draws a key. Members take only P-256 keys from one another, whatever the default of rcgen is.
+pub(crate) fn draw_key() -> Result<KeyPair, TransportError> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(unusable)
+}
+
 impl Credentials {
     /// Draws a key for a member that belongs to no cluster yet.
     pub(crate) fn draw(member: MemberId) -> Result<Credentials, TransportError> {
-        let key = KeyPair::generate().map_err(unusable)?;
+        let key = draw_key()?;
         let certificate = member_certificate(member)?.self_signed(&key).map_err(unusable)?.pem();
         Ok(Credentials { key: key.serialize_pem(), certificate, authority: None })
     }
 
     /// Returns these credentials with a new authority, which has certified this member.
     pub(crate) fn found_authority(&self, member: MemberId) -> Result<Credentials, TransportError> {
-        let (own, key) = (KeyPair::from_pem(&self.key).map_err(unusable)?, KeyPair::generate());
-        let key = key.map_err(unusable)?;
+        let (own, key) = (KeyPair::from_pem(&self.key).map_err(unusable)?, draw_key()?);
         let certificate = authority_certificate().self_signed(&key).map_err(unusable)?.pem();
         let issuer = Issuer::new(authority_certificate(), &key);
         let signed = member_certificate(member)?.signed_by(&own, &issuer).map_err(unusable)?;
