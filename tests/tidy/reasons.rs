@@ -35,6 +35,9 @@ const OF_MEMBERS: &[&str] = &[
     "host_changed",
     "host_exists",
     "host_key_taken",
+    "token_exists",
+    "token_removed_since",
+    "too_many_tokens",
     "server_missing",
 ];
 

@@ -49,6 +49,8 @@ struct Called {
     /// The secret of an administrator.
     secret: String,
     tokens: Arc<TokenStore>,
+    /// Streams of events end when this is dropped.
+    _running: tokio::sync::watch::Sender<bool>,
 }
 
 impl Called {
@@ -60,6 +62,7 @@ impl Called {
     fn of(member: TestMember) -> Called {
         let tokens = member.tokens.clone();
         let secret = read_secret(&member.directory().join(AUTHORIZATION)).expect("it was made");
+        let (_running, stopping) = tokio::sync::watch::channel(false);
         let api = Api {
             backend: member.running.clone(),
             metrics: PrometheusBuilder::new().build_recorder().handle(),
@@ -67,7 +70,7 @@ impl Called {
             pools: PoolGauges::default(),
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
-            stopping: tokio::sync::watch::channel(false).1,
+            stopping,
         };
         let socket = member.runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"));
         let socket = socket.expect("loopback has a free port");
@@ -75,7 +78,7 @@ impl Called {
         let tls = tokio::sync::watch::channel(None).1;
         member.runtime.spawn(serve(socket, tls, 1, router(api), std::future::pending()));
         let agent = ureq::Agent::config_builder().http_status_as_error(false).build().into();
-        Called { member, base, agent, secret, tokens }
+        Called { member, base, agent, secret, tokens, _running }
     }
 
     /// Returns status and body of an administrator's call.
