@@ -1,6 +1,6 @@
 //! `docs/reference/configuration.md` names every key that the configuration reads, and no other.
 
-use crate::sources::{root, rust_files};
+use crate::sources::{has_old_names, root, rust_files};
 use std::collections::BTreeSet;
 
 const PAGE: &str = "docs/reference/configuration.md";
@@ -45,7 +45,8 @@ fn every_key_stands_on_the_page_of_configuration() {
     for (path, source) in rust_files() {
         // Expressions are a language of their own, with a page of their own.
         let is_of_expressions = path.starts_with("ops/config/src/expression/");
-        let reads_keys = path.starts_with("ops/config/src/") && !is_of_expressions;
+        let reads_keys =
+            path.starts_with("ops/config/src/") && !is_of_expressions && !has_old_names(&path);
         if reads_keys && !path.ends_with("tests.rs") && !path.ends_with("fuzz.rs") {
             read.append(&mut keys_in(&source));
         }

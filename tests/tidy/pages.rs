@@ -4,7 +4,7 @@
 //! The source is read as text, in tokens: strings, names, signs and doc comments. That is enough
 //! to find what stands in tables and macro calls, and needs nothing of ours to be built.
 
-use crate::sources::{root, rust_files};
+use crate::sources::{has_old_names, root, rust_files};
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Peekable;
 use std::str::Chars;
@@ -93,7 +93,8 @@ fn program() -> Vec<(String, String, Vec<Token>)> {
     let program = rust_files().into_iter().filter_map(|(path, source)| {
         let (folder, file) = path.split_once("/src/")?;
         let is_test = path.starts_with("tests/") || file.ends_with("tests.rs");
-        (!is_test).then(|| (folder.replace('/', "-"), path.clone(), tokens(&source)))
+        (!is_test && !has_old_names(&path))
+            .then(|| (folder.replace('/', "-"), path.clone(), tokens(&source)))
     });
     program.collect()
 }

@@ -25,6 +25,11 @@ pub(crate) fn rust_files() -> Vec<(String, String)> {
     files
 }
 
+/// True for a file with names of an earlier release. Only the upgrade page shows those.
+pub(crate) fn has_old_names(path: &str) -> bool {
+    path.ends_with("/old_names.rs")
+}
+
 fn collect(folder: &Path, root: &Path, files: &mut Vec<(String, String)>) {
     for entry in std::fs::read_dir(folder).expect("a folder of ours").flatten() {
         let path = entry.path();

@@ -39,6 +39,8 @@ pub struct Section<'a> {
     problems: &'a Problems<'a>,
     /// Every key that was read, in that order. A list is fast enough for so few keys.
     asked: Vec<&'static str>,
+    /// Keys that were read, and that messages do not suggest.
+    unlisted: Vec<&'static str>,
 }
 
 /// A value of the file with its position.
@@ -57,7 +59,8 @@ pub struct ConfigValue<'a> {
 impl<'a> Section<'a> {
     /// Returns the whole file.
     pub fn root(table: &'a DeTable<'a>, problems: &'a Problems<'a>) -> Section<'a> {
-        Section { table, path: String::new(), offset: 0, problems, asked: Vec::new() }
+        let (asked, unlisted) = (Vec::new(), Vec::new());
+        Section { table, path: String::new(), offset: 0, problems, asked, unlisted }
     }
 
     /// Returns the value of a key, if it exists.
@@ -65,6 +68,16 @@ impl<'a> Section<'a> {
         if !self.asked.contains(&key) {
             self.asked.push(key);
         }
+        self.find(key)
+    }
+
+    /// Does the same as [`Section::take`] for an old key, which messages do not suggest.
+    pub fn take_unlisted(&mut self, key: &'static str) -> Option<ConfigValue<'a>> {
+        self.unlisted.push(key);
+        self.find(key)
+    }
+
+    fn find(&self, key: &str) -> Option<ConfigValue<'a>> {
         let (_, value) = self.table.iter().find(|(name, _)| name.get_ref() == key)?;
         Some(ConfigValue {
             value: value.get_ref(),
@@ -119,7 +132,7 @@ impl<'a> Section<'a> {
     pub fn finish(self) {
         for (name, _) in self.table {
             let key = name.get_ref();
-            if !self.asked.contains(&key.as_ref()) {
+            if !self.asked.iter().chain(&self.unlisted).any(|read| read == key) {
                 let mut known = self.asked.clone();
                 known.sort_unstable();
                 let suggestion = suggestion(key, known.iter().copied());
@@ -231,6 +244,7 @@ impl<'a> ConfigValue<'a> {
             offset: self.offset,
             problems: self.problems,
             asked: Vec::new(),
+            unlisted: Vec::new(),
         })
     }
 

@@ -14,6 +14,7 @@ mod hosts;
 pub mod limits;
 mod member;
 mod network;
+mod old_names;
 mod revision;
 mod secrets;
 pub mod value;

@@ -1,7 +1,7 @@
 //! member.toml: the settings of one member.
 
 use super::network::clients;
-use super::value;
+use super::{old_names, value};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
 use replication_ledger::{MemberId, MessageRates, Role};
 use server_wire::BOOTP_PORT_CLIENT;
@@ -334,6 +334,7 @@ fn read_peer(mut section: Section<'_>, base: &Path) -> Option<PeerConfig> {
         .and_then(|item| item.parse(value::socket));
     let advertise = section.take("advertise").map(|item| (item.parse(value::socket), item));
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "ca", true));
+    old_names::ignore_insecure(&mut section);
     let advertise = match advertise {
         Some((address, item)) => {
             if address.is_some_and(|a: SocketAddr| a.ip().is_unspecified() || a.port() == 0) {

@@ -21,8 +21,9 @@ pub(super) fn read(mut section: Section<'_>, subnets: &[Subnet]) -> LeasequerySe
     read_limits(&mut section, &mut settings);
     set(&mut settings.without_giaddr, flag(&mut section, "answer_without_giaddr"));
     set(&mut settings.associated_ip_with_ciaddr, flag(&mut section, "associated_ip_with_ciaddr"));
-    settings.permitted_options =
-        section.take("permitted_options").and_then(|item| permitted_options(&item));
+    let options =
+        crate::old_names::or_told_options(section.take("permitted_options"), &mut section);
+    settings.permitted_options = options.and_then(|item| permitted_options(&item));
     if let Some(active) = section.section("active") {
         settings.active = read_active(active);
     }

@@ -17,7 +17,7 @@ mod validate;
 pub(crate) mod vpns;
 
 use super::expression::Names;
-use super::value;
+use super::{old_names, value};
 use layer::{Layer, NetworkKeys};
 use ops_config_file::{ConfigValue, InvalidFile, Problem, Problems, Section, parse};
 use pools::Pools;
@@ -163,7 +163,7 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
             Err(_) => item.fail("is compared with a field of 16 bits; write at most \"18h\""),
         }
     }
-    if let Some(order) = cluster.section("auto_partner_down") {
+    if let Some(order) = cluster.take("auto_partner_down").and_then(old_names::partner_down_table) {
         settings.auto_partner_down = read_auto_partner_down(order);
     }
     cluster.finish();
