@@ -7,6 +7,7 @@ use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use ops_api::problem::ProblemDocument;
 use ops_daemon::data_directory;
+use ops_daemon::http::auth::old_names::strongest_secret;
 use ops_daemon::http::auth::token_store::{AUTHORIZATION, read_secret};
 use ops_daemon::tls::pem::PEER_KEY;
 use profile::Profile;
@@ -156,6 +157,7 @@ impl AdminTarget {
 
 fn read_token(file: &Path) -> Result<String> {
     read_secret(file)
+        .or_else(|error| strongest_secret(&std::fs::read_to_string(file)?).ok_or(error))
         .with_context(|| format!("--token-file: cannot read a secret in {}", file.display()))
 }
 

@@ -70,7 +70,10 @@ impl Tokens {
     /// The problem, as a text for the operator.
     pub(crate) fn parse(path: &Path, text: &str) -> Result<Tokens, String> {
         let path = path.display();
-        let file: Tokens = toml::from_str(text).map_err(|error| {
+        let old = super::old_names::tokens(text).transpose();
+        let old = old.map_err(|problem| format!("{path}: {problem}"))?;
+        let file = old.map_or_else(|| toml::from_str(text), |token| Ok(Tokens { token }));
+        let file = file.map_err(|error| {
             let octets = text.as_bytes().iter().take(error.span().map_or(0, |span| span.start));
             let line = 1 + octets.filter(|octet| **octet == b'\n').count();
             format!("{path}:{line}: {}", error.message())
