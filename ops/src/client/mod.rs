@@ -281,7 +281,9 @@ impl AdminClient {
         let mut request = Request::builder()
             .method(method)
             .uri(format!("{}{path}", self.base))
-            .header("content-type", media_type);
+            .header("content-type", media_type)
+            // Otherwise some lists come twice: in `items`, and under their old key.
+            .header("prefer", "return=minimal");
         if let Some(token) = &self.token {
             request = request.header("authorization", format!("Bearer {token}"));
         }

@@ -12,6 +12,7 @@ pub mod auth;
 mod connections;
 mod error;
 pub(crate) mod handlers;
+mod old_names;
 mod openapi;
 pub mod port;
 mod request;

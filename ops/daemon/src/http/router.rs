@@ -6,7 +6,7 @@ use super::auth::sign_in;
 use super::error::ApiError;
 use super::routes::Route;
 use super::state::Api;
-use super::{handlers, openapi};
+use super::{handlers, old_names, openapi};
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::from_fn_with_state;
 use axum::{Extension, Router};
@@ -25,7 +25,7 @@ pub(crate) fn router(api: Api) -> Router {
     let description = openapi::Description(openapi::text(routes()).into());
     let refusals = Arc::new(Mutex::new(RefusedCalls::default()));
     let mut router = Router::new();
-    for Route { operation, handler, permission } in routes() {
+    for Route { operation, handler, permission } in old_names::add_to(routes(), &api) {
         let handler = match permission {
             Some(permission) => {
                 let (callers, refusals) = (api.callers.clone(), refusals.clone());

@@ -125,12 +125,14 @@ fn a_conflict_names_both_clients() {
     let called = Called::configured();
     called.member.bind(2);
     called.member.enroll_another();
-    let none = (200, r#"{"items":[],"next":null,"total":0}"#.to_owned());
+    let none = (200, r#"{"items":[],"next":null,"total":0,"conflicts":[]}"#.to_owned());
     assert_eq!(called.get("/v1/conflicts"), none);
     let address = VpnAddress::global(Ipv4Addr::new(10, 0, 0, 11));
     let merged = called.member.commit(vec![promise_to_another(address)]);
     assert_eq!(merged, [Outcome::Merged(replication_ledger::Merged::Conflict)]);
     let (_, body) = called.get("/v1/conflicts");
+    let page: serde_json::Value = serde_json::from_str(&body).expect("it is JSON");
+    assert_eq!(page["conflicts"], page["items"], "the key of 9961a72");
     let found: Conflicts = serde_json::from_str(&body).expect("conflicts");
     let index = called.member.running.read(|view| view.globals().applied_index);
     let expected = Conflict {
