@@ -12,6 +12,7 @@ mod host;
 mod import;
 mod lease;
 mod leasequery;
+mod old_names;
 mod serve;
 mod setup;
 mod support;
@@ -19,7 +20,7 @@ mod token;
 mod why;
 
 use anyhow::Context;
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
 use ops_daemon::error::chain;
 use rustix::fs::Mode;
@@ -94,7 +95,11 @@ pub fn run() -> ExitCode {
     rustix::process::umask(Mode::RWXG | Mode::RWXO);
     // If a provider is installed already, it is the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let command = Cli::parse().command;
+    let matches = old_names::add_to(Cli::command()).get_matches();
+    if let Some(done) = old_names::run(&matches) {
+        return done.map_or_else(|error| failed(&error), |()| ExitCode::SUCCESS);
+    }
+    let command = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()).command;
     if !matches!(command, Command::Serve(_) | Command::Demo(_) | Command::Leasequery(_)) {
         end_with_closed_pipe();
     }
@@ -152,7 +157,7 @@ mod tests {
 
     #[test]
     fn the_definition_of_the_arguments_is_sound() {
-        Cli::command().debug_assert();
+        old_names::add_to(Cli::command()).debug_assert();
     }
 
     #[test]
