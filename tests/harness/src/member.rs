@@ -433,6 +433,7 @@ impl MemberProcess {
             None => Command::new(self.program()?),
         };
         command.args(arguments).env("LEASEHOLD_DATA", self.data_dir());
+        command.env("XDG_STATE_HOME", self.folder.join("state"));
         // A command has the release of its member.
         command.envs(self.environment.get_key_value("LEASEHOLD_PRETEND_VERSION"));
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());

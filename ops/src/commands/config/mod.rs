@@ -1,5 +1,6 @@
 //! `leasehold config`: network.toml, which all members share.
 
+mod applied;
 mod files;
 mod text_diff;
 
@@ -201,7 +202,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         }
         None if is_same || arguments.check => &running.tag,
         None => {
-            confirm_replacement(&files, &text, &running, arguments.change.yes)?;
+            confirm_replacement(arguments, &text, &running)?;
             &running.tag
         }
     };
@@ -220,17 +221,26 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
     confirm_effect(&effect, arguments.change.yes)?;
     let path = format!("{CONFIG_PATH}?message={}", escape(&arguments.change.message));
     let outcome: ConfigOutcome = api.put_toml(&path, &text)?;
+    if ops_config::split_heading(&text).0.is_none()
+        && let Ok(made) = api.get::<Config>(&format!("{CONFIG_PATH}?revision={}", outcome.revision))
+    {
+        applied::remember(&made.tag, &arguments.files);
+    }
     println!("{files}: in force as revision {}", outcome.revision);
     Ok(())
 }
 
 /// Asks whether files without a revision may replace the configuration in force. `--yes` is not
-/// enough, because a script would replace unknown changes of others.
-fn confirm_replacement(files: &str, text: &str, running: &Config, yes: bool) -> Result<()> {
+/// enough, because a script would replace unknown changes of others. It may replace its own.
+fn confirm_replacement(arguments: &ApplyArguments, text: &str, running: &Config) -> Result<()> {
+    let files = display(&arguments.files);
     let difference = difference(running, text);
     let Config { tag, entry, .. } = running;
     let in_force = format!("{tag} ({})", ops_config::describe_change(&origin(entry)));
-    if yes || !io::stdin().is_terminal() {
+    if arguments.change.yes || !io::stdin().is_terminal() {
+        if applied::is_made_from(tag, &arguments.files) {
+            return Ok(());
+        }
         bail!(
             "{files}: does not name the revision from which it was made, so nothing was changed. \
              In force is revision {in_force}. Start with the file of `leasehold config show`, or \
