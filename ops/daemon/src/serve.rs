@@ -31,6 +31,7 @@ use replication_raft::{
     DiskLedger, MemberHandle, MemberOptions, MemberResources, ReplicationError, SystemClock,
     TransportError,
 };
+use server_link::ReservedPort;
 use server_net::{
     LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError, Listeners, NetConfig,
     OfferTable, Rates, Service,
@@ -85,7 +86,7 @@ pub async fn serve(
     // Until this is called, SIGHUP would end the process.
     let hangup = signal(SignalKind::hangup()).map_err(ServeError::Signals)?;
     let admin_places = descriptors::reserve();
-    let admin = bind_admin(config.admin.listen, admin_runtime).await?;
+    let admin = ReservedPort::bind(config.admin.listen).map_err(admin_port(&config))?;
     let admin_tls = config.admin.tls.as_ref().map(pem::admin_server).transpose()?;
     let listeners = config.dhcp.as_ref().map(bind_dhcp).transpose()?;
     let leasequery = Leasequery::open(&config.leasequery)?;
@@ -98,6 +99,8 @@ pub async fn serve(
     let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
     renewal.renew(restore::now().seconds())?;
     let tokens = open_tokens(&config, &directory, &admin)?;
+    // A script that waits for the port can now read its address and a token in the data directory.
+    let admin = listen(admin, admin_runtime).map_err(admin_port(&config))?;
     let (log, ledger) = open_stores(directory.path()).await?;
     let resources = MemberResources {
         log: Arc::new(log),
@@ -185,21 +188,22 @@ pub async fn serve(
     Ok(ended)
 }
 
-async fn bind_admin(address: SocketAddr, runtime: &Handle) -> Result<TcpListener, ServeError> {
-    let key = "admin.listen";
+fn admin_port(config: &MemberConfig) -> impl FnOnce(std::io::Error) -> ServeError {
+    let (key, address) = ("admin.listen", config.admin.listen);
+    move |source| ServeError::Listen { key, address, source }
+}
+
+fn listen(port: ReservedPort, runtime: &Handle) -> std::io::Result<TcpListener> {
     // A socket wakes the runtime on which it was created.
-    let bound = {
-        let _admin = runtime.enter();
-        server_link::listen_even_if_absent(address).and_then(TcpListener::from_std)
-    };
-    bound.map_err(|source| ServeError::Listen { key, address, source })
+    let _runtime = runtime.enter();
+    port.listen().and_then(TcpListener::from_std)
 }
 
 /// Opens the tokens, and writes the address of the admin port for commands on this machine.
 fn open_tokens(
     config: &MemberConfig,
     directory: &DataDirectory,
-    admin: &TcpListener,
+    admin: &ReservedPort,
 ) -> Result<Arc<TokenStore>, ServeError> {
     let failed = |source| ServeError::DataDirectory { path: directory.path().to_owned(), source };
     let mut address = admin.local_addr().map_err(ServeError::Admin)?;

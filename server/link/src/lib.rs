@@ -16,5 +16,5 @@ mod listening;
 mod packet_socket;
 
 pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces};
-pub use listening::{bind_even_if_absent, listen_even_if_absent};
+pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
 pub use packet_socket::{EthernetAddress, PacketSocket, Wanted};
