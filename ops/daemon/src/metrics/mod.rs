@@ -2,6 +2,7 @@
 //!
 //! The other crates declare their own metrics. The gauges here need the whole member.
 
+pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
 
 use crate::error::ServeError;
@@ -60,6 +61,7 @@ pub fn install() -> Result<Counted, ServeError> {
     ::metrics::set_global_recorder(recorder).map_err(|_| twice)?;
     describe();
     start_counters_of_alerts();
+    old_names::start();
     Ok(Counted { metrics, replies })
 }
 

@@ -44,7 +44,7 @@ async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let backend = api.backend.clone();
     let rendered = tokio::task::spawn_blocking(move || {
         metrics::refresh(&backend, &api.pools);
-        api.metrics.render()
+        metrics::old_names::add_to(api.metrics.render())
     });
     let text = match rendered.await {
         Ok(text) => text,
