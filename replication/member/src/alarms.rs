@@ -43,7 +43,7 @@ impl Alarms {
                     news.push(LogEvent::ClockSkewed(member, skew));
                 }
             } else if skew.abs() < limits::CLOCK_SKEW_MILLIS / 2 && self.skewed.remove(&member) {
-                news.push(LogEvent::ClockAgrees(member));
+                news.push(LogEvent::ClockAgrees(member, skew));
             }
         }
         news

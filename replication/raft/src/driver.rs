@@ -22,6 +22,7 @@ use crate::lifecycle::Lifecycle;
 use crate::marks;
 use crate::metrics;
 use crate::operations::DriverRequest;
+use crate::outcome_log;
 use crate::peers::identity::Identity;
 use crate::proposals::entry_builder::EntryBuilder;
 use crate::proposals::gate::{OnOutcome, ProposalGate};
@@ -161,6 +162,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
         if mode == Mode::Isolated {
             self.journal.follow_limit();
         }
+        if before.commits() && self.member.phase() == Phase::Renewing {
+            tracing::warn!(event = "contact_lost", in_contact = self.member.is_in_contact(boot));
+        }
         if mode != before {
             tracing::info!(event = "mode_changed", from = %before, to = %mode);
             self.mode_listeners.read().iter().for_each(|listener| listener(mode));
@@ -281,6 +285,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             Action::Propose(ticket, commands) => self.propose(ticket, commands),
             Action::MergeJournal(ticket, follows) => self.merge_journal(ticket, follows),
             Action::ForgetJournal(through) => {
+                tracing::info!(event = "journal_merged", session = self.member.session().0);
                 self.journal.gate.write().forget(through);
                 self.disk_worker().queue(move |log| log.forget_journal(through));
             }
@@ -324,7 +329,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
     }
 
     fn propose(&self, ticket: Ticket, commands: Vec<Command>) {
-        self.proposals.propose(Proposer::Member, commands, self.on_outcome(ticket));
+        let on_outcome = outcome_log::logging(&commands, self.on_outcome(ticket));
+        self.proposals.propose(Proposer::Member, commands, on_outcome);
     }
 
     fn on_outcome(&self, ticket: Ticket) -> OnOutcome {
@@ -384,8 +390,9 @@ fn log_event(event: LogEvent) {
             let seconds = millis / 1000;
             tracing::warn!(event = "clock_skewed", member = member.0, seconds);
         }
-        LogEvent::ClockAgrees(member) => {
-            tracing::info!(event = "clock_skew_ended", member = member.0);
+        LogEvent::ClockAgrees(member, millis) => {
+            let seconds = millis / 1000;
+            tracing::info!(event = "clock_skew_ended", member = member.0, seconds);
         }
         LogEvent::StateDiffers(member, index) => {
             tracing::error!(event = "state_differs", member = member.0, index);

@@ -39,6 +39,7 @@ mod marks;
 mod member_handle;
 pub mod metrics;
 mod operations;
+mod outcome_log;
 mod peers;
 mod proposals;
 mod published;

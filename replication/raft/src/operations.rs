@@ -56,6 +56,14 @@ impl DriverRequest {
             }
         }
     }
+
+    fn log_failed(&self, error: &dyn std::fmt::Display) {
+        match self {
+            DriverRequest::AddVoters(_) => tracing::warn!(event = "promotion_failed", %error),
+            DriverRequest::RemoveVoters(_) => tracing::warn!(event = "voters_not_reduced", %error),
+            _ => {}
+        }
+    }
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
@@ -70,9 +78,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 Ok(Ok(())) => request.log_done(),
                 // The driver sends the request again if it is still needed.
                 Ok(Err(error)) => {
-                    tracing::debug!(event = "membership_request_failed", ?request, %error)
+                    tracing::debug!(event = "membership_request_failed", ?request, %error);
+                    request.log_failed(&error);
                 }
-                Err(_) => tracing::debug!(event = "membership_request_timed_out", ?request),
+                Err(_) => {
+                    tracing::debug!(event = "membership_request_timed_out", ?request);
+                    request.log_failed(&"no quorum");
+                }
             }
             self.notify(Event::RequestEnded);
         }

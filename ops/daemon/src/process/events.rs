@@ -139,6 +139,12 @@ pub const EVENTS: &[(&str, &str)] = &[
         "A member has lost the quorum, or did not serve, for some time. The others answer its \
          clients. They get its free addresses as soon as it can no longer give them out.",
     ),
+    (
+        "contact_lost",
+        "This member has lost the quorum, or the others count it as lost. `in_contact` is false if \
+         it does not reach a majority. The event mode_changed shows whether it serves clients.",
+    ),
+    ("journal_merged", "The leases that this member gave out without a quorum are replicated now."),
     ("cluster_founded", "`cluster init` made a cluster of this member alone."),
     (
         "member_joined",
@@ -340,6 +346,20 @@ pub const EVENTS: &[(&str, &str)] = &[
          addresses and the leadership go to the others.",
     ),
     ("drain_ended", "A drained member gets its share of clients and free addresses again."),
+    (
+        "drain_given_up",
+        "No other server is left, so the leader has ended the drain of this member. Drain it again \
+         when another server is back.",
+    ),
+    (
+        "promotion_failed",
+        "A member has caught up, but could not be made a voter. The leader tries again. If the \
+         event repeats, check the contact between the members in `cluster status`.",
+    ),
+    (
+        "voters_not_reduced",
+        "A drained member still votes, so do not stop it yet. The leader tries again.",
+    ),
     ("voter_added", "A member has caught up, or is no longer drained, and votes from now on."),
     (
         "drained_member_vote_removed",
@@ -383,6 +403,11 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "new_epoch_prepared",
         "After `cluster partner-down` the member has prepared the new epoch and begins it.",
+    ),
+    (
+        "partner_down_not_applied",
+        "The first command of the new epoch was not applied; `reason` has the cause. The member \
+         tries again, and serves no client until it succeeds.",
     ),
     (
         "new_epoch_started",

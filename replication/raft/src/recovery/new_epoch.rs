@@ -158,8 +158,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if case.lossy {
             return Err(ReplicationError::CaseChanged);
         }
+        let order = self.ledger.view().globals().settings.auto_partner_down;
         self.assert_partner_down(case.epoch, case.lossy, case.entries_behind, false).await?;
-        tracing::warn!(event = "partner_down_automatic", epoch = case.epoch);
+        let after_seconds = order.map(|order| order.seconds);
+        tracing::warn!(event = "partner_down_automatic", epoch = case.epoch, after_seconds);
         Ok(())
     }
 
