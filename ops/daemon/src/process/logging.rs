@@ -1,5 +1,6 @@
 //! Writes the log to standard error.
 
+use super::old_names::WithOldEvents;
 use super::targets;
 use crate::error::ServeError;
 use ops_config::{LogConfig, LogFormat};
@@ -20,9 +21,16 @@ pub fn install(config: &LogConfig) -> Result<(), ServeError> {
     let filter = filter(level.as_deref().unwrap_or(&config.level));
     let stderr = std::io::stderr;
     let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(stderr);
-    let installed = match config.format {
-        LogFormat::Text => builder.with_target(false).with_ansi(stderr().is_terminal()).try_init(),
-        LogFormat::Json => builder.json().flatten_event(true).with_current_span(false).try_init(),
+    let format = config.format;
+    let installed = match format {
+        LogFormat::Text => {
+            let builder = builder.with_target(false).with_ansi(stderr().is_terminal());
+            builder.map_event_format(|lines| WithOldEvents { lines, format }).try_init()
+        }
+        LogFormat::Json => {
+            let builder = builder.json().flatten_event(true).with_current_span(false);
+            builder.map_event_format(|lines| WithOldEvents { lines, format }).try_init()
+        }
     };
     installed.map_err(|_| ServeError::InstalledTwice { what: "the writer of events" })
 }

@@ -3,6 +3,7 @@
 pub mod descriptors;
 pub mod events;
 pub mod logging;
+mod old_names;
 pub mod panics;
 pub(crate) mod reload;
 pub mod service_manager;
