@@ -1,7 +1,7 @@
 //! No command, flag, route, parameter, field, metric, event or key of a release is gone.
 //!
 //! Commands and flags come from `--help`. The other names come from the reference pages, which
-//! other tests compare with the code.
+//! other tests compare with the code. Old names are in neither, so they are tried on the program.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,8 +10,12 @@ use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
+use tests::cluster::Cluster;
+use tests::member::MemberProcess;
 
-use crate::record;
+use crate::incidents::observed;
+use crate::old_monitoring::NOT_CAUSED;
+use crate::{record, upgrade_page};
 
 /// Lines as in the file of a release, such as `flag leasehold lease list --state`.
 type Names = BTreeSet<String>;
@@ -23,6 +27,49 @@ fn no_name_of_fc4ce52_is_gone() -> Result<()> {
     let gone: Vec<&str> = released.lines().filter(|name| !today.contains(*name)).collect();
     ensure!(gone.is_empty(), "programs that use these would break:\n{}", gone.join("\n"));
     Ok(())
+}
+
+#[test]
+fn no_name_of_9961a72_is_gone_unless_the_upgrade_page_says_so() -> Result<()> {
+    let today = names()?;
+    let removed: Vec<_> =
+        upgrade_page::rows("Removed")?.into_iter().flat_map(|row| row.old).collect();
+    let released = fs::read_to_string(record("surface-9961a72.txt"))?
+        + &fs::read_to_string(record("events-9961a72.txt"))?;
+    let cluster = Cluster::start(1, false)?;
+    let mut gone = Vec::new();
+    for line in released.lines().filter(|line| !today.contains(*line)) {
+        let (kind, name) = line.split_once(' ').context("a kind and a name")?;
+        if !removed.iter().any(|listed| listed == name) && !works(kind, name, &cluster.members[0])?
+        {
+            gone.push(line);
+        }
+    }
+    ensure!(gone.is_empty(), "programs that use these would break:\n{}", gone.join("\n"));
+    Ok(())
+}
+
+/// True if the program accepts or writes a name that help and pages do not show.
+fn works(kind: &str, name: &str, member: &MemberProcess) -> Result<bool> {
+    let words: Vec<&str> = name.split(' ').collect();
+    let succeeds = |words: &[&str]| member.succeed(words).is_ok();
+    Ok(match (kind, &words[..]) {
+        // The parser refuses an unknown word before it reaches `--help`. A flag may need a value.
+        ("command" | "flag", ["leasehold", words @ ..]) => [&["--help"][..], &["json", "--help"]]
+            .iter()
+            .any(|end| succeeds(&[words, end].concat())),
+        ("route", ["GET", path]) => member.get(path)?.0 == 200,
+        ("key", ["told_options"]) => {
+            let path = member.config_path().with_file_name("told.toml").display().to_string();
+            fs::write(&path, "[leasequery]\ntold_options = [3]\n")?;
+            succeeds(&["config", "check", &path])
+        }
+        ("metric", _) => observed()?.merged_metrics.contains(&format!("# TYPE {name} ")),
+        ("event", _) => {
+            NOT_CAUSED.contains(&name) || observed()?.events.iter().any(|it| it["event"] == name)
+        }
+        _ => false,
+    })
 }
 
 fn names() -> Result<Names> {
