@@ -5,7 +5,8 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::error::ReplicationError;
 use crate::peers::leader_request::{ANY_HEIR, LeaderRequest};
 use openraft::AsyncRuntime;
-use replication_ledger::MemberId;
+use replication_ledger::{LedgerView, MemberId};
+use std::time::Duration;
 
 impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// Removes a member for good. May be called at any member.
@@ -24,7 +25,19 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// If there is no such server, it is the last that serves, it is not in contact, or no quorum
     /// answers.
     pub async fn drain(&self, member: MemberId) -> Result<(), ReplicationError> {
-        self.context.ask_leader(LeaderRequest::Drain(member)).await
+        const PAUSE: Duration = Duration::from_millis(5);
+        const APPLY_TIMEOUT: Duration = Duration::from_secs(2);
+        self.context.ask_leader(LeaderRequest::Drain(member)).await?;
+        // The leader may answer before this member has applied the drain. The caller would then
+        // read a status without it, as if the drain had been given up.
+        let is_applied = || self.view().globals().draining.contains(&member);
+        let applied = async {
+            while !is_applied() {
+                RT::sleep(PAUSE).await;
+            }
+        };
+        drop(RT::timeout(APPLY_TIMEOUT, applied).await);
+        Ok(())
     }
 
     /// Ends a drain: the member votes again and gets its share of clients and free addresses. May
