@@ -7,8 +7,8 @@ pub const OFFER_SECONDS: u32 = 10;
 pub const OFFERS_MAX: usize = 200_000;
 
 /// The most offers at one time for clients of one circuit. Beyond that, the oldest of the circuit
-/// is dropped. Clients whose relay agent sends no circuit-id may have half of the link's pools on
-/// offer.
+/// is dropped. Clients whose relay agent sends neither a circuit-id nor a remote-id may have half
+/// of the link's pools on offer.
 pub const OFFERS_PER_CIRCUIT_MAX: usize = 32;
 
 /// The most addresses in quarantine because one client declined them. Its further DHCPDECLINEs are
@@ -17,7 +17,7 @@ pub const DECLINED_BY_CLIENT_MAX: usize = 4;
 
 /// The most addresses in quarantine because clients of one line declined them. It is at most a
 /// quarter of the link's pools, but at least `DECLINED_BY_CLIENT_MAX`. Clients whose relay agent
-/// sends no remote-id may decline a quarter together.
+/// sends neither a remote-id nor a circuit-id may decline a quarter together.
 pub const DECLINED_PER_LINE_MAX: u64 = 16;
 
 /// The fewest addresses that the clients of one line may have if `addresses_per_circuit_id` is not

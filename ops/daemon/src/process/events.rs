@@ -100,7 +100,8 @@ pub const EVENTS: &[(&str, &str)] = &[
         CERTIFICATE_ENDS,
         "The certificate of a port (`peer`, `admin` or `leasequery`) ends within two weeks, or has \
          ended: `end` says when. From then on callers and requestors refuse it; members do not. \
-         Replace `file` and run `systemctl reload leasehold`. The event is written once a day.",
+         Replace `file` and run `systemctl reload leasehold`; restart instead if the file is in \
+         /etc/leasehold/tls. The event is written once a day.",
     ),
     (
         CERTIFICATE_NOT_RENEWED,

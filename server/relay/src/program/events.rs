@@ -34,7 +34,7 @@ pub const EVENTS: &[(&str, &str)] = &[
          so all packets are permitted. Check the route to the servers, and whether they permit \
          leasequeries from this machine. `when_no_server = \"closed\"` in relay.toml prevents it.",
     ),
-    ("guard_closed", "A server has answered after guard_opened: packets are filtered again."),
+    ("guard_closed", "The table is recovered after guard_opened: packets are filtered again."),
     (
         "guard_refused",
         "The kernel refuses the table of subscribers; the reason has the cause and the next step. \

@@ -173,7 +173,8 @@ table! {
     CircuitIdLimit => "circuit_id_limit",
         "The clients of this line have as many addresses as `clients.addresses_per_circuit_id` \
          allows; without that limit, half of the pools, and from 16 to 128. End one of their \
-         leases, or raise the limit.";
+         leases, or raise the limit. If the relay agent sends no circuit-id, set \
+         `clients.addresses_per_remote_id`.";
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
         "This hardware address has as many addresses under other client identifiers as \
