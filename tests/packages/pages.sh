@@ -235,6 +235,10 @@ sed -i 's/^Version: .*/Version: 9.0.0/' "$work/next/DEBIAN/control"
 dpkg-deb --root-owner-group -Zzstd --build "$work/next" "$work/a/leasehold_9.0.0_amd64.deb" >/dev/null
 on a cp /exchange/leasehold_9.0.0_amd64.deb /root
 page docs/operate/install.md "Upgrade" "VERSION=9.0.0"
+copy a /root/leasehold_9.0.0_amd64.deb b /root
+until_true has_mode a quorum
+page docs/operate/upgrade.md "Upgrade a cluster" "VERSION=9.0.0" \
+  "leasehold cluster status=until leasehold cluster status | grep -q '^mode *quorum'; do sleep 1; done"
 
 # The router of some subscribers is an access concentrator.
 connect router 192.0.2.20/24
