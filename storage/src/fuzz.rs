@@ -14,8 +14,12 @@ use std::fmt::Debug;
 pub type Target = (&'static str, fn(&[u8]) -> bool);
 
 /// The targets, by the name of their corpus in `tests/fuzz/corpus`.
-pub const TARGETS: &[Target] =
-    &[("log_entry", log_entry), ("record", record), ("backup", backup_file)];
+pub const TARGETS: &[Target] = &[
+    ("log_entry", log_entry),
+    ("record", record),
+    ("backup", backup_file),
+    ("format_5", format_5),
+];
 
 /// Checks the content of a log entry. It must stay the same when it is encoded and decoded again.
 /// The table of production and the simple one must reach the same state by it.
@@ -92,6 +96,12 @@ fn backup_file(octets: &[u8]) -> bool {
     let mended = backup::check(&with_checksums(octets)[..]).is_ok();
     assert!(mended || !accepted);
     accepted
+}
+
+/// Checks the decoders of format 5, with the octets as they came and with valid checksums.
+fn format_5(octets: &[u8]) -> bool {
+    crate::v5::fuzz::read(&with_checksums(octets));
+    crate::v5::fuzz::read(octets)
 }
 
 /// Sets the checksum of each frame, as far as frames can be found by their lengths.

@@ -19,6 +19,7 @@ mod testing;
 pub use error::{Cause, StorageError};
 pub use format::encoding;
 pub use format::schema::OPEN_FILES_MAX;
+pub use format::v5;
 pub use history::copy::HistoryRecord;
 pub use history::events::EventPage;
 pub use history::{History, HistoryKey};

@@ -6,6 +6,7 @@ mod records;
 pub(crate) mod schema;
 mod stored;
 mod tagged;
+pub mod v5;
 mod v6;
 
 #[cfg(test)]

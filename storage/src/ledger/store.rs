@@ -173,6 +173,11 @@ impl LedgerStore {
         RwLockReadGuard::map(self.inner.state.read(), |state| &state.table)
     }
 
+    /// Changes the table without a log entry. Only a migration does this, to an empty ledger.
+    pub(crate) fn change_table(&self, change: impl FnOnce(&mut Table)) {
+        change(&mut self.inner.state.write().table);
+    }
+
     /// Returns the [`CommittedEntry::position`] of the last applied entry.
     pub fn position(&self) -> Option<Vec<u8>> {
         self.inner.state.read().position.clone()
