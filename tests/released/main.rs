@@ -6,6 +6,7 @@
 //! installation.
 
 mod incidents;
+mod migration;
 mod old_monitoring;
 mod old_scripts;
 mod store;
@@ -20,6 +21,7 @@ use anyhow::{Result, ensure};
 /// The records of released commits, with their SHA-256.
 const RECORDS: &[(&str, &str)] = &[
     ("events-9961a72.txt", "2a1175c558a0c90d9e36249599eb08aa380c3650a3b59ea64f17b74ea553dc27"),
+    ("store-9961a72.tar.gz", "976d1377420fc0fb8bbc7ae4093e5ccbf903492901207ec1dd736d081d1265c6"),
     ("store-fc4ce52.tar.gz", "3a97a4452e15e9c5991b4bf1bceaed5b86205fd1659eca1d2ee614adbda5b04b"),
     ("surface-9961a72.txt", "340e56f5f8e78ffa31523a6e2b34bdb3cb95d22f5d8dc5ce610cbd06a8ed914b"),
     ("surface-fc4ce52.txt", "611650c4ea0a355008660d8c39c325d642d148aaa4539952b594167b31de20e5"),

@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -25,41 +25,41 @@ use crate::record;
 /// The relay agent that the stored configuration names.
 const RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 3);
 /// The stored membership has this port, so the test cannot choose one.
-const PEER_PORT: u16 = 6747;
+pub(crate) const PEER_PORT: u16 = 6747;
 /// The secret for leasequeries in the stored configuration.
-const SECRET: &str = "only-for-this-test";
+pub(crate) const SECRET: &str = "only-for-this-test";
 const LEASE_FIELDS: [&str; 6] =
     ["mac", "client_id", "state", "hostname", "circuit_id", "remote_id"];
 
 /// What the release answered.
 #[derive(Deserialize)]
-struct Expected {
+pub(crate) struct Expected {
     /// The address of each client by its number, those of the journal too.
-    clients: BTreeMap<u32, Ipv4Addr>,
+    pub(crate) clients: BTreeMap<u32, Ipv4Addr>,
     /// The [`LEASE_FIELDS`] of each lease.
     #[serde(rename = "leases in the backup")]
-    leases: BTreeMap<String, Value>,
+    pub(crate) leases: BTreeMap<String, Value>,
     /// Addresses that have a history.
     released: Vec<String>,
     /// See [`kept`].
-    kept: BTreeMap<String, Value>,
-    /// The secret of a token of member 1.
-    token: String,
+    pub(crate) kept: BTreeMap<String, Value>,
+    /// The secret of a token of member 1, if the release had tokens.
+    token: Option<String>,
 }
 
 /// One store is in use at a time: their members have the same addresses, and a restore refuses to
 /// begin while one of those answers.
 static PEER_ADDRESSES: Mutex<()> = Mutex::new(());
 
-struct Store {
+pub(crate) struct Store {
     _addresses: MutexGuard<'static, ()>,
     folder: TempDir,
-    expected: Expected,
+    pub(crate) expected: Expected,
     dhcp_port: u16,
 }
 
 impl Store {
-    fn unpack(name: &str) -> Result<Store> {
+    pub(crate) fn unpack(name: &str) -> Result<Store> {
         let _addresses = PEER_ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::new()?;
         let mut tar = Command::new("tar");
@@ -69,13 +69,13 @@ impl Store {
         Ok(Store { _addresses, folder, expected, dhcp_port: next_port() })
     }
 
-    fn path(&self, name: &str) -> PathBuf {
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
     /// Returns the member of a folder. It has the stored member.toml, if there is one, with ports
     /// that need no privilege, and with the place of its data directory.
-    fn member(&self, id: u8) -> Result<MemberProcess> {
+    pub(crate) fn member(&self, id: u8) -> Result<MemberProcess> {
         let (folder, address) = (self.path(&id.to_string()), Ipv4Addr::new(127, 0, 1, id));
         let stored = fs::read_to_string(folder.join("member.toml"));
         let listen = ListenAddresses {
@@ -96,15 +96,44 @@ impl Store {
     }
 
     /// Checks everything that both the data directories and the backup have.
-    fn compare(&self, member: &MemberProcess) -> Result<()> {
+    pub(crate) fn compare(&self, member: &MemberProcess) -> Result<()> {
         let leases = leases(member)?;
-        let found = leases.into_iter().chain(kept(member, &self.expected.released)?);
-        let found: BTreeMap<String, Value> = found.collect();
+        let names = self.expected.kept.keys();
+        let kept =
+            names.map(|name| Ok((name.clone(), kept(member, name, &self.expected.released)?)));
+        let found = leases.into_iter().map(Ok).chain(kept);
+        let found: BTreeMap<String, Value> = found.collect::<Result<_>>()?;
         for (name, old) in self.expected.leases.iter().chain(&self.expected.kept) {
             let new = found.get(name).unwrap_or(&Value::Null);
             ensure!(covers(new, old), "{}: {name} was {old}, and is {new}", member.name);
         }
         Ok(())
+    }
+
+    /// Checks that running members have everything, and renew the lease of every client.
+    pub(crate) fn serve_all_clients(&self, members: &[MemberProcess]) -> Result<()> {
+        let clients = &self.expected.clients;
+        for member in members {
+            wait::until("lease of every client", wait::TIMEOUT, || {
+                let leases = leases(member).ok().filter(|_| member.is_ready())?;
+                clients.values().all(|ip| leases.contains_key(&ip.to_string())).then_some(())
+            })
+            .with_context(|| member.last_words())?;
+            self.compare(member)?;
+        }
+
+        let mut relay = self.relay(&members[0])?;
+        for ((number, address), member) in clients.iter().zip(members.iter().cycle()) {
+            let renewal = client(*number).request_extension(*address);
+            let reply = relay.toward(member.addresses.dhcp).exchange(&renewal, wait::TIMEOUT)?;
+            ensure!((reply.kind(), reply.yiaddr) == (kind::ACK, *address), "{address} is lost");
+        }
+
+        Ok(())
+    }
+
+    pub(crate) fn relay(&self, member: &MemberProcess) -> Result<Relay> {
+        Relay::bind(SocketAddrV4::new(RELAY, self.dhcp_port), member.addresses.dhcp)
     }
 }
 
@@ -121,22 +150,28 @@ fn leases(member: &MemberProcess) -> Result<BTreeMap<String, Value>> {
     rows(member, &["lease", "list", "--state", "active"])?.iter().map(lease).collect()
 }
 
-/// Returns everything but the leases, in the shapes of `expected.json`.
-fn kept(member: &MemberProcess, released: &[String]) -> Result<Vec<(String, Value)>> {
+/// Returns one of the things besides the leases, in its shape in `expected.json`.
+fn kept(member: &MemberProcess, name: &str, released: &[String]) -> Result<Value> {
     let column = |arguments: &[&str], field: &str| -> Result<Value> {
         Ok(rows(member, arguments)?.iter().map(|row| row[field].clone()).collect())
     };
-    let config = member.succeed(&["config", "show"])?;
-    let histories = released.iter().map(|ip| column(&["lease", "history", "--ip", ip], "mac"));
-    let kept = [
-        ("configuration", config.lines().filter(|line| !line.contains("revision")).collect()),
-        ("configuration history", column(&["config", "history"], "revision")?),
-        ("hosts", rows(member, &["host", "list"])?.into()),
-        ("host history", column(&["host", "history", "modem-1"], "revision")?),
-        ("lease history", histories.collect::<Result<Value>>()?),
-        ("secrets", json!(member.succeed(&["config", "show", "--secrets"])?.contains(SECRET))),
-    ];
-    Ok(kept.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
+    match name {
+        "configuration" => {
+            let config = member.succeed(&["config", "show"])?;
+            Ok(config.lines().filter(|line| !line.contains("revision")).collect())
+        }
+        "configuration with secrets" => {
+            Ok(member.succeed(&["config", "show", "--secrets"])?.lines().skip(1).collect())
+        }
+        "configuration history" => column(&["config", "history"], "revision"),
+        "hosts" => Ok(rows(member, &["host", "list"])?.into()),
+        "host history" => column(&["host", "history", "modem-1"], "revision"),
+        "lease history" => {
+            released.iter().map(|ip| column(&["lease", "history", "--ip", ip], "mac")).collect()
+        }
+        "secrets" => Ok(json!(member.succeed(&["config", "show", "--secrets"])?.contains(SECRET))),
+        _ => bail!("expected.json has {name:?}, which this test does not know"),
+    }
 }
 
 /// True if `new` has all that `old` has. A later release may show more fields.
@@ -154,7 +189,7 @@ fn covers(new: &Value, old: &Value) -> bool {
 }
 
 /// Returns a client as the release has seen it.
-fn client(number: u32) -> Client {
+pub(crate) fn client(number: u32) -> Client {
     let [a, b, c, d] = number.to_be_bytes();
     let mac = [2, 0x10, a, b, c, d];
     let sub_option = |code: u8, text: String| [vec![code, text.len() as u8], text.into()].concat();
@@ -162,34 +197,17 @@ fn client(number: u32) -> Client {
     Client { mac, client_id: Some([&[1], &mac[..]].concat()), relay_agent: Some(line.concat()) }
 }
 
-fn text(path: &Path) -> String {
+pub(crate) fn text(path: &Path) -> String {
     path.display().to_string()
 }
 
 #[test]
 fn the_pair_of_fc4ce52_serves_all_its_clients() -> Result<()> {
     let store = Store::unpack("store-fc4ce52.tar.gz")?;
-    let Expected { clients, token, .. } = &store.expected;
     let mut members = [store.member(1)?, store.member(2)?];
     members.iter_mut().try_for_each(MemberProcess::start)?;
-    for member in &members {
-        wait::until("lease of every client", wait::TIMEOUT, || {
-            let leases = leases(member).ok().filter(|_| member.is_ready())?;
-            clients.values().all(|ip| leases.contains_key(&ip.to_string())).then_some(())
-        })
-        .with_context(|| member.last_words())?;
-        store.compare(member)?;
-    }
-
-    let mut relay =
-        Relay::bind(SocketAddrV4::new(RELAY, store.dhcp_port), members[0].addresses.dhcp)?;
-    for ((number, address), member) in clients.iter().zip(members.iter().cycle()) {
-        let renewal = client(*number).request_extension(*address);
-        let reply = relay.toward(member.addresses.dhcp).exchange(&renewal, wait::TIMEOUT)?;
-        ensure!((reply.kind(), reply.yiaddr) == (kind::ACK, *address), "{address} is lost");
-    }
-
-    fs::write(store.path("token"), token)?;
+    store.serve_all_clients(&members)?;
+    fs::write(store.path("token"), store.expected.token.as_ref().context("no token")?)?;
     members[0].succeed(&["lease", "list", "--token-file", &text(&store.path("token"))]).map(drop)
 }
 

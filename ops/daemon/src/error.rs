@@ -111,6 +111,18 @@ pub enum ServeError {
         /// The newest format that this program supports.
         known: u64,
     },
+    /// The data directory has format 5.
+    #[error(
+        "{path} has format 5, which needs a migration; nothing was changed. Stop all members, and \
+         run `leasehold cluster restore {path} OTHER_DATA_DIR... --config FILE` with the data \
+         directories of all of them. FILE is a member.toml with a new `member.id` and a new \
+         `member.data_dir`",
+        path = path.display()
+    )]
+    NeedsMigration {
+        /// The directory.
+        path: PathBuf,
+    },
     /// The data directory is not empty, so a backup cannot be restored into it.
     #[error(
         "{} is not empty; a backup is restored into an empty or new directory: move what is there \

@@ -1,4 +1,4 @@
-//! Creates a data directory from a backup.
+//! Creates a data directory from a backup, or from data of format 5.
 //!
 //! The files are written to the folder `restoring` inside of it, because the directory may be a
 //! disk of its own. Then they are moved, `identity` as the last one: no member uses a directory
@@ -7,10 +7,11 @@
 
 use crate::data_directory::{DataDirectory, IDENTITY, LOST_AND_FOUND};
 use crate::error::ServeError;
+use crate::secrets::encrypt_secrets;
 use crate::tls::pem;
 use ops_config::MemberConfig;
-use replication_ledger::{Role, Timestamp};
-use replication_raft::{ClusterKey, Entropy, Restoration, Restored, SystemClock};
+use replication_ledger::{ConfigChange, Role, Timestamp};
+use replication_raft::{ClusterKey, Entropy, ReplicationError, Restoration, Restored, SystemClock};
 use std::fs::{self, File, Permissions};
 use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
@@ -18,9 +19,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 use storage::BackupSource;
+use storage::v5::Migration;
 
 /// The folder with files that are not complete yet.
 const PARTS: &str = "restoring";
+
+/// Refuses to start on a data directory that needs a migration. Opening it would change it.
+pub(crate) fn refuse_format_5(data_dir: &Path) -> Result<(), ServeError> {
+    match storage::v5::is_data_directory(data_dir) {
+        true => Err(ServeError::NeedsMigration { path: data_dir.to_owned() }),
+        false => Ok(()),
+    }
+}
 
 /// Checks that a member can be restored with this configuration.
 ///
@@ -78,6 +88,43 @@ pub fn restore(
     lease_seconds_max: u32,
     renew_known: bool,
 ) -> Result<Restored, ServeError> {
+    create(config, lease_seconds_max, renew_known, |path, restoration| {
+        replication_raft::restore(path, backup, restoration)
+    })
+}
+
+/// Does the same as [`restore`] with a ledger of format 5.
+///
+/// # Errors
+/// Those of [`restore`].
+pub fn migrate(
+    config: &MemberConfig,
+    mut migration: Migration,
+    lease_seconds_max: u32,
+    renew_known: bool,
+) -> Result<Restored, ServeError> {
+    create(config, lease_seconds_max, renew_known, |path, restoration| {
+        // Format 5 kept secrets in plain text, and no author of a revision.
+        let (settings, text) = migration.configuration();
+        if settings.revision > 0 {
+            encrypt_secrets(settings, text, &restoration.cluster_key);
+            settings.change = ConfigChange {
+                caller: "cluster restore".to_owned(),
+                at_seconds: restoration.now.seconds(),
+                message: "migrated from format 5".to_owned(),
+            };
+        }
+        replication_raft::migrate(path, migration, restoration)
+    })
+}
+
+/// Lets `fill` write the databases, and then moves them into the data directory.
+fn create(
+    config: &MemberConfig,
+    lease_seconds_max: u32,
+    renew_known: bool,
+    fill: impl FnOnce(&Path, &Restoration) -> Result<Restored, ReplicationError>,
+) -> Result<Restored, ServeError> {
     check_target(config)?;
     let failed = |source| ServeError::DataDirectory { path: config.data_dir.clone(), source };
     let parts = config.data_dir.join(PARTS);
@@ -95,7 +142,7 @@ pub fn restore(
         renew_known,
         draw: SystemClock.draw().map_err(failed)?,
     };
-    let restored = replication_raft::restore(directory.path(), backup, &restoration);
+    let restored = fill(directory.path(), &restoration);
     drop(directory);
     let restored = restored.inspect_err(|_| {
         // The next attempt deletes it anyway.

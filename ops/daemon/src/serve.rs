@@ -85,6 +85,7 @@ pub async fn serve(
     let started = Instant::now();
     // Until this is called, SIGHUP would end the process.
     let hangup = signal(SignalKind::hangup()).map_err(ServeError::Signals)?;
+    restore::refuse_format_5(&config.data_dir)?;
     let admin_places = descriptors::reserve();
     let admin = ReservedPort::bind(config.admin.listen).map_err(admin_port(&config))?;
     let admin_tls = config.admin.tls.as_ref().map(pem::admin_server).transpose()?;

@@ -67,7 +67,7 @@ pub use peers::credentials::CLUSTER_AUTHORITY;
 pub use peers::transport;
 pub use proposals::gate::OnOutcome;
 pub use recovery::hand_over::HandedOver;
-pub use recovery::restore::{Restoration, Restored, restore};
+pub use recovery::restore::{Restoration, Restored, migrate, restore};
 pub use secrets::ClusterKey;
 
 /// The member type of production: tokio is its runtime, RocksDB its storage.

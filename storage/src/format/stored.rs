@@ -1,6 +1,6 @@
 //! Writes and reads values in a given version.
 //!
-//! This is the only file that uses bincode. A value that has the same bytes in all versions is
+//! Only this file and `v5` use bincode. A value that has the same bytes in all versions is
 //! *plain*, and serde derives its form. The others are listed in `records.rs`, and have no form
 //! without a version.
 

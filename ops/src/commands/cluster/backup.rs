@@ -1,6 +1,7 @@
 //! `leasehold cluster backup` and `restore`: the whole ledger as a file, and a cluster from it when
 //! no member is left.
 
+use super::migration;
 use super::password_encryption::{self, DecryptingReader, EncryptingWriter, PasswordKey};
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
@@ -16,6 +17,7 @@ use replication_raft::{Entropy, SystemClock};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use storage::v5::{self, Migration};
 use storage::{BackupSource, BackupSummary, check_backup};
 
 #[derive(Debug, Args)]
@@ -38,8 +40,9 @@ pub(crate) struct BackupArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArguments {
-    /// The file that `cluster backup` wrote
-    pub(crate) file: PathBuf,
+    /// The file that `cluster backup` wrote, or the data directories of stopped members of format 5
+    #[arg(value_name = "PATH", required = true)]
+    pub(crate) paths: Vec<PathBuf>,
     /// File with the password of the backup. Default: ask on the terminal if it has one
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
@@ -163,12 +166,16 @@ fn open_backup(path: &Path, password_file: Option<&Path>) -> Result<BackupFile> 
 
 fn describe(summary: &BackupSummary) -> String {
     let origin = &summary.origin;
-    let taken = jiff::Timestamp::from_second(origin.taken_at_seconds as i64);
-    let taken = taken.map_or_else(|_| "at an unknown time".to_owned(), |at| at.to_string());
+    let taken = date(origin.taken_at_seconds);
     format!(
         "cluster {:032x} by member {} on {taken}, up to log entry {}, {} records, version {}",
         origin.cluster, origin.member, summary.index, summary.records, origin.program
     )
+}
+
+pub(super) fn date(seconds: u64) -> String {
+    let date = jiff::Timestamp::from_second(seconds as i64);
+    date.map_or_else(|_| "an unknown date".to_owned(), |at| at.to_string())
 }
 
 pub(crate) fn restore(arguments: &RestoreArguments) -> Result<()> {
@@ -179,20 +186,34 @@ pub(crate) fn restore(arguments: &RestoreArguments) -> Result<()> {
     Ok(())
 }
 
-/// Checks the backup, and makes a member from it unless only the check was requested.
+/// Checks the input, and makes a member from it unless only the check was requested.
 pub(crate) fn make_member(arguments: &RestoreArguments) -> Result<()> {
-    let shown = arguments.file.display();
-    let backup = open_backup(&arguments.file, arguments.password_file.as_deref())?;
-    let summary =
-        check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
-    println!("{shown}: {}", describe(&summary));
+    let old = match &arguments.paths[..] {
+        [file] if v5::is_backup(file) => Migration::of_backup(file)?,
+        [file] if !file.is_dir() => return restore_backup(file, arguments),
+        directories => Migration::of_directories(directories, restore::now())?,
+    };
+    migration::make_member(old, arguments)
+}
+
+/// Reads the configuration of the member to restore. `None` if the command ends with its check.
+pub(super) fn new_member(arguments: &RestoreArguments) -> Result<Option<MemberConfig>> {
     let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) else {
         println!("it is whole");
-        return Ok(());
+        return Ok(None);
     };
     let text = std::fs::read_to_string(path)
         .with_context(|| format!("--config: cannot read {}", path.display()))?;
-    let config = ops_config::member(&path.display().to_string(), &text)?;
+    Ok(Some(ops_config::member(&path.display().to_string(), &text)?))
+}
+
+fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
+    let shown = file.display();
+    let backup = open_backup(file, arguments.password_file.as_deref())?;
+    let summary =
+        check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
+    println!("{shown}: {}", describe(&summary));
+    let Some(config) = new_member(arguments)? else { return Ok(()) };
     restore::check_target(&config)?;
     confirm(arguments.yes, &consequences(&config, arguments))?;
     let (longest, renew) = (arguments.longest_lease, arguments.renew_known_leases);
@@ -204,7 +225,7 @@ pub(crate) fn make_member(arguments: &RestoreArguments) -> Result<()> {
         restored.epoch,
         display_duration(waits)
     );
-    if restored.origin.keys.is_none() {
+    if summary.origin.keys.is_none() {
         println!(
             "the backup lacks the keys of the cluster: never start a former member again, and \
              apply network.toml again if it has secrets"
@@ -213,10 +234,9 @@ pub(crate) fn make_member(arguments: &RestoreArguments) -> Result<()> {
     Ok(())
 }
 
-fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
-    let id = config.id;
-    let data_dir = config.data_dir.display();
-    let leases = match arguments.renew_known_leases {
+/// Says whether known leases are renewed during the wait.
+pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
+    match arguments.renew_known_leases {
         false => {
             "Until then it renews nothing either: an address may have been given up and given to \
              somebody else since.\nIf you know that this did not happen, use `--renew-known-leases`."
@@ -225,7 +245,11 @@ fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
             "It renews the leases in the backup. If one of their addresses got another client \
              since the backup,\nboth will have it."
         }
-    };
+    }
+}
+
+fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
+    let (id, data_dir, leases) = (config.id, config.data_dir.display(), renewals(arguments));
     format!(
         "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. LOST is \
          everything since the backup:\nleases, releases and changes of the configuration. All \

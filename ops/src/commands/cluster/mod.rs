@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 mod certificates;
 mod drain;
+mod migration;
 mod partner_down;
 mod password_encryption;
 mod replace;

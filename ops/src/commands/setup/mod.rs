@@ -89,7 +89,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         && !config.data_dir.join(IDENTITY).exists()
     {
         backup::make_member(&RestoreArguments {
-            file: file.clone(),
+            paths: vec![file.clone()],
             password_file: arguments.password_file.clone(),
             config: Some(path.clone()),
             check: false,

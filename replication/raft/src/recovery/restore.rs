@@ -13,6 +13,9 @@
 //! secrets, if the backup has them. The epoch and its draw are new, so members of the old lineage
 //! are refused.
 //!
+//! A migration from format 5 takes the same steps. With the data directories of all members no
+//! promise is lost, so its partner-down is not lossy, and nothing is waited for.
+//!
 //! Two cases need care:
 //!
 //! - *A crash half-way.* The caller restores into a temporary directory, and renames it when
@@ -42,9 +45,10 @@ use replication_ledger::{
     Role, Session, Timestamp, lease_seconds_max,
 };
 use replication_member::plan_assertion;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, TcpStream, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
+use storage::v5::Migration;
 use storage::{
     BackupKeys, BackupOrigin, BackupSource, CommittedEntry, EntryContent, LedgerStore, LogStore,
     RocksLogStore, StorageError, check_backup, encoding,
@@ -113,12 +117,21 @@ impl ClusterKeys {
 /// The result of a restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Restored {
-    /// The origin of the backup.
-    pub origin: BackupOrigin,
+    /// The id of the cluster.
+    pub cluster: ClusterId,
     /// The new epoch.
     pub epoch: u64,
     /// Until this time, no address is promised to a new client.
     pub wait_until: Timestamp,
+}
+
+/// The cluster that a restored ledger comes from.
+struct Predecessor {
+    cluster: ClusterId,
+    /// The member that wrote the backup, and the keys in it.
+    keys: Option<(MemberId, ClusterKeys)>,
+    /// True if the ledger lacks no promise.
+    is_complete: bool,
 }
 
 /// Turns a data directory into that of the only member of a cluster that is restored from a backup.
@@ -132,37 +145,60 @@ pub fn restore(
     backup: &(impl BackupSource + ?Sized),
     restoration: &Restoration,
 ) -> Result<Restored, ReplicationError> {
-    let origin = check_backup(backup)?.origin;
+    let BackupOrigin { cluster, member, keys, .. } = check_backup(backup)?.origin;
+    let keys = keys.map(ClusterKeys::decode).transpose()?.map(|keys| (MemberId(member), keys));
     let store = LedgerStore::open(data_dir)?;
     store.restore_backup(backup)?;
+    let predecessor = Predecessor { cluster: ClusterId(cluster), keys, is_complete: false };
+    continue_cluster(data_dir, store, predecessor, restoration)
+}
+
+/// Does the same as [`restore`] with a ledger of format 5, whose secrets must be encrypted with
+/// [`Restoration::cluster_key`].
+///
+/// # Errors
+/// Those of [`restore`].
+pub fn migrate(
+    data_dir: &Path,
+    migration: Migration,
+    restoration: &Restoration,
+) -> Result<Restored, ReplicationError> {
+    let (cluster, is_complete) = (ClusterId(migration.cluster), migration.is_complete());
+    let store = LedgerStore::open(data_dir)?;
+    migration.fill(&store, restoration.member)?;
+    refuse_if_one_listens(&former_members(&store)?)?;
+    continue_cluster(data_dir, store, Predecessor { cluster, keys: None, is_complete }, restoration)
+}
+
+/// Begins the new epoch on a filled ledger, and writes the member's log.
+fn continue_cluster(
+    data_dir: &Path,
+    store: LedgerStore,
+    Predecessor { cluster, keys, is_complete }: Predecessor,
+    restoration: &Restoration,
+) -> Result<Restored, ReplicationError> {
     let member = restoration.member;
     if store.view().globals().members.contains_key(&member) {
         return Err(ReplicationError::MemberIdUsed { member });
     }
-    let keys = origin.keys.clone().map(ClusterKeys::decode).transpose()?;
-    let credentials = keys.as_ref().and_then(|keys| keys.credentials.as_deref());
-    match credentials {
-        Some(credentials) => restoration.transport.continue_as(credentials)?,
+    let signer = keys.as_ref().and_then(|(id, keys)| Some((*id, keys.credentials.as_deref()?)));
+    match signer {
+        Some((_, credentials)) => restoration.transport.continue_as(credentials)?,
         None => restoration.transport.found_authority()?,
     }
-    let mark = AppliedMark { position: store.position(), membership: store.membership() };
-    let former = former_members(mark)?;
+    let former = former_members(&store)?;
     refuse_if_one_answers(&*restoration.transport, &former)?;
-    let last = Entries::after(&store)?.begin_epoch(&store, restoration)?;
+    let last = Entries::after(&store)?.begin_epoch(&store, restoration, is_complete)?;
     store.flush()?;
     let globals = store.view().globals().clone();
     drop(store);
-    let lineage = Lineage {
-        cluster: ClusterId(origin.cluster),
-        epoch: globals.epoch,
-        draw: restoration.draw,
-    };
-    let notice = credentials.map(|credentials| {
+    let lineage = Lineage { cluster, epoch: globals.epoch, draw: restoration.draw };
+    let notice = signer.map(|(writer, credentials)| {
         let credentials = Credentials::from_text(credentials).map_err(TransportError::from)?;
-        Notice::sign(lineage, MemberId(origin.member), &credentials)
+        Notice::sign(lineage, writer, &credentials)
     });
     let notice = notice.transpose()?.map(|notice| notice.encode()).unwrap_or_default();
-    let cluster_key = keys.as_ref().map_or(&restoration.cluster_key, |keys| &keys.cluster_key);
+    let cluster_key = keys.as_ref().map_or(&restoration.cluster_key, |(_, keys)| &keys.cluster_key);
     let marks = [
         (MEMBER, encode_member(member)),
         (LINEAGE, encode_lineage(lineage, Origin::Founded)),
@@ -174,7 +210,7 @@ pub fn restore(
     let wait_until = globals
         .assertion
         .map_or(restoration.now, |assertion| globals.log_time.to_wall(assertion.wait_until));
-    Ok(Restored { origin, epoch: globals.epoch, wait_until })
+    Ok(Restored { cluster, epoch: globals.epoch, wait_until })
 }
 
 /// The log entries that begin the new epoch. They follow the last one of the backup, and are
@@ -199,6 +235,7 @@ impl Entries {
         mut self,
         store: &LedgerStore,
         restoration: &Restoration,
+        is_complete: bool,
     ) -> Result<LogId, ReplicationError> {
         let Restoration { member, name, address, server_identifier, .. } = restoration;
         // Former members have other entries after this one, and hand over what they promised there.
@@ -221,7 +258,7 @@ impl Entries {
                 lease_seconds_max: restoration.lease_seconds_max.max(configured),
                 authority_over: !restoration.renew_known,
             };
-            plan_assertion(&*view, &*view, *member, &[], &[], Some(lossy))
+            plan_assertion(&*view, &*view, *member, &[], &[], (!is_complete).then_some(lossy))
         };
         let assertion = assertion.map_err(|refusal| ReplicationError::Refused { refusal })?;
         let assertion = PartnerDown { known_index, ..assertion };
@@ -263,7 +300,8 @@ impl Entries {
 }
 
 /// Returns the members in the backup, with their addresses.
-fn former_members(mark: AppliedMark) -> Result<FormerMembers, ReplicationError> {
+fn former_members(store: &LedgerStore) -> Result<FormerMembers, ReplicationError> {
+    let mark = AppliedMark { position: store.position(), membership: store.membership() };
     let membership = codec::decode_mark(mark)?.last_membership;
     Ok(membership.nodes().map(|(id, address)| (*id, address.clone())).collect())
 }
@@ -288,6 +326,18 @@ fn refuse_if_one_answers(
         };
         if answers {
             return Err(ReplicationError::StillAnswers { member });
+        }
+    }
+    Ok(())
+}
+
+/// A member of format 5 may not speak TLS, and would look like one that is down. So an open peer
+/// port counts as an answer. The lock of a directory does not help if the directory is a copy.
+fn refuse_if_one_listens(former: &FormerMembers) -> Result<(), ReplicationError> {
+    let accepts = |address| TcpStream::connect_timeout(&address, limits::LAST_CALL_TIMEOUT).is_ok();
+    for (member, node) in former {
+        if node.address.to_socket_addrs().into_iter().flatten().any(accepts) {
+            return Err(ReplicationError::StillAnswers { member: MemberId(*member) });
         }
     }
     Ok(())

@@ -1,0 +1,117 @@
+//! `leasehold cluster restore` with a backup or the data directories of format 5.
+
+use super::backup::{self, RestoreArguments};
+use crate::terminal::confirmation::confirm;
+use anyhow::{Result, bail};
+use ops_config::MemberConfig;
+use ops_config::value::display_duration;
+use ops_daemon::restore;
+use replication_ledger::MemberId;
+use std::path::{self, Path, PathBuf};
+use storage::v5::{Migration, MigrationSource};
+
+/// Checks the data, and makes a member from it unless only the check was requested.
+pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments) -> Result<()> {
+    println!("{}", describe(&migration));
+    if let Err(invalid) = ops_config::network("network.toml", migration.configuration().1) {
+        // The text is not needed to serve clients, so the outage does not wait for the operator.
+        println!(
+            "the configuration is carried over, but `config apply` refuses its text until this is \
+             corrected (if it has `auto_partner_down`, that is off until then):\n{invalid}"
+        );
+    }
+    let Some(config) = backup::new_member(arguments)? else { return Ok(()) };
+    refuse_overlap(&config.data_dir, &arguments.paths)?;
+    restore::check_target(&config)?;
+    confirm(arguments.yes, &consequences(&migration, &config, arguments))?;
+    let (longest, renew) = (arguments.longest_lease, arguments.renew_known_leases);
+    let restored = restore::migrate(&config, migration, longest, renew)?;
+    let wait = match restored.wait_until.seconds().saturating_sub(restore::now().seconds()) {
+        0 => "no lease is missing, so it serves all clients at once".to_owned(),
+        seconds => format!("new clients get no address for {}", display_duration(seconds)),
+    };
+    let (id, epoch) = (config.id, restored.epoch);
+    println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
+    println!("never start a former member again: it would lease the same addresses");
+    Ok(())
+}
+
+fn describe(migration: &Migration) -> String {
+    let mut text = format!(
+        "format 5: cluster {:032x} with {} active leases, last changed on {}",
+        migration.cluster,
+        migration.leases_len(),
+        backup::date(migration.changed_at().seconds())
+    );
+    let MigrationSource::Directories { members, missing, journal_records, conflicts } =
+        &migration.source
+    else {
+        return text;
+    };
+    let members = list(members);
+    text += &format!("\ndata directories of {members}, with {journal_records} unmerged changes");
+    if *conflicts > 0 {
+        text += &format!("\n{conflicts} leases are in conflict; see `leasehold lease conflicts`");
+    }
+    if !missing.is_empty() {
+        text += &format!(
+            "\nno current data directory of {}: leases may be missing, so the restored member \
+             waits as after a backup. With the directories of all members it does not wait",
+            list(missing)
+        );
+    }
+    text
+}
+
+fn list(members: &[MemberId]) -> String {
+    let ids: Vec<String> = members.iter().map(MemberId::to_string).collect();
+    format!("member{} {}", if ids.len() == 1 { "" } else { "s" }, ids.join(", "))
+}
+
+fn consequences(
+    migration: &Migration,
+    config: &MemberConfig,
+    arguments: &RestoreArguments,
+) -> String {
+    let beginning = format!(
+        "Member {} becomes the only member of a new epoch of the cluster, in {}.\nThe former \
+         members are not told. All of them must be stopped, and must never start again.",
+        config.id,
+        config.data_dir.display()
+    );
+    let lost = match &migration.source {
+        _ if migration.is_complete() => return beginning,
+        MigrationSource::Backup(_) => "everything since the backup",
+        MigrationSource::Directories { .. } => "everything that only the missing members have",
+    };
+    format!(
+        "{beginning}\nLOST is {lost}. Until the longest configured lease has passed, no client \
+         gets a new address.\n{}",
+        backup::renewals(arguments)
+    )
+}
+
+/// Refuses a new data directory that is, contains or lies in an old one, which must not change.
+fn refuse_overlap(data_dir: &Path, old: &[PathBuf]) -> Result<()> {
+    let new = resolved(data_dir)?;
+    for path in old {
+        let old = resolved(path)?;
+        if new.starts_with(&old) || old.starts_with(&new) {
+            bail!(
+                "`member.data_dir` ({}) overlaps {}, which must stay as it is; move that to \
+                 another place, or set `member.data_dir` to a new directory",
+                data_dir.display(),
+                path.display()
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Resolves symbolic links in the part of a path that exists.
+fn resolved(path: &Path) -> Result<PathBuf> {
+    let path = path::absolute(path)?;
+    let resolve =
+        |start: &Path| Some(start.canonicalize().ok()?.join(path.strip_prefix(start).ok()?));
+    Ok(path.ancestors().find_map(resolve).unwrap_or_else(|| path.clone()))
+}
