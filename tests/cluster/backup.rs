@@ -2,6 +2,8 @@
 //! continues from the backup.
 
 use std::fs;
+use std::path::Path;
+use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use tests::check::{ListedLease, Listing};
@@ -189,4 +191,37 @@ fn members_that_start_after_a_restore_are_told_and_hand_over() -> Result<()> {
     let joined = cluster.members[3].join(restored, &token)?;
     ensure!(joined.status.success(), "{}", String::from_utf8_lossy(&joined.stderr));
     wait::until("ready member", wait::TIMEOUT, || cluster.members[3].is_ready().then_some(()))
+}
+
+#[test]
+fn the_program_age_decrypts_a_backup() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::unformed(1, false)?;
+    cluster.members[0].start()?;
+    let member = &cluster.members[0];
+    member.succeed(&["cluster", "init"])?;
+    wait::until("format 7", wait::TIMEOUT, || {
+        let (_, status) = member.get("/v1/cluster").ok()?;
+        let status: serde_json::Value = serde_json::from_str(&status).ok()?;
+        (status["version"].as_u64() >= Some(7)).then_some(())
+    })?;
+    let [file, plain, password] = ["backup", "plain", "password"]
+        .map(|name| cluster.folder().join(name).display().to_string());
+    fs::write(&password, "of this backup\n")?;
+    let written = member.succeed(&["cluster", "backup", &file, "--password-file", &password])?;
+    ensure!(fs::read(&file)?.starts_with(b"age-encryption.org/v1\n-> scrypt "));
+    if !["/usr/bin/age", "/usr/bin/expect"].iter().all(|program| Path::new(program).exists()) {
+        eprintln!("SKIPPED age: age or expect is not installed (tests/install-packages.sh)");
+        return Ok(());
+    }
+    // `age` reads a password only from a terminal.
+    let script = format!(
+        "set timeout 60; spawn age --decrypt --output {plain} {file}; expect passphrase; \
+         send \"of this backup\\r\"; expect eof; exit [lindex [wait] 3]"
+    );
+    let decrypted = Command::new("expect").args(["-c", &script]).output()?;
+    ensure!(decrypted.status.success(), "{}", String::from_utf8_lossy(&decrypted.stdout));
+    let checked = member.succeed(&["cluster", "restore", &plain, "--check"])?;
+    ensure!(checked.replace(&plain, &file).lines().next() == written.lines().next(), "{checked}");
+    Ok(())
 }

@@ -93,6 +93,7 @@ const FOREIGN: &[(&str, &[&str])] = &[
     // To end the process at once.
     ("rustix", &["server-net", "ops", "ops-daemon"]),
     ("signal-hook", &["ops"]),
+    ("age", &["ops"]),
     ("csv", &["ops"]),
     ("indicatif", &["ops"]),
     ("sd-notify", &["ops", "ops-daemon", "server-relay"]),

@@ -1,24 +1,21 @@
 //! `leasehold cluster backup` and `restore`: the whole ledger as a file, and a cluster from it when
 //! no member is left.
 
+use super::backup_file::{BackupFile, Encryption};
 use super::migration;
-use super::password_encryption::{self, DecryptingReader, EncryptingWriter, PasswordKey};
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
-use crate::terminal::progress::{CommandProgress, CountedReader, CountedWriter};
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use ops_api::cluster::BACKUP_PATH;
+use ops_api::cluster::{BACKUP_PATH, CLUSTER_PATH};
 use ops_config::MemberConfig;
 use ops_config::value::{display_duration, duration};
 use ops_daemon::restore;
-use replication_raft::{Entropy, SystemClock};
-use std::fs::File;
-use std::io::{self, Read};
+use serde::Deserialize;
 use std::path::{Path, PathBuf};
 use storage::v5::{self, Migration};
-use storage::{BackupSource, BackupSummary, check_backup};
+use storage::{BackupSummary, check_backup};
 
 #[derive(Debug, Args)]
 pub(crate) struct BackupArguments {
@@ -64,22 +61,10 @@ pub(crate) struct RestoreArguments {
     pub(crate) yes: bool,
 }
 
-/// The file of a backup, with its key if it is encrypted.
-struct BackupFile {
-    path: PathBuf,
-    key: Option<PasswordKey>,
-}
-
-impl BackupSource for BackupFile {
-    fn open(&self) -> io::Result<Box<dyn Read>> {
-        let file = File::open(&self.path)?;
-        let progress = CommandProgress::bytes("reading the backup", Some(file.metadata()?.len()));
-        let file = CountedReader::new(file, progress);
-        Ok(match &self.key {
-            Some(key) => Box::new(DecryptingReader::new(file, key)?),
-            None => Box::new(file),
-        })
-    }
+/// The part of the cluster's status that decides the form of a backup.
+#[derive(Deserialize)]
+struct ActiveVersion {
+    version: u8,
 }
 
 pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
@@ -88,25 +73,29 @@ pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
     if path.exists() {
         bail!("{} is there already; name a new file", path.display());
     }
-    let key = match arguments.no_password {
-        true => None,
-        false => Some(new_key(arguments)?),
+    let encryption = match arguments.no_password {
+        true => Encryption::None,
+        false => {
+            let password = new_password(arguments)?;
+            Encryption::for_version(api.get::<ActiveVersion>(CLUSTER_PATH)?.version, password)?
+        }
     };
-    let part = BackupFile { path: part_of(path), key };
-    let written =
-        write_part(&api, &part, !arguments.without_history).and_then(|()| Ok(check_backup(&part)?));
-    let summary = written.inspect_err(|_| {
+    let (has_keys, has_history) = (!arguments.no_password, !arguments.without_history);
+    let query = format!("{BACKUP_PATH}?keys={has_keys}&history={has_history}");
+    let part = part_of(path);
+    let written = BackupFile::write(&part, encryption, |mut file| api.copy(&query, &mut file));
+    let summary = written.and_then(|file| Ok(check_backup(&file)?)).inspect_err(|_| {
         // An incomplete backup is useless. The error is reported anyway.
-        let _ = std::fs::remove_file(&part.path);
+        let _ = std::fs::remove_file(&part);
     })?;
-    std::fs::rename(&part.path, path)
-        .with_context(|| format!("cannot rename {} to {}", part.path.display(), path.display()))?;
+    std::fs::rename(&part, path)
+        .with_context(|| format!("cannot rename {} to {}", part.display(), path.display()))?;
     println!("{}: {}", path.display(), describe(&summary));
     println!(
         "{}",
-        match part.key {
-            Some(_) => "it is encrypted: without the password nobody can restore it",
-            None => {
+        match has_keys {
+            true => "it is encrypted: without the password nobody can restore it",
+            false => {
                 "it lacks the keys of the cluster: after a restore, secrets must be applied again, \
                  and former members get no notice"
             }
@@ -115,53 +104,15 @@ pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
     Ok(())
 }
 
-fn new_key(arguments: &BackupArguments) -> Result<PasswordKey> {
-    let file = arguments.password_file.as_deref();
-    let password = secret_input::new_password("--password-file", file)
-        .context("a backup has the keys of the cluster and needs a password, or --no-password")?;
-    let salt = SystemClock.draw().context("the system has no random numbers")?;
-    Ok(PasswordKey::new(&password, salt))
+fn new_password(arguments: &BackupArguments) -> Result<String> {
+    secret_input::new_password("--password-file", arguments.password_file.as_deref())
+        .context("a backup has the keys of the cluster and needs a password, or --no-password")
 }
 
 fn part_of(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(".part");
     name.into()
-}
-
-fn write_part(api: &AdminClient, part: &BackupFile, has_history: bool) -> Result<()> {
-    let failed = || format!("cannot write {}", part.path.display());
-    // An earlier attempt may have left this file, and other users may have rights to it.
-    let _ = std::fs::remove_file(&part.path);
-    let mut file = File::create_new(&part.path).with_context(failed)?;
-    let progress = CommandProgress::bytes("writing the backup", None);
-    if let Some(key) = &part.key {
-        let mut encrypted = EncryptingWriter::new(file, key).with_context(failed)?;
-        let path = format!("{BACKUP_PATH}?keys=true&history={has_history}");
-        api.copy(&path, &mut CountedWriter::new(&mut encrypted, progress))?;
-        file = encrypted.finish().with_context(failed)?;
-    } else {
-        let path = format!("{BACKUP_PATH}?history={has_history}");
-        api.copy(&path, &mut CountedWriter::new(&mut file, progress))?;
-    }
-    file.sync_all().with_context(failed)
-}
-
-/// Opens a backup. Reads its password if it is encrypted.
-fn open_backup(path: &Path, password_file: Option<&Path>) -> Result<BackupFile> {
-    let failed = || format!("cannot read {}", path.display());
-    let file = File::open(path).with_context(failed)?;
-    let Some(salt) = password_encryption::salt_of(file).with_context(failed)? else {
-        return Ok(BackupFile { path: path.to_owned(), key: None });
-    };
-    let password = secret_input::password("--password-file", password_file)?;
-    let backup = BackupFile { path: path.to_owned(), key: Some(PasswordKey::new(&password, salt)) };
-    match backup.open().and_then(|mut file| file.read(&mut [0])) {
-        Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-            bail!("{}: the password is wrong, or the file is damaged", path.display())
-        }
-        read => read.map(|_| backup).with_context(failed),
-    }
 }
 
 fn describe(summary: &BackupSummary) -> String {
@@ -209,7 +160,8 @@ pub(super) fn new_member(arguments: &RestoreArguments) -> Result<Option<MemberCo
 
 fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let shown = file.display();
-    let backup = open_backup(file, arguments.password_file.as_deref())?;
+    let password = || secret_input::password("--password-file", arguments.password_file.as_deref());
+    let backup = BackupFile::unlock(file, password)?;
     let summary =
         check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
     println!("{shown}: {}", describe(&summary));

@@ -1,6 +1,8 @@
 //! `leasehold cluster`: shows and changes the members.
 
+mod age_encryption;
 pub(crate) mod backup;
+mod backup_file;
 mod certificates;
 mod drain;
 mod migration;

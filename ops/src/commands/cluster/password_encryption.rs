@@ -1,4 +1,4 @@
-//! Encrypts a stream with a password.
+//! Encrypts a stream with a password, in the form that backups of format 6 have.
 //!
 //! The stream starts with a line of text and a random salt. scrypt makes the key from the password
 //! and the salt. The rest are chunks that ChaCha20-Poly1305 encrypts and authenticates one by one,
