@@ -336,6 +336,16 @@ at=witness page docs/operate/moving-in.md "Go back" "${old[@]}"
 on witness grep -q "lease 10.20.1.9" /var/lib/dhcp/dhcpd.leases
 on witness grep -q "^10.20.1.9,02:00:00:00:00:09," /var/lib/kea/kea-leases4.csv
 
+# The machine dhcp-a has the data of a member of format 5, and a copy of its partner's.
+cp tests/released/store-9961a72.tar.gz "$work/a"
+for each in a b witness; do on $each systemctl stop leasehold; done
+on a sh -ec 'mkdir /root/old; tar -xzf /exchange/store-9961a72.tar.gz -C /root/old
+  rm -r /var/lib/leasehold/*; cp -r /root/old/1/data/. /var/lib/leasehold
+  sed -i "s/^id = .*/id = 9/" /etc/leasehold/member.toml'
+page docs/operate/upgrade.md "From format 5" "scp -r dhcp-b:/var/lib/leasehold-5=cp -r /root/old/2/data"
+until_true has_mode a sole
+[ "$(on a leasehold lease list --state active --output json | jq length)" = 250 ]
+
 check "all commands of the pages were run"
 done["docs/operate/install.md: Without Debian: a container"]=yes
 find ./*.md docs -name '*.md' | while read -r file; do
