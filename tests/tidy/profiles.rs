@@ -10,5 +10,9 @@ fn delivered_programs_are_fully_optimized() {
         manifest.lines().filter_map(|line| line.strip_suffix(&setting)).collect()
     };
     assert!(crates_at(1).contains(&"ops"));
-    assert_eq!(crates_at(1), crates_at(3), "`delivery` inherits the levels of `release`");
+    assert_eq!(
+        [crates_at(1), crates_at(0)].concat(),
+        crates_at(3),
+        "`delivery` inherits the levels of `release`"
+    );
 }
