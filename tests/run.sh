@@ -102,6 +102,8 @@ for part in "$@"; do
         continue
       fi
       target=${CARGO_TARGET_DIR:-target}
+      # The target folder outlives a clone, and the suites expect the packages of one release.
+      rm -rf "$target/packages"
       ops/deploy/package.sh "$target/release" "$target/packages"
       if [ "$(id -u)" = 0 ]; then as_root=(); else as_root=(sudo -n --preserve-env=XDG_CACHE_HOME); fi
       "${as_root[@]}" tests/packages/suite.sh "$target/packages"
