@@ -41,7 +41,8 @@ use turns::Schedule;
 /// Measures Leasehold beside ISC Kea and ISC dhcpd, and prints Markdown
 ///
 /// If BASELINE_BIN names another build of leasehold, it takes the same turns in the parts
-/// `overview` and `loads`, and a further table compares the rates of both builds.
+/// `overview` and `loads`, and a further table compares the rates of both builds. In the part
+/// `bindings` it has rows of its own.
 #[derive(Parser)]
 #[command(name = "leasehold-bench", version, args_override_self = true)]
 struct Options {

@@ -109,7 +109,8 @@ impl<'a> Bench<'a> {
                 failover::table(out, &self.failovers(&cases, &failover::HITS, timing, rounds));
             }
             Part::Bindings => {
-                let loaded = self.each(&cases, |case| bindings::load(lab, case, bindings, rounds));
+                let both = self.with_baselines(&cases).concat();
+                let loaded = self.each(&both, |case| bindings::load(lab, case, bindings, rounds));
                 bindings::table(out, &loaded);
             }
             Part::Growth => {
@@ -206,6 +207,15 @@ impl<'a> Bench<'a> {
         self.failures.push(Failure { of_baseline: case.is_baseline(), text });
     }
 
+    /// Returns each case together with its baseline, if there is one.
+    fn with_baselines(&self, cases: &[Case]) -> Vec<Vec<Case>> {
+        let with_baseline = |case: &Case| {
+            let baseline = case.baseline().filter(|_| self.lab.has_baseline());
+            [*case].into_iter().chain(baseline).collect()
+        };
+        cases.iter().map(with_baseline).collect()
+    }
+
     /// Gives the loads to these cases and to their baselines, and writes the table of the latter.
     fn compare(
         &mut self,
@@ -213,11 +223,7 @@ impl<'a> Bench<'a> {
         measures: &[Measure],
         ratios: &mut String,
     ) -> Result<Compared> {
-        let with_baseline = |case: &Case| {
-            let baseline = case.baseline().filter(|_| self.lab.has_baseline());
-            [*case].into_iter().chain(baseline).collect()
-        };
-        let groups: Vec<Vec<Case>> = cases.iter().map(with_baseline).collect();
+        let groups = self.with_baselines(cases);
         let compared = turns::compare(self.lab, &groups, measures, self.options.schedule())?;
         compared.failures.iter().for_each(|(case, error)| self.fail(case, error));
         baseline::table(ratios, cases, &compared);
