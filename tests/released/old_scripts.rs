@@ -233,6 +233,38 @@ fn a_token_file_with_secrets_serves_the_member_and_commands() -> Result<()> {
 }
 
 #[test]
+fn a_token_file_keeps_its_secrets_when_tokens_are_made_adopted_and_removed() -> Result<()> {
+    let mut cluster = Cluster::unformed(1, false)?;
+    let file = cluster.folder().join("tokens.toml").display().to_string();
+    let token = |name| {
+        format!("[[token]]\nname = \"{name}\"\nrole = \"admin\"\nsecret = \"{name:-<20}\"\n")
+    };
+    fs::write(&file, token("anna") + &token("ben"))?;
+    let member = &mut cluster.members[0];
+    let text = fs::read_to_string(member.config_path())?;
+    let admin = format!("[admin]\ntoken_file = \"{file}\"\n");
+    fs::write(member.config_path(), text.replace("[admin]\n", &admin))?;
+    member.start()?;
+    let script = |words: &[&str]| member.succeed(&[words, &["--token-file", &file]].concat());
+    let leaves_the_file = |name: &str| {
+        let has_left = || fs::read_to_string(&file).is_ok_and(|text| !text.contains(name));
+        wait::until("tidy file", TIMEOUT, || has_left().then_some(()))
+    };
+
+    // Without a cluster, the new token goes into the file.
+    let made = script(&["token", "new", "prometheus", "--role", "read"])?;
+    ensure!(fs::read_to_string(&file)?.contains("prometheus"));
+    script(&["cluster", "init"])?;
+    wait::success(|| script(&["token", "adopt"]).map(drop))?;
+    leaves_the_file("prometheus")?;
+    ensure!(member.accepts(made.trim())?);
+    script(&["token", "remove", "ben"])?;
+    leaves_the_file("ben")?;
+    assert_eq!(fs::read_to_string(&file)?, token("anna"));
+    script(&["token", "list"]).map(drop)
+}
+
+#[test]
 fn commands_work_as_soon_as_the_admin_port_accepts() -> Result<()> {
     let mut cluster = Cluster::unformed(1, false)?;
     let member = &mut cluster.members[0];

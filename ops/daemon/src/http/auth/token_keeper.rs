@@ -46,7 +46,12 @@ async fn save_and_tidy(callers: &Callers) -> Result<(), ApiError> {
         let tokens = &view.globals().tokens;
         let in_file: Vec<SecretHash> = in_force.others.iter().map(|(hash, _)| hash).collect();
         uses.retain(|hash| tokens.by_hash.contains_key(hash) || in_file.contains(hash));
-        in_file.into_iter().filter(|hash| tokens.knows(hash)).collect()
+        // Scripts read a plain secret from the file, so it stays there until its token is removed.
+        let needless = in_force.others.iter().filter(|(hash, token)| {
+            let is_needed = token.plain_secret.is_some() && tokens.by_hash.contains_key(hash);
+            tokens.knows(hash) && !is_needed
+        });
+        needless.map(|(hash, _)| hash).collect()
     };
     callers.save().await?;
     if !adopted.is_empty() {

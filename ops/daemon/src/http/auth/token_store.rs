@@ -5,6 +5,7 @@
 //! has the tokens that are valid at this member only. `tokens-removed` has one hash on each line:
 //! the tokens that were removed here, until the cluster has committed that.
 
+use super::old_names;
 use super::tokens::{self, Token, Tokens};
 use crate::error::ServeError;
 use crate::http::error::ApiError;
@@ -122,7 +123,7 @@ impl TokenStore {
         let path = &self.tokens;
         let mut tokens = read_tokens(path).map_err(|error| not_written(path, &error))?;
         change(&mut tokens)?;
-        let text = tokens.to_toml().map_err(|error| not_written(path, &error))?;
+        let text = old_names::file_text(&tokens).map_err(|error| not_written(path, &error))?;
         private_file::write(path, &text).map_err(|error| not_written(path, &error))?;
         self.update(|files| files.others = tokens);
         Ok(())

@@ -24,18 +24,21 @@ pub(crate) struct CallerPermission(pub(crate) Permission);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CallerName(pub(crate) String);
 
-/// A token without its secret.
+/// A token in tokens.toml.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Token {
     pub(crate) name: String,
     pub(crate) role: Permission,
     pub(crate) sha256: String,
+    /// Set if the file has the secret itself (`old_names.rs`). Other members never get it.
+    #[serde(skip)]
+    pub(crate) plain_secret: Option<String>,
 }
 
 impl Token {
     pub(crate) fn new(name: String, role: Permission, secret: &str) -> Token {
-        Token { name, role, sha256: hash_text(&hash(secret)) }
+        Token { name, role, sha256: hash_text(&hash(secret)), plain_secret: None }
     }
 
     /// Returns this token as the cluster would have it.
@@ -190,6 +193,18 @@ mod tests {
         let mut tokens = tokens();
         tokens.remove(&[hash("two")]);
         assert_eq!(tokens.iter().map(|(hash, _)| hash).collect::<Vec<_>>(), [hash("one")]);
+    }
+
+    #[test]
+    fn plain_secrets_stay_in_the_file_and_go_nowhere_else() {
+        let old = "[[token]]\nname = \"a\"\nrole = \"read\"\nsecret = \"0123456789abcdef\"\n";
+        let mut tokens = Tokens::parse(Path::new("t.toml"), old).expect("it is valid");
+        let added = tokens.add(Token::new("b".to_owned(), Permission::Admin, "drawn"));
+        added.expect("the name is new");
+        let text = super::super::old_names::file_text(&tokens).expect("it can be written");
+        assert!(text.starts_with(old) && !text.contains("drawn"), "{text}");
+        assert!(tokens.to_toml().is_ok_and(|sent| !sent.contains("0123456789abcdef")));
+        assert_eq!(Tokens::parse(Path::new("t.toml"), &text), Ok(tokens));
     }
 
     #[test]
