@@ -6,6 +6,7 @@
 //! installation.
 
 mod incidents;
+mod legacy_output;
 mod migration;
 mod old_monitoring;
 mod old_scripts;

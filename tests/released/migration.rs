@@ -10,30 +10,23 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::Duration;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::Value;
 use tests::member::MemberProcess;
 use tests::wait;
 
 use crate::store::{PEER_PORT, SECRET, Store, client, text};
 
-/// Unpacks the store, and writes its answers as today's commands show them.
-fn unpack() -> Result<Store> {
-    let mut store = Store::unpack("store-9961a72.tar.gz")?;
-    // 9961a72 showed the Circuit ID and the Remote ID, the last two fields, in hexadecimal.
-    let leases = store.expected.leases.values_mut().filter_map(Value::as_array_mut);
-    for field in leases.flat_map(|fields| fields.iter_mut().rev().take(2)) {
-        let hex = field.as_str().context("no identifier")?;
-        let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16));
-        *field = String::from_utf8(bytes.collect::<Result<_, _>>()?)?.into();
-    }
-    // Its `config show` did not hide secrets from an administrator.
-    let text = store.expected.kept.remove("configuration").context("no configuration")?;
-    store.expected.kept.insert("configuration with secrets".to_owned(), text);
-    Ok(store)
+pub(crate) fn unpack() -> Result<Store> {
+    Store::unpack("store-9961a72.tar.gz")
 }
 
-fn restore(store: &Store, member: &MemberProcess, paths: &[&str], more: &[&str]) -> Result<Output> {
+pub(crate) fn restore(
+    store: &Store,
+    member: &MemberProcess,
+    paths: &[&str],
+    more: &[&str],
+) -> Result<Output> {
     let paths: Vec<String> = paths.iter().map(|name| text(&store.path(name))).collect();
     let config = text(&member.config_path());
     let words = ["cluster", "restore", "--config", &config].into_iter().chain(more.iter().copied());
@@ -41,7 +34,7 @@ fn restore(store: &Store, member: &MemberProcess, paths: &[&str], more: &[&str])
 }
 
 /// Checks the exit status of a command, and that it printed these words.
-fn says(output: Output, status: i32, words: &[&str]) -> Result<()> {
+pub(crate) fn says(output: Output, status: i32, words: &[&str]) -> Result<()> {
     let said = String::from_utf8([output.stdout, output.stderr].concat())?;
     ensure!(output.status.code() == Some(status), "{}: {said}", output.status);
     let lacking = words.iter().find(|word| !said.contains(**word));

@@ -15,7 +15,7 @@ use tests::requestor::{Key, query};
 use tests::wait::{self, TIMEOUT};
 
 /// Calls a member with exactly these headers. With a text it is a PUT.
-fn call(
+pub(crate) fn call(
     member: &MemberProcess,
     path: &str,
     headers: &[(&str, &str)],
@@ -32,7 +32,7 @@ fn call(
     Ok((reply.status().as_u16(), serde_json::from_str(&reply.body_mut().read_to_string()?)?))
 }
 
-fn get(member: &MemberProcess, path: &str) -> Result<Value> {
+pub(crate) fn get(member: &MemberProcess, path: &str) -> Result<Value> {
     let (status, body) = member.get(path)?;
     ensure!(status == 200, "{path}: {status} {body}");
     Ok(serde_json::from_str(&body)?)

@@ -160,9 +160,6 @@ fn kept(member: &MemberProcess, name: &str, released: &[String]) -> Result<Value
             let config = member.succeed(&["config", "show"])?;
             Ok(config.lines().filter(|line| !line.contains("revision")).collect())
         }
-        "configuration with secrets" => {
-            Ok(member.succeed(&["config", "show", "--secrets"])?.lines().skip(1).collect())
-        }
         "configuration history" => column(&["config", "history"], "revision"),
         "hosts" => Ok(rows(member, &["host", "list"])?.into()),
         "host history" => column(&["host", "history", "modem-1"], "revision"),

@@ -25,6 +25,8 @@ pub const UNDRAIN_PATH: &str = "/v1/cluster/undrain";
 pub const BACKUP_PATH: &str = "/v1/cluster/backup";
 /// Removes a member.
 pub const REMOVE_PATH: &str = "/v1/cluster/remove";
+/// Turns legacy output on or off.
+pub const LEGACY_OUTPUT_PATH: &str = "/v1/cluster/legacy-output";
 /// Makes a [`JoinToken`].
 pub const JOIN_TOKEN_PATH: &str = "/v1/cluster/token";
 
@@ -59,6 +61,10 @@ pub struct Cluster {
     /// The version of the format in which members write. It rises when all of them can read a
     /// higher one.
     pub version: u8,
+    /// True if leases, subnets and the configuration are shown as programs for commit 9961a72
+    /// expect. Calls with `Prefer: return=minimal` are always answered as described here.
+    #[serde(default)]
+    pub legacy_output: bool,
     /// Addresses that new clients can get, over all pools.
     pub free_addresses: u64,
     /// The number of addresses that were promised to two clients since the cluster exists. `GET
@@ -248,6 +254,14 @@ pub struct NewAddress {
     pub member: u64,
     /// The host and port of its peer port.
     pub address: String,
+}
+
+/// Body of `POST /v1/cluster/legacy-output`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LegacyOutput {
+    /// The new value of `legacy_output` of the cluster.
+    pub enabled: bool,
 }
 
 /// Answer of `POST /v1/cluster/token`.

@@ -27,7 +27,7 @@ export const may = role => ROLES.indexOf(reader.role) >= ROLES.indexOf(role);
 /** Calls the member. `json` or `text` is the body, and `token` the secret of a token. Returns the body of
  * the response, with its ETag as `tag` if `withTag` is set. */
 export async function call(method, path, { json, text, type, match, token, signal, withTag } = {}) {
-  // Otherwise some lists come twice: in `items`, and under their old key.
+  // Otherwise some lists come twice, and the cluster may send legacy output.
   const headers = { prefer: "return=minimal" };
   if (json !== undefined) headers["content-type"] = "application/json";
   if (text !== undefined) headers["content-type"] = type;

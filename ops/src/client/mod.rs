@@ -169,6 +169,8 @@ pub(crate) struct AdminClient {
     token: Option<String>,
     /// The version that a change replaces.
     if_match: Option<String>,
+    /// True if the member may answer as 9961a72 did.
+    accepts_legacy: bool,
 }
 
 impl AdminClient {
@@ -188,7 +190,8 @@ impl AdminClient {
             let roots = RootCerts::from(target.authorities(&base)?);
             config = config.tls_config(TlsConfig::builder().root_certs(roots).build());
         }
-        Ok(AdminClient { agent: config.build().into(), base, token, if_match: None })
+        let agent = config.build().into();
+        Ok(AdminClient { agent, base, token, if_match: None, accepts_legacy: false })
     }
 
     /// Returns the URL of the member.
@@ -199,6 +202,11 @@ impl AdminClient {
     /// Returns a client whose changes are refused if `tag` is not the version in force.
     pub(crate) fn replacing(&self, tag: &str) -> AdminClient {
         AdminClient { if_match: Some(format!("\"{tag}\"")), ..self.clone() }
+    }
+
+    /// Returns a client that gets legacy output, if the cluster has that turned on.
+    pub(crate) fn accepting_legacy(&self) -> AdminClient {
+        AdminClient { accepts_legacy: true, ..self.clone() }
     }
 
     /// Returns the JSON document at a path.
@@ -281,9 +289,11 @@ impl AdminClient {
         let mut request = Request::builder()
             .method(method)
             .uri(format!("{}{path}", self.base))
-            .header("content-type", media_type)
-            // Otherwise some lists come twice: in `items`, and under their old key.
-            .header("prefer", "return=minimal");
+            .header("content-type", media_type);
+        if !self.accepts_legacy {
+            // Otherwise some lists come twice, and the cluster may send legacy output.
+            request = request.header("prefer", "return=minimal");
+        }
         if let Some(token) = &self.token {
             request = request.header("authorization", format!("Bearer {token}"));
         }

@@ -73,7 +73,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             .map_err(String::clone)
             .and_then(|api| call(api).map_err(|error| format!("{error:#}")))
     };
-    let network = ask(&|api| Ok(api.get::<Config>(CONFIG_PATH)?.source.into_bytes()));
+    let without_secrets = format!("{CONFIG_PATH}?secrets=false");
+    let network = ask(&|api| Ok(api.get::<Config>(&without_secrets)?.source.into_bytes()));
     archive.add("network.toml", network)?;
     for (name, path) in CALLS {
         archive.add(name, ask(&|api| api.read(path)))?;

@@ -186,6 +186,10 @@ impl<T: LedgerTable> Applying<'_, T> {
                 let count = self.table.globals_mut().tokens.remove(&hashes, self.index);
                 Ok(Outcome::Done { count })
             }
+            Command::SetLegacyOutput(is_on) => {
+                self.table.globals_mut().has_legacy_output = is_on;
+                Ok(Outcome::Done { count: 1 })
+            }
             Command::RecordTokenUses(uses) => {
                 let globals = self.table.globals_mut();
                 let count = globals.tokens.record_uses(&uses, globals.log_time.wall.seconds());

@@ -90,6 +90,7 @@ impl Narrowing {
             | Command::RecordDnsResult { .. }
             | Command::AddTokens { .. }
             | Command::RemoveTokens(_)
+            | Command::SetLegacyOutput(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

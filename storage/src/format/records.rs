@@ -26,7 +26,7 @@ fields! {
         since 6: 1 applied_index, 2 log_time, 3 epoch, 4 members, 5 buckets, 6 settings,
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
-        since 7: 18 tokens;
+        since 7: 18 tokens, 19 has_legacy_output;
     }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
     Token { since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds; }
@@ -133,7 +133,8 @@ variants! {
         since 7:
             23 AddTokens { base_index, tokens },
             24 RemoveTokens(hashes),
-            25 RecordTokenUses(uses);
+            25 RecordTokenUses(uses),
+            26 SetLegacyOutput(is_on);
     }
     TokenRole { since 7: 0 Read, 1 Operate, 2 Admin; }
     Role { since 6: 0 Server, 1 Witness; }

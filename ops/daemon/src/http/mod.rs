@@ -12,6 +12,7 @@ pub mod auth;
 mod connections;
 mod error;
 pub(crate) mod handlers;
+mod legacy_output;
 mod old_names;
 mod openapi;
 pub mod port;

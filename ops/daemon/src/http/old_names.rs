@@ -2,9 +2,9 @@
 //! around today's handlers, and are not in openapi.json. docs/operate/upgrade.md lists them.
 
 use super::error::ApiError;
-use super::handlers;
 use super::routes::Route;
 use super::state::{Api, blocking};
+use super::{handlers, legacy_output};
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
@@ -14,7 +14,7 @@ use ops_api::config::CONFIG_PATH;
 use ops_api::conflicts::{CONFLICTS_PATH, Conflicts};
 use ops_api::dns::{DNS_PATH, NamePage};
 use ops_api::leases::{LEASES_PATH, LeasePage};
-use ops_config::value::identifier;
+use ops_api::old_names::use_hexadecimal_ids;
 use replication_ledger::{LedgerView, Refusal};
 use utoipa::openapi::HttpMethod;
 
@@ -57,7 +57,7 @@ pub(super) fn add_to(mut routes: Vec<Route>, api: &Api) -> Vec<Route> {
         };
         route
     });
-    translated.collect()
+    translated.map(|route| legacy_output::add_to(route, api)).collect()
 }
 
 /// Repeats the entries of a page under their old key, unless the caller declines that.
@@ -84,7 +84,7 @@ async fn add_old_list(State(list): State<OldList>, request: Request, next: Next)
 
 /// True with `Prefer: return=minimal` (RFC 7240). A parameter would not do, because members of
 /// fc4ce52 refuse those that they do not know.
-fn prefers_minimal(headers: &HeaderMap) -> bool {
+pub(super) fn prefers_minimal(headers: &HeaderMap) -> bool {
     let values = headers.get_all("prefer").iter().filter_map(|value| value.to_str().ok());
     let mut preferences = values.flat_map(|value| value.split(','));
     preferences.any(|preference| preference.trim().eq_ignore_ascii_case("return=minimal"))
@@ -92,16 +92,7 @@ fn prefers_minimal(headers: &HeaderMap) -> bool {
 
 fn leases_with_hexadecimal_ids(page: &[u8]) -> serde_json::Result<String> {
     let mut leases = serde_json::from_slice::<LeasePage>(page)?.items;
-    for lease in &mut leases {
-        for id in [
-            &mut lease.circuit_id,
-            &mut lease.remote_id,
-            &mut lease.subscriber_id,
-            &mut lease.relay_id,
-        ] {
-            *id = id.take().and_then(|text| Some(identifier(&text).ok()?.to_string()));
-        }
-    }
+    leases.iter_mut().for_each(use_hexadecimal_ids);
     serde_json::to_string(&leases)
 }
 

@@ -1,6 +1,7 @@
 //! `leasehold cluster restore` with a backup or the data directories of format 5.
 
 use super::backup::{self, RestoreArguments};
+use super::legacy_output;
 use crate::terminal::confirmation::confirm;
 use anyhow::{Result, bail};
 use ops_config::MemberConfig;
@@ -32,6 +33,7 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     };
     let (id, epoch) = (config.id, restored.epoch);
     println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
+    println!("{}", legacy_output::IS_ON);
     println!("never start a former member again: it would lease the same addresses");
     Ok(())
 }

@@ -5,6 +5,7 @@ pub(crate) mod backup;
 mod backup_file;
 mod certificates;
 mod drain;
+pub(crate) mod legacy_output;
 mod migration;
 mod partner_down;
 mod password_encryption;
@@ -19,6 +20,7 @@ use backup::{BackupArguments, RestoreArguments};
 use certificates::CertificatesArguments;
 use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
+use legacy_output::LegacyOutputArguments;
 use ops_api::cluster::{
     ADDRESS_PATH, CLUSTER_PATH, Cluster, INIT_PATH, JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken,
     Joined, Member, MemberMode, MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
@@ -62,6 +64,9 @@ pub(crate) enum Command {
     Backup(BackupArguments),
     /// Create a cluster with one member from a backup, when no member is left
     Restore(RestoreArguments),
+    /// Turn the output for programs of commit 9961a72 on or off. A migration from format 5 turns it
+    /// on
+    LegacyOutput(LegacyOutputArguments),
 }
 
 #[derive(Debug, Args)]
@@ -180,6 +185,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Certificates(arguments) => certificates::run(&arguments)?,
         Command::Backup(arguments) => backup::backup(&arguments)?,
         Command::Restore(arguments) => backup::restore(&arguments)?,
+        Command::LegacyOutput(arguments) => legacy_output::run(&arguments)?,
     }
     Ok(())
 }
@@ -336,6 +342,9 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         println!("config     revision {}", cluster.config_revision);
         println!("free       {}", cluster.free_addresses);
         println!("version    {}{}", cluster.version, waits_for(cluster));
+        if cluster.legacy_output {
+            println!("output     legacy; `leasehold cluster legacy-output off` ends it");
+        }
         if cluster.conflicts > 0 {
             println!("conflicts  {}; `leasehold lease conflicts` lists them", cluster.conflicts);
         }

@@ -89,6 +89,9 @@ pub(crate) struct ShowArguments {
     /// Print secrets too. Default: "…" in their place, which `config apply` reads as "unchanged"
     #[arg(long)]
     secrets: bool,
+    /// Hide secrets, also if the cluster has legacy output
+    #[arg(long, conflicts_with = "secrets")]
+    no_secrets: bool,
     /// Print this revision
     #[arg(long, value_name = "N")]
     revision: Option<u64>,
@@ -151,7 +154,13 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let revision = arguments.revision.map(|number| format!("&revision={number}"));
             let revision = revision.unwrap_or_default();
             let path = format!("{CONFIG_PATH}?secrets={}{revision}", arguments.secrets);
-            let shown: Config = AdminClient::new(&arguments.target)?.get(&path)?;
+            let api = AdminClient::new(&arguments.target)?;
+            let shown: Config = match arguments {
+                ShowArguments { secrets: false, no_secrets: false, revision: None, .. } => {
+                    api.accepting_legacy().get(CONFIG_PATH)?
+                }
+                _ => api.get(&path)?,
+            };
             let change = origin(&shown.entry);
             print!("{}{}", ops_config::revision_heading(&shown.tag, &change), shown.source);
         }

@@ -4,6 +4,7 @@ pub(crate) mod file;
 mod history;
 mod watch;
 
+use super::cluster::legacy_output::lease_form;
 use crate::client::{AdminClient, AdminTarget, escape, fill};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::output::{Listing, Output, Row};
@@ -116,7 +117,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::List(arguments) => list(&arguments),
         Command::Show(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let lease: Lease = api.get(&path_of(arguments.ip, &arguments.vpn))?;
+            let mut lease: Lease = api.get(&path_of(arguments.ip, &arguments.vpn))?;
+            lease_form(&api, arguments.output.output)?(&mut lease);
             let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
             listing.page(&[lease])?;
             Ok(listing.finish()?)
@@ -175,11 +177,13 @@ fn list(arguments: &ListArguments) -> Result<()> {
             query.push_str(&format!("&{key}={}", escape(text)));
         }
     }
+    let form = lease_form(&api, arguments.output.output)?;
     let out = io::BufWriter::new(io::stdout().lock());
     let mut listing = Listing::new(out, arguments.output.output);
     let mut after = String::new();
     loop {
-        let page: LeasePage = api.get(&format!("{LEASES_PATH}?{query}{after}"))?;
+        let mut page: LeasePage = api.get(&format!("{LEASES_PATH}?{query}{after}"))?;
+        page.items.iter_mut().for_each(form);
         listing.page(&page.items)?;
         match page.next {
             Some(next) => after = format!("&after={}", escape(&next)),

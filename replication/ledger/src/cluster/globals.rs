@@ -119,6 +119,8 @@ pub struct Globals {
     pub hooks: BTreeMap<String, EventId>,
     /// The tokens of the admin port.
     pub tokens: Tokens,
+    /// True if the admin API answers as programs of format 5 expect, where later ones differ.
+    pub has_legacy_output: bool,
 }
 
 impl Globals {

@@ -211,6 +211,8 @@ pub enum Command {
     RemoveTokens(Vec<SecretHash>),
     /// Records that tokens were used, each so many seconds ago.
     RecordTokenUses(Vec<(SecretHash, u32)>),
+    /// Sets [`Globals::has_legacy_output`](crate::Globals::has_legacy_output).
+    SetLegacyOutput(bool),
 }
 
 impl Command {

@@ -101,6 +101,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::ChangeHosts { .. }
         | Command::AddTokens { .. }
         | Command::RemoveTokens(_)
+        | Command::SetLegacyOutput(_)
         | Command::ImportLeases(_) => Proposes::Servers,
         Command::RecordTokenUses(_) => Proposes::Members,
         Command::ContactRestored { member, .. } => Proposes::Only(*member),

@@ -167,6 +167,10 @@ pub fn migrate(
     let store = LedgerStore::open(data_dir)?;
     migration.fill(&store, restoration.member)?;
     refuse_if_one_listens(&former_members(&store)?)?;
+    // The site has programs that were written for format 5. Format 6 cannot record that.
+    let (mut entries, version) = (Entries::after(&store)?, *encoding::readable().end());
+    entries.apply(&store, restoration, Command::RaiseVersion { version })?;
+    entries.apply(&store, restoration, Command::SetLegacyOutput(true))?;
     continue_cluster(data_dir, store, Predecessor { cluster, keys: None, is_complete }, restoration)
 }
 

@@ -6,21 +6,21 @@ mod status;
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
-use crate::http::openapi::{MEMBERSHIP, Operation};
+use crate::http::openapi::{CHANGE, MEMBERSHIP, Operation};
 use crate::http::request::Body;
 use crate::http::routes::Route;
-use crate::http::state::Api;
+use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::certificates::AUTHORITY_PATH;
 use ops_api::cluster::{
     ADDRESS_PATH, CLUSTER_PATH, Cluster, DRAIN_PATH, HandedOver, INIT_PATH, JOIN_PATH,
-    JOIN_TOKEN_PATH, Join, JoinToken, Joined, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
-    Transferred, UNDRAIN_PATH,
+    JOIN_TOKEN_PATH, Join, JoinToken, Joined, LEGACY_OUTPUT_PATH, LegacyOutput, NewAddress,
+    REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred, UNDRAIN_PATH,
 };
 use ops_api::tokens::Permission::{Admin, Operate, Read};
-use replication_ledger::{LedgerView, MemberId};
+use replication_ledger::{Command, LedgerView, MemberId, Outcome};
 use replication_raft::ReplicationError;
 use status::{all_certificates, from_status};
 
@@ -69,6 +69,11 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Admin, remove),
+        Operation::post(LEGACY_OUTPUT_PATH, "Turns the output of commit 9961a72 on or off")
+            .body::<LegacyOutput>()
+            .returns::<Cluster>()
+            .refuses(CHANGE)
+            .route(Admin, legacy_output),
     ];
     [own, partner_down::routes(), backup::routes()].into_iter().flatten().collect()
 }
@@ -227,6 +232,21 @@ async fn remove(
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,
         %member
+    );
+    Ok(show(State(api)).await)
+}
+
+async fn legacy_output(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    Body(LegacyOutput { enabled }): Body<LegacyOutput>,
+) -> Result<Json<Cluster>, ApiError> {
+    if let Outcome::Refused(refusal) = commit(&api, Command::SetLegacyOutput(enabled)).await? {
+        return Err(ApiError::Refused(refusal));
+    }
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "cluster legacy-output", enabled
     );
     Ok(show(State(api)).await)
 }

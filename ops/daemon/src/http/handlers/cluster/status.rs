@@ -64,6 +64,7 @@ pub(crate) fn from_status(
         settled_index: own_settled_index(status),
         config_revision: globals.settings.revision,
         version: globals.version.0,
+        legacy_output: globals.has_legacy_output,
         free_addresses: members.iter().map(|member| member.free_addresses).sum(),
         conflicts: globals.conflicts,
         members,
