@@ -48,6 +48,14 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Story("CrashBeforeOutcome"),
     },
     Mutation {
+        name: "SetBackNumbersTrusted",
+        breaks: "AV-R2: a disk that was set back keeps the records whose numbers look merged",
+        file: "replication/member/src/hand_over.rs",
+        text: "let shift = if is_set_back { receiver.merged_sequence } else { 0 };",
+        by: "let shift = if is_set_back && false { receiver.merged_sequence } else { 0 };",
+        noticed: Noticed::Test(&["--package", "replication-member", "a_disk_that_was_set_back"]),
+    },
+    Mutation {
         name: "ConflictHidden",
         breaks: "a conflict is not kept",
         file: "replication/ledger/src/apply/merge.rs",

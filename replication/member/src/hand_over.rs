@@ -1,5 +1,6 @@
 //! Hand-over: a replaced member gives the newer epoch all promises that may be missing there.
 
+use crate::event::ReplacedReason;
 use crate::journal::PromiseTime;
 use replication_ledger::{
     Binding, BindingState, JournalKind, JournalRecord, LedgerView, MemberId, RequestedNames,
@@ -53,6 +54,19 @@ pub fn plan_hand_over<'a>(
     })
 }
 
+/// Returns the journal of a member that stopped for this reason, as [`plan_hand_over`] needs it.
+// [AV-R2] A disk that was set back has used numbers a second time, so a merged number does not show
+// that its record is merged. A record that is merged twice changes no lease to another client.
+pub fn journal_to_hand_over(
+    journal: Vec<JournalRecord>,
+    reason: Option<ReplacedReason>,
+    receiver: Receiver,
+) -> impl Iterator<Item = JournalRecord> {
+    let is_set_back = reason == Some(ReplacedReason::OlderDisk);
+    let shift = if is_set_back { receiver.merged_sequence } else { 0 };
+    journal.into_iter().map(move |it| JournalRecord { sequence: it.sequence + shift, ..it })
+}
+
 /// Converts a promise from the log into a journal record.
 fn record_of(
     all: &impl LedgerView,
@@ -93,5 +107,60 @@ fn names_of(all: &impl LedgerView, binding: &Binding) -> RequestedNames {
     match requested.filter(|requested| requested.client == binding.client) {
         Some(requested) => RequestedNames::Names(Box::new(requested.records.clone())),
         None => RequestedNames::Unsaid,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::BootTime;
+    use crate::test_support::{bind, ip};
+    use replication_ledger::{Command, ReferenceTable, RunningTime, Timestamp};
+
+    fn record(sequence: u64) -> JournalRecord {
+        let Command::Bind(bind) = bind(ip("10.0.0.7")) else { panic!("it is a bind") };
+        JournalRecord {
+            member: MemberId(2),
+            session: Session(1),
+            sequence,
+            kind: JournalKind::Promise,
+            address: bind.address,
+            client: bind.client.clone(),
+            hardware: bind.hardware,
+            until: RunningTime(9),
+            cltt: RunningTime(8),
+            since: RunningTime(8),
+            off_millis: 0,
+            base_index: 0,
+            reservation: None,
+            giaddr: bind.giaddr,
+            relay_agent_information: Vec::new().into(),
+            host_name: Vec::new().into(),
+            vendor_class_identifier: Vec::new().into(),
+            classes: Default::default(),
+            names: RequestedNames::Unsaid,
+        }
+    }
+
+    // proves [AV-R2]
+    #[test]
+    fn a_disk_that_was_set_back_hands_over_numbers_that_look_merged() {
+        let receiver =
+            Receiver { merged_sequence: 5, epoch_index: 9, known_index: 9, needs_log: false };
+        let now = PromiseTime {
+            boot: BootTime(0),
+            lease: Timestamp(0),
+            running: RunningTime(0),
+            off_millis: 0,
+            contact_off_millis: 0,
+        };
+        let planned = |reason| -> Vec<u64> {
+            let journal = journal_to_hand_over(vec![record(3), record(8)], Some(reason), receiver);
+            let all = ReferenceTable::default();
+            let records = plan_hand_over(&all, journal, MemberId(2), Session(1), receiver, now);
+            records.map(|record| record.sequence).collect()
+        };
+        assert_eq!(planned(ReplacedReason::OlderDisk), [6, 7]);
+        assert_eq!(planned(ReplacedReason::Removed), [6]);
     }
 }

@@ -54,7 +54,7 @@ pub use blocks::{BlockMarks, Blocks};
 pub use drain::DrainProgress;
 pub use event::{Action, Event, LogEvent, ReplacedReason, Ticket};
 pub use facts::{DiskFacts, Facts, RaftFacts};
-pub use hand_over::{Receiver, plan_hand_over};
+pub use hand_over::{Receiver, journal_to_hand_over, plan_hand_over};
 pub use isolated::{Isolated, JournaledPromise};
 pub use journal::{Journal, PromiseTime, plan_merges};
 pub use journal_gate::{JournalGate, Recorded, Unconfirmed};

@@ -195,11 +195,18 @@ pub enum ReplicationError {
     /// The partner-down case is not the one that the operator confirmed.
     #[error("the case has changed since it was shown: check it again and confirm it")]
     CaseChanged,
-    /// A member that wants to hand over records does not belong to an older epoch of this cluster.
+    /// A member that wants to hand over records was not replaced by this cluster.
     #[error(
-        "this member is of the same epoch, or of another cluster: there is nothing to hand over"
+        "there is nothing to hand over: this member is of another cluster or a newer epoch, or \
+         another process with its id still takes part"
     )]
     NotReplaced,
+    /// The member that minted the token names no free id.
+    #[error(
+        "the other member chose no id, perhaps because it runs release 0.1.0; name one with \
+         `--id`: `next_id` of `cluster status --output json` there"
+    )]
+    NoIdChosen,
     /// A membership change that would leave the cluster without a voter.
     #[error("a cluster needs at least one voter")]
     LastVoter,

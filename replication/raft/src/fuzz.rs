@@ -6,7 +6,8 @@ use crate::consensus::messages;
 use crate::error::Malformed;
 use crate::limits;
 use crate::peers::leader_request::{
-    LeaderRequest, decode_join, decode_result, encode_join, encode_result,
+    LeaderRequest, decode_id_request, decode_join, decode_result, encode_id_request, encode_join,
+    encode_result,
 };
 use crate::peers::report_bytes::{decode_report, encode_report};
 use crate::peers::transport::Hello;
@@ -123,6 +124,7 @@ const MESSAGES: &[Recode] = &[
         Ok(HandOverRequest::new(token, lineage, member, &commands).encode())
     },
     |body| Notice::decode(body).map(|notice| notice.encode()),
+    |body| decode_id_request(body).map(|(token, present)| encode_id_request(token, present)),
 ];
 
 /// Checks the body of a message. The first octet chooses its type. A message that was decoded and

@@ -142,6 +142,7 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
         ("join", encode_join(9, &join)),
         ("hand_over", hand_over.encode()),
         ("notice", codec::encode(notice)),
+        ("id_request", encode_id_request(9, MemberId(1))),
     ]
 }
 

@@ -121,12 +121,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                     self.admit_with_token(frame.body, connection.certificate.as_ref()).await
                 }
                 kind::RETURN => {
-                    let (answer, has_token) = self.receive_hand_over(frame.body).await;
+                    let shown = connection.certificate.as_ref();
+                    let (answer, has_token) = self.receive_hand_over(frame.body, shown).await;
                     if has_token {
                         frame_bytes_max = limits::RETURN_FRAME_BYTES_MAX;
                     }
                     Ok(answer)
                 }
+                kind::FREE_ID => Ok(self.answer_free_id(frame.body)),
                 kind::NOTICE => self.receive_notice(frame.body),
                 _ => return,
             };

@@ -17,6 +17,20 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.ask_leader(LeaderRequest::Remove(member)).await
     }
 
+    /// Returns an id that the cluster of the member at `address` never had. `token` was minted
+    /// there, and stays valid.
+    ///
+    /// # Errors
+    /// If there is no answer from `address`, or the token is not valid.
+    pub async fn free_id(&self, address: &str, token: &str) -> Result<MemberId, ReplicationError> {
+        self.context.ask_free_id(address, token.parse()?).await
+    }
+
+    /// Makes [`MemberHandle::wants_restart`] return.
+    pub fn request_restart(&self) {
+        self.context.lifecycle.restart.notify_one();
+    }
+
     /// Starts a drain: the clients, the addresses and the lead of a server move to others. Then it
     /// can be stopped, and no client loses a packet. May be called at any member; a second call
     /// changes nothing. [`MemberStatus::drain`](crate::MemberStatus::drain) shows the progress.

@@ -245,7 +245,11 @@ impl Identity {
     /// True if the other side has proved with its key that it is this member.
     ///
     /// The ledger decides which key a member has.
-    fn has_proved(&self, member: MemberId, certificate: Option<&ShownCertificate>) -> bool {
+    pub(crate) fn has_proved(
+        &self,
+        member: MemberId,
+        certificate: Option<&ShownCertificate>,
+    ) -> bool {
         let Some(certificate) = certificate else { return true };
         let enrolled = self.others.read().get(&member).and_then(|known| known.key);
         let is_other = |key| certificate.key().is_some_and(|shown| shown != key);

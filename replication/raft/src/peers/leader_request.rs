@@ -53,6 +53,19 @@ pub(crate) fn decode_join(body: Bytes) -> Result<(u128, JoinRequest), Malformed>
     reader.finish((token, newcomer))
 }
 
+/// Encodes the request for a free id, with the present id of its sender.
+pub(crate) fn encode_id_request(token: u128, present: MemberId) -> Bytes {
+    codec::encode(|writer| {
+        writer.u128(token).u64(present.0);
+    })
+}
+
+pub(crate) fn decode_id_request(body: Bytes) -> Result<(u128, MemberId), Malformed> {
+    let mut reader = Reader::new("request for an id", body);
+    let (token, present) = (reader.u128()?, MemberId(reader.u64()?));
+    reader.finish((token, present))
+}
+
 /// Stands for the heir in a request to transfer the leadership. No member has this id, so a leader
 /// that cannot choose refuses the request, and does not drop it as malformed.
 pub(crate) const ANY_HEIR: MemberId = MemberId(0);

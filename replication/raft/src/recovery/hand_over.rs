@@ -8,8 +8,11 @@
 //! its disk keeps that over restarts. An operator starts the hand-over with a join token of the
 //! newer epoch. The member requests the number of its newest record that is merged there. It stores
 //! the list of its other promises as its journal, and sends it in order over the join lane. The
-//! receiver proposes each record as a `Merge`. After that, the data directory can be deleted. The
-//! member returns under a new id, with an empty data directory, as any new member does.
+//! receiver proposes each record as a `Merge`. After that, the member returns under a new id, with
+//! empty databases, as any new member does.
+//!
+//! A member that was removed or set back, or whose state differs, hands over its journal to its own
+//! epoch in the same way. The receiver first removes it (`rejoin.rs`).
 //!
 //! The rules are AV-E1 and section 5 of docs/develop/promises.md, "a lost member that returns".
 //! `replication_member::plan_hand_over` decides which promises are handed over.
@@ -29,12 +32,12 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::context::Context;
 use crate::error::{Malformed, ReplicationError};
 use crate::limits;
-use crate::marks::{self, HAND_OVER};
+use crate::marks::{self, HAND_OVER, REPLACED};
 use crate::peers::identity::put_durably;
 use crate::peers::join_token::JoinToken;
 use crate::peers::leader_request::{decode_result, encode_result};
 use crate::peers::rpc::{Introduce, LaneClient};
-use crate::peers::transport::{Expected, Lane, Lineage, kind};
+use crate::peers::transport::{Expected, Lane, Lineage, ShownCertificate, kind};
 use crate::proposals::journal::read_journal;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
@@ -42,7 +45,8 @@ use replication_ledger::{
     Command, JournalRecord, LedgerView, MemberId, Merge, Merged, Outcome, merged_sequence,
 };
 use replication_member::{
-    Phase, PromiseTime, Receiver, limits as member_limits, plan_hand_over, plan_merges,
+    Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over, limits as member_limits,
+    plan_hand_over, plan_merges,
 };
 use std::sync::Arc;
 use storage::{StorageError, encoding};
@@ -124,6 +128,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             return Ok(());
         }
         self.stop_raft().await?;
+        // A member whose state differs has no such mark yet, and must not serve after a restart.
+        let reason = marks::read::<ReplacedReason>(&*self.log, REPLACED)?;
+        if reason.is_none() {
+            put_durably(&*self.log, REPLACED, marks::encode(&ReplacedReason::Removed)).await?;
+        }
         // This includes entries that may not be committed. The others may have committed them, and
         // answered clients.
         apply_up_to(&*self.log, &*self.ledger, u64::MAX)?;
@@ -132,8 +141,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let records = {
             let view = self.ledger.view();
             let journal = read_journal(&*self.log, 0).collect::<Result<Vec<_>, _>>()?;
-            let planned =
-                plan_hand_over(&*view, journal.into_iter(), self.me(), session, receiver, now);
+            let journal = journal_to_hand_over(journal, reason, receiver);
+            let planned = plan_hand_over(&*view, journal, self.me(), session, receiver, now);
             let encoded = planned.map(|record| {
                 (record.sequence, encoding::encode_journal_record(version, &record).into())
             });
@@ -148,8 +157,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 
     /// Merges records of a replaced member. The answer says how much this epoch has of that
     /// member's promises. Also returns whether the member had a valid token.
-    pub(crate) async fn receive_hand_over(&self, body: Bytes) -> (Bytes, bool) {
-        let received = self.take_records(body).await;
+    pub(crate) async fn receive_hand_over(
+        &self,
+        body: Bytes,
+        shown: Option<&ShownCertificate>,
+    ) -> (Bytes, bool) {
+        let received = self.take_records(body, shown).await;
         if let Err(error) = &received {
             tracing::warn!(event = "hand_over_refused", reason = %error);
         }
@@ -160,22 +173,27 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         (answer, received.is_ok())
     }
 
-    async fn take_records(&self, body: Bytes) -> Result<(Receiver, u64), ReplicationError> {
+    async fn take_records(
+        &self,
+        body: Bytes,
+        shown: Option<&ShownCertificate>,
+    ) -> Result<(Receiver, u64), ReplicationError> {
         let request = HandOverRequest::decode(body)?;
         let HandOverRequest { token, lineage: Lineage { cluster, epoch, draw }, member, .. } =
             request;
         let own = self.identity.lineage().ok_or(ReplicationError::NotInitialized)?;
-        if cluster != own.cluster || (epoch, draw) >= (own.epoch, own.draw) {
+        if cluster != own.cluster || (epoch, draw) > (own.epoch, own.draw) {
             return Err(ReplicationError::NotReplaced);
         }
         // The token stays valid, because the member joins with it afterwards.
-        let over_at = self.tokens.lock().get(&token).copied();
-        if over_at.is_none_or(|over_at| over_at <= self.clocks.boot()) {
-            return Err(ReplicationError::BadToken);
-        }
+        self.check_token(token)?;
         let merges = request.merges()?;
         if merges.iter().any(|merge| merge.record.member != member) {
             return Err(ReplicationError::NoSuchMember { member });
+        }
+        let is_same_epoch = request.lineage == own;
+        if is_same_epoch {
+            self.retire(member, shown).await?;
         }
         let commands = merges.into_iter().map(|merge| Command::Merge(Box::new(merge)));
         let mut conflicts = 0;
@@ -191,6 +209,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let known = globals.members.get(&member).is_some_and(|known| known.removed);
         if !known {
             return Err(ReplicationError::NoSuchMember { member });
+        }
+        if is_same_epoch {
+            // This epoch has every committed entry, so it lacks only the journal.
+            let merged_sequence = merged_sequence(globals, member);
+            let (epoch_index, known_index) = (u64::MAX, u64::MAX);
+            let receiver = Receiver { merged_sequence, epoch_index, known_index, needs_log: false };
+            return Ok((receiver, conflicts));
         }
         let is_lossy = globals.assertion.is_some_and(|assertion| assertion.lacks_entries);
         let receiver = Receiver {

@@ -2,5 +2,6 @@
 
 pub(crate) mod hand_over;
 pub(crate) mod new_epoch;
+pub(crate) mod rejoin;
 pub(crate) mod restore;
 pub(crate) mod restore_notice;

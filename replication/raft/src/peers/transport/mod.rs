@@ -83,6 +83,8 @@ pub mod kind {
     pub const REACH: u8 = 36;
     /// The cluster was restored from a backup, and goes on without the receiver.
     pub const NOTICE: u8 = 37;
+    /// A request for a member id that was never used, with a token.
+    pub const FREE_ID: u8 = 44;
     /// A question that the receiver answers from its own memory.
     pub const QUESTION: u8 = 38;
     /// Proposals for the leader, to which it sends no answer.

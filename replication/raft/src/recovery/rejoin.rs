@@ -1,0 +1,117 @@
+//! The cluster's part when a member comes back under a new id: it removes the old id, and names a
+//! free one. Both need a join token, which stays valid for the join that follows.
+//!
+//! A free id is not reserved. If two members get the same one, the ledger refuses the second join,
+//! and that member asks again.
+
+use crate::consensus::state_machine::StateMachineStore;
+use crate::context::Context;
+use crate::error::{ReplicationError, TransportError};
+use crate::limits;
+use crate::peers::join_token::JoinToken;
+use crate::peers::leader_request::{
+    LeaderRequest, decode_id_request, decode_result, encode_id_request, encode_result,
+};
+use crate::peers::rpc::{Introduce, LaneClient};
+use crate::peers::transport::{Expected, Lane, ShownCertificate, kind};
+use bytes::Bytes;
+use openraft::AsyncRuntime;
+use replication_ledger::{LedgerView, MemberId};
+use replication_member::{Mode, SilentReason};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The highest id that member.toml accepts.
+const ID_MAX: u64 = u32::MAX as u64;
+/// Interval at which a member checks whether it has applied a removal.
+const PAUSE: Duration = Duration::from_millis(5);
+
+impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
+    /// Checks a join token without using it up.
+    pub(super) fn check_token(&self, token: u128) -> Result<(), ReplicationError> {
+        let over_at = self.tokens.lock().get(&token).copied();
+        match over_at.is_some_and(|over_at| over_at > self.clocks.boot()) {
+            true => Ok(()),
+            false => Err(ReplicationError::BadToken),
+        }
+    }
+
+    /// Removes a member of this epoch that has stopped for good, at its own request. Returns when
+    /// this member has applied the removal, and so every merge before it.
+    pub(super) async fn retire(
+        &self,
+        member: MemberId,
+        shown: Option<&ShownCertificate>,
+    ) -> Result<(), ReplicationError> {
+        let is_removed =
+            || self.ledger.view().globals().members.get(&member).is_some_and(|it| it.removed);
+        if is_removed() && self.peer(member).is_none() {
+            return Ok(());
+        }
+        if !self.identity.has_proved(member, shown) {
+            return Err(ReplicationError::WrongCertificate { member });
+        }
+        // [AV-R2] A copy of a virtual machine has the same key as the original, which may still run.
+        let published = self.published();
+        let state = published.member.peers().in_contact(member, self.clocks.boot());
+        let runs = state.is_some_and(|it| it.report.mode != Mode::Silent(SilentReason::Replaced));
+        if runs || member == self.me() {
+            return Err(ReplicationError::NotReplaced);
+        }
+        let request = LeaderRequest::Remove(member);
+        let no_quorum = ReplicationError::NoQuorum { what: request.what() };
+        if !published.mode(&self.clocks).commits() {
+            return Err(no_quorum);
+        }
+        self.ask_leader(request).await?;
+        let applied = async {
+            while !is_removed() {
+                RT::sleep(PAUSE).await;
+            }
+        };
+        RT::timeout(limits::LEADER_REQUEST_TIMEOUT, applied).await.map_err(|_| no_quorum)
+    }
+
+    /// Asks the member at `address`, which minted `token`, for an id that its cluster never had.
+    pub(crate) async fn ask_free_id(
+        &self,
+        address: &str,
+        token: JoinToken,
+    ) -> Result<MemberId, ReplicationError> {
+        let introduce = Arc::clone(&self.identity) as Arc<dyn Introduce>;
+        let expected = Expected::Cluster(token.authority);
+        let lane: LaneClient<RT> =
+            LaneClient::new(self.peers.transport(), introduce, Lane::Join, expected, address);
+        let body = encode_id_request(token.secret, self.me());
+        match lane.call(kind::FREE_ID, body, limits::LEADER_REQUEST_TIMEOUT).await {
+            Ok(answer) => decode_result(answer, |reader| reader.u64().map(MemberId)),
+            // Release 0.1.0 closes the connection, because it does not know the request.
+            Err(TransportError::Closed) => Err(ReplicationError::NoIdChosen),
+            Err(source) => {
+                Err(ReplicationError::Unreachable { address: address.to_owned(), source })
+            }
+        }
+    }
+
+    /// Answers [`Context::ask_free_id`].
+    pub(crate) fn answer_free_id(&self, body: Bytes) -> Bytes {
+        let chosen = self.choose_id(body);
+        if let Err(error) = &chosen {
+            tracing::warn!(event = "join_refused", reason = %error);
+        }
+        encode_result(&chosen, |writer, id| {
+            writer.u64(id.0);
+        })
+    }
+
+    fn choose_id(&self, body: Bytes) -> Result<MemberId, ReplicationError> {
+        let (token, present) = decode_id_request(body)?;
+        self.check_token(token)?;
+        let view = self.ledger.view();
+        let known = &view.globals().members;
+        // After a restore, a gap may be the id of a member that joined later than the backup.
+        let highest = known.keys().max().map_or(present, |highest| present.max(*highest));
+        let mut ids = (highest.0.saturating_add(1)..=ID_MAX).chain(1..=ID_MAX).map(MemberId);
+        ids.find(|id| *id != present && !known.contains_key(id)).ok_or(ReplicationError::NoIdChosen)
+    }
+}
