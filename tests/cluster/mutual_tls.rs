@@ -13,6 +13,7 @@ use tests::wait;
 
 use crate::formation::refused;
 use crate::machine_shared;
+use crate::rejoin::{done, rejoin, replace_second};
 
 /// A certificate authority.
 struct Authority {
@@ -92,6 +93,33 @@ fn a_cluster_over_mutual_tls_serves_and_outlives_its_leader() -> Result<()> {
         }
     }
     Ok(())
+}
+
+#[test]
+fn a_member_that_rejoins_is_told_which_certificate_it_needs() -> Result<()> {
+    let _machine = machine_shared();
+    let authority = Authority::new("the cluster")?;
+    let mut cluster = Cluster::unformed(2, false)?;
+    for member in &mut cluster.members {
+        equip(member, &authority.issue(member.id)?, &authority)?;
+        member.start()?;
+    }
+    cluster.form()?;
+    cluster.apply(NETWORK)?;
+    cluster.wait_ready()?;
+    cluster.members[1].kill()?;
+    let token = replace_second(&cluster)?;
+    cluster.members[1].start()?;
+    refused(&rejoin(&cluster, &token, &[])?, &["`member-3`", "restart the service"])?;
+
+    let (certificate, key) = authority.issue(3)?;
+    let folder = cluster.members[1].config_path().with_file_name("tls");
+    fs::write(folder.join("certificate.pem"), certificate)?;
+    fs::write(folder.join("key.pem"), key)?;
+    cluster.members[1].stop()?;
+    cluster.members[1].start()?;
+    done(&rejoin(&cluster, &token, &[])?, &["member 3 has joined"])?;
+    cluster.wait_ready()
 }
 
 /// A new member with a wrong certificate, and the error that its operator must get.

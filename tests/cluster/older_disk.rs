@@ -19,14 +19,14 @@ use crate::machine_shared;
 /// what they knew 10 s earlier.
 const KNOWN_WELL: Duration = Duration::from_secs(21);
 
-fn copy(from: &Path, to: &Path) -> Result<()> {
+pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
     let status = Command::new("cp").arg("-a").arg(from).arg(to).status()?;
     ensure!(status.success(), "cannot copy {}", from.display());
     Ok(())
 }
 
 /// Waits until a member reports this mode, which includes the reason if the member is silent.
-fn in_mode(member: &MemberProcess, mode: &str) -> Result<()> {
+pub(crate) fn in_mode(member: &MemberProcess, mode: &str) -> Result<()> {
     wait::until(&format!("{} {mode}", member.name), TIMEOUT, || {
         let said = member.succeed(&["cluster", "status"]).ok()?;
         said.contains(mode).then_some(())

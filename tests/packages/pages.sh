@@ -274,7 +274,7 @@ page docs/operate/failures.md "When something fails"
 lose 2
 page docs/operate/failures.md "A server never comes back"
 wipe b
-run b "leasehold setup eth1 --join 192.0.2.1:6747 --id 4"
+run b "leasehold setup eth1 --join 192.0.2.1:6747"
 lose 4
 page docs/operate/install.md "When a server is lost for good" "replace 2=replace 4"
 wipe b
@@ -285,11 +285,10 @@ page docs/operate/backup.md "Make a backup"
 machine c package
 copy a /root/dhcp-2026-12-20 c /root
 for each in a witness; do on $each systemctl stop leasehold; done
-page docs/operate/backup.md "Restore it" "--id 4=--id 6"
+page docs/operate/backup.md "Restore it"
 on a sh -c 'echo 192.0.2.4 dhcp-c >>/etc/hosts'
 on a systemctl start leasehold
 until_true on a sh -c "leasehold cluster status | grep 'silent (replaced)'"
-edits a 'sed -i "s/^id = .*/id = 7/" "$1"'
 page docs/operate/backup.md "Old members that start later"
 until_true has_mode a quorum
 

@@ -120,7 +120,7 @@ sleep 15
 check "a lost server is replaced"
 on a leasehold cluster replace 2 --yes >"$work/replace.out"
 grep -q "free addresses of member 2 stay locked until" "$work/replace.out"
-grep -q "leasehold setup INTERFACE --join 192.168.5.1:6747 --id 3" "$work/replace.out"
+grep -q "leasehold setup INTERFACE --join 192.168.5.1:6747" "$work/replace.out"
 on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 tail -n 1 "$work/replace.out" >"$work/token"
 on b leasehold setup eth1 --join 192.168.5.1 --id 3 --yes <"$work/token" >"$work/setup-c.out" 2>&1

@@ -78,6 +78,10 @@ pub struct Cluster {
     pub removal_wait_seconds: u64,
     /// An id for a new member, which no member has or had.
     pub next_id: u64,
+    /// True if the member has no cluster, and its member.toml has no id. It joins by `POST
+    /// /v1/cluster/rejoin`.
+    #[serde(default)]
+    pub needs_id: bool,
     /// The keys of all members, and the certificates of the member that answers.
     pub certificates: Vec<Certificate>,
 }

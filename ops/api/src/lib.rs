@@ -24,6 +24,7 @@ mod open_enum;
 pub mod openapi;
 pub mod partner_down;
 pub mod problem;
+pub mod rejoin;
 pub mod sign_in;
 pub mod subnets;
 mod text;

@@ -14,8 +14,11 @@ const INTERFACE_NAME_LEN_MAX: usize = 15;
 /// The settings of one member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberConfig {
-    /// Its id, which is unique in the cluster and never used again.
+    /// Its id, which is unique in the cluster and never used again. The data directory may have a
+    /// later one: see [`MemberConfig::with_id`].
     pub id: MemberId,
+    /// The id in the file. `None`: the cluster chooses, and a new member has the id 1 until then.
+    pub written_id: Option<MemberId>,
     /// Its name in listings.
     pub name: String,
     /// The data directory.
@@ -35,6 +38,12 @@ pub struct MemberConfig {
 }
 
 impl MemberConfig {
+    /// Returns these settings for the same machine under another id.
+    pub fn with_id(self, id: MemberId) -> MemberConfig {
+        let name = if self.name == default_name(self.id) { default_name(id) } else { self.name };
+        MemberConfig { id, name, ..self }
+    }
+
     /// Returns the URL of the console for browsers on other machines. If the admin port listens on
     /// all addresses, this is the one that the other members use.
     pub fn console_url(&self) -> String {
@@ -205,6 +214,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     }
     Some(MemberConfig {
         id: identity.id,
+        written_id: identity.written_id,
         name: identity.name,
         data_dir: identity.data_dir,
         role: identity.role,
@@ -221,17 +231,21 @@ fn default_admin() -> SocketAddr {
     SocketAddr::from((Ipv4Addr::LOCALHOST, 6780))
 }
 
+fn default_name(id: MemberId) -> String {
+    format!("member-{id}")
+}
+
 struct Identity {
     id: MemberId,
+    written_id: Option<MemberId>,
     name: String,
     data_dir: PathBuf,
     role: Role,
 }
 
 fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
-    let id = section
-        .need("id", "write a number that no member of the cluster has or had")
-        .and_then(|item| item.integer(1..=u64::from(u32::MAX)));
+    let written_id = section.take("id").and_then(|item| item.integer(1..=u64::from(u32::MAX)));
+    let written_id = written_id.map(MemberId);
     let name = section.take("name").and_then(|item| {
         let name = item.text()?;
         if name.is_empty() || name.len() > 63 {
@@ -251,9 +265,9 @@ fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
         None => Some(Role::Server),
     };
     section.finish();
-    let id = id?;
-    let name = name.unwrap_or_else(|| format!("member-{id}"));
-    Some(Identity { id: MemberId(id), name, data_dir: data_dir?, role: role? })
+    let id = written_id.unwrap_or(MemberId(1));
+    let name = name.unwrap_or_else(|| default_name(id));
+    Some(Identity { id, written_id, name, data_dir: data_dir?, role: role? })
 }
 
 fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {

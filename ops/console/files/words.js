@@ -67,8 +67,8 @@ export const SILENT = {
   not_voter: ["is new and still learns all leases", "Wait. It serves by itself when it knows them."],
   disk_slow: ["serves nobody, because its disk does not finish writes", "Check the disk of its machine."],
   disk_failed: ["serves nobody, because its disk refuses writes", "Check the disk and its free space, then restart the service."],
-  replaced: ["was replaced: the cluster went on without it", "Let it hand over what it promised, with `leasehold cluster join`."],
-  state_differs: ["has other data than all others, so it serves nobody", "Let it join again with an empty data directory."],
+  replaced: ["was replaced: the cluster went on without it", "Bring it back with `leasehold cluster rejoin` on its machine."],
+  state_differs: ["has other data than all others, so it serves nobody", "Bring it back with `leasehold cluster rejoin` on its machine."],
 };
 
 /** Whether this member answers clients. */

@@ -7,6 +7,8 @@
 //! Commands send the secret of this directory only to that address. If no member runs, any user of
 //! the machine could listen on that port.
 
+pub(crate) mod new_id;
+
 use crate::error::ServeError;
 use crate::private_file;
 use replication_ledger::MemberId;
@@ -34,6 +36,7 @@ pub struct DataDirectory {
     path: PathBuf,
     /// The system releases the lock when the file is closed, even after a crash.
     lock: File,
+    member: MemberId,
 }
 
 impl DataDirectory {
@@ -43,6 +46,15 @@ impl DataDirectory {
     /// It cannot be read or written, is in use, has other files, or belongs to another member or a
     /// newer format.
     pub fn open(path: &Path, member: MemberId) -> Result<DataDirectory, ServeError> {
+        DataDirectory::open_as(path, Some(member))
+    }
+
+    /// Does the same as [`DataDirectory::open`] for the id in member.toml, which may be absent or a
+    /// former id of this directory. Carries out a change of the id that was planned.
+    pub(crate) fn open_as(
+        path: &Path,
+        written: Option<MemberId>,
+    ) -> Result<DataDirectory, ServeError> {
         let failed = |source| ServeError::DataDirectory { path: path.to_owned(), source };
         fs::create_dir_all(path).map_err(failed)?;
         let identity = match fs::read_to_string(path.join(IDENTITY)) {
@@ -54,12 +66,24 @@ impl DataDirectory {
             refuse_foreign(path)?;
         }
         let lock = lock(path)?;
-        match identity {
-            Some(text) => check_identity(path, &text, member)?,
-            None => write_identity(path, member).map_err(failed)?,
-        }
+        let member = match identity {
+            Some(text) => {
+                let found = check_identity(path, &text, written)?;
+                new_id::carry_out(path, found).map_err(failed)?
+            }
+            None => {
+                let member = written.unwrap_or(MemberId(1));
+                write_identity(path, member).map_err(failed)?;
+                member
+            }
+        };
         close_to_others(path)?;
-        Ok(DataDirectory { path: path.to_owned(), lock })
+        Ok(DataDirectory { path: path.to_owned(), lock, member })
+    }
+
+    /// Returns the id of the member to which it belongs.
+    pub fn member(&self) -> MemberId {
+        self.member
     }
 
     /// Writes the URL of the admin port, for commands on this machine.
@@ -149,7 +173,12 @@ fn write_identity(path: &Path, member: MemberId) -> io::Result<()> {
     private_file::write(&path.join(IDENTITY), &format!("leasehold data {FORMAT} member {member}\n"))
 }
 
-fn check_identity(path: &Path, text: &str, member: MemberId) -> Result<(), ServeError> {
+/// Returns the member that the text of the file `identity` names.
+fn check_identity(
+    path: &Path,
+    text: &str,
+    written: Option<MemberId>,
+) -> Result<MemberId, ServeError> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let parsed = match words[..] {
         ["leasehold", "data", format, "member", found] => {
@@ -161,10 +190,12 @@ fn check_identity(path: &Path, text: &str, member: MemberId) -> Result<(), Serve
         Some((found, _)) if found > FORMAT => {
             Err(ServeError::NewerFormat { path: path.to_owned(), found, known: FORMAT })
         }
-        Some((_, found)) if found != member => {
-            Err(ServeError::OtherMember { path: path.to_owned(), found, configured: member })
-        }
-        Some(_) => Ok(()),
+        Some((_, found)) => match written {
+            Some(configured) if configured != found && !new_id::is_former(path, configured) => {
+                Err(ServeError::OtherMember { path: path.to_owned(), found, configured })
+            }
+            _ => Ok(found),
+        },
         None => {
             let found = IDENTITY.to_owned();
             Err(ServeError::ForeignDirectory { path: path.to_owned(), found })

@@ -19,6 +19,7 @@ pub mod metrics;
 pub mod private_file;
 pub mod process;
 mod questions;
+mod rejoin;
 pub mod restore;
 mod running_member;
 pub mod secrets;

@@ -5,7 +5,7 @@
 //! without this file. After a crash, the command can be repeated: a folder `restoring` without
 //! `identity` beside it shows that the files are incomplete.
 
-use crate::data_directory::{DataDirectory, IDENTITY, LOST_AND_FOUND};
+use crate::data_directory::{DataDirectory, IDENTITY, LOST_AND_FOUND, new_id};
 use crate::error::ServeError;
 use crate::secrets::encrypt_secrets;
 use crate::tls::pem;
@@ -130,6 +130,9 @@ fn create(
     let parts = config.data_dir.join(PARTS);
     clear(&config.data_dir).map_err(failed)?;
     let directory = DataDirectory::open(&parts, config.id)?;
+    if let Some(written) = config.written_id.filter(|written| *written != config.id) {
+        new_id::add_former(&parts, written).map_err(failed)?;
+    }
     let restoration = Restoration {
         transport: Arc::new(pem::peer_transport(config, directory.path())?),
         cluster_key: ClusterKey::draw(&SystemClock).map_err(failed)?,

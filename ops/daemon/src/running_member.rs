@@ -40,7 +40,7 @@ impl RunningMember {
 
     /// Runs a call on the runtime of the member. The admin port has another one, and connections to
     /// other members stay on the runtime that opened them.
-    async fn call<T, F>(&self, call: impl FnOnce(ProductionMember) -> F) -> T
+    pub(crate) async fn call<T, F>(&self, call: impl FnOnce(ProductionMember) -> F) -> T
     where
         T: Send + 'static,
         F: Future<Output = T> + Send + 'static,

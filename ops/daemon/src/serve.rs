@@ -19,6 +19,7 @@ use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
 use crate::process::reload::Reload;
 use crate::process::{descriptors, events, service_manager, targets};
+use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
@@ -67,7 +68,7 @@ const LEADER_WATCH_INTERVAL: Duration = Duration::from_millis(250);
 pub enum Ended {
     /// It got a signal to stop.
     Stopped,
-    /// It must start again immediately, because a new epoch starts with it.
+    /// It must start again immediately, because it begins a new epoch or has a new id.
     Again,
 }
 
@@ -94,7 +95,8 @@ pub async fn serve(
     let certificates = Certificates::default();
     certificates.read(&config);
     set_test_version();
-    let directory = DataDirectory::open(&config.data_dir, config.id)?;
+    let directory = DataDirectory::open_as(&config.data_dir, config.written_id)?;
+    let config = config.with_id(directory.member());
     let transport = pem::peer_transport(&config, directory.path())?;
     let (tls, tls_in_force) = watch::channel(admin_tls);
     let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
@@ -140,6 +142,7 @@ pub async fn serve(
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
         stopping: stopping.clone(),
+        rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
     };
     let admin = port::serve(admin, tls_in_force, admin_places, router(api), stopped(stopping));
     let admin = admin_runtime.spawn(admin);

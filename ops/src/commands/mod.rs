@@ -169,7 +169,9 @@ mod tests {
         };
         check("setup eth1 --yes", Ok(()));
         check("setup --join dhcp-a --id 3 --witness", Ok(()));
-        check("setup --join dhcp-a", Err(ErrorKind::MissingRequiredArgument));
+        check("setup --join dhcp-a", Ok(()));
+        check("setup --id 0", Err(ErrorKind::ValueValidation));
+        check("cluster rejoin --peer dhcp-a:6747 --id 7 --yes", Ok(()));
         check("setup --witness", Err(ErrorKind::MissingRequiredArgument));
         check("completions bash", Ok(()));
         check("man folder", Ok(()));

@@ -3,7 +3,7 @@
 //! docs/operate/upgrade.md lists them.
 
 use super::{cluster, dns};
-use crate::client::{AdminClient, AdminTarget};
+use crate::client::AdminTarget;
 use anyhow::Result;
 use clap::{Arg, ArgMatches, Command, FromArgMatches, Subcommand};
 
@@ -28,6 +28,5 @@ pub(super) fn run(matches: &ArgMatches) -> Option<Result<()>> {
     let join = matches.subcommand_matches("cluster")?.subcommand_matches("join")?;
     let (peer, token) = (join.get_one::<String>("peer")?, join.get_one::<String>("token")?);
     let target = AdminTarget::from_arg_matches(join).map_err(Into::into);
-    let api = target.and_then(|target| AdminClient::new(&target));
-    Some(api.and_then(|api| cluster::join(&api, peer.clone(), token.clone())))
+    Some(target.and_then(|target| cluster::join(&target, peer.clone(), token.clone())))
 }

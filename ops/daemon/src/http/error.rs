@@ -4,6 +4,7 @@
 
 use crate::error::chain;
 use crate::process::{events, targets};
+use crate::rejoin::RejoinError;
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -110,6 +111,9 @@ pub(crate) enum ApiError {
         /// The names of the members that are not known to read that version.
         waits_for: String,
     },
+    /// The member cannot rejoin now.
+    #[error(transparent)]
+    Rejoin(RejoinError),
     /// The change may or may not have been committed.
     #[error(transparent)]
     Propose(#[from] ProposeError),
@@ -148,7 +152,7 @@ impl ApiError {
             | ApiError::HostRefused {
                 refusal: Refusal::HostChanged | Refusal::HostExists, ..
             } => (StatusCode::PRECONDITION_FAILED, "changed-meanwhile"),
-            ApiError::Refused(_) | ApiError::HostRefused { .. } => {
+            ApiError::Refused(_) | ApiError::HostRefused { .. } | ApiError::Rejoin(_) => {
                 (StatusCode::CONFLICT, "refused")
             }
             ApiError::Propose(ProposeError::Witness) => (StatusCode::CONFLICT, "refused"),

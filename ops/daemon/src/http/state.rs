@@ -4,6 +4,7 @@ use super::auth::callers::Callers;
 use super::error::ApiError;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::pool_gauges::PoolGauges;
+use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::tls::certificates::Certificates;
 use metrics_exporter_prometheus::PrometheusHandle;
@@ -30,6 +31,8 @@ pub(crate) struct Api {
     pub(crate) certificates: Certificates,
     /// True when the member stops. Then answers without an end are ended, too.
     pub(crate) stopping: watch::Receiver<bool>,
+    /// The steps by which this member gets a new id.
+    pub(crate) rejoin: Rejoin,
 }
 
 impl Api {

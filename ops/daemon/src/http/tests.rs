@@ -71,6 +71,7 @@ impl Called {
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
             stopping,
+            rejoin: crate::rejoin::Rejoin::new(member.directory().to_owned(), Some(MemberId(1))),
         };
         let socket = member.runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"));
         let socket = socket.expect("loopback has a free port");

@@ -12,6 +12,8 @@ pub const STOPPING: &str = "member_stopping";
 pub const STOPPED: &str = "member_stopped";
 /// The member could not start, or had to stop.
 pub const FAILED: &str = "member_failed";
+/// The member has a new id, and has set the data of the old one aside.
+pub const MEMBER_ID_CHANGED: &str = "member_id_changed";
 /// There is another leader, or none.
 pub const LEADER_CHANGED: &str = "leader_changed";
 /// An operator changed something through the admin API.
@@ -56,6 +58,11 @@ pub const EVENTS: &[(&str, &str)] = &[
     (STOPPING, "The member got a signal to stop. It first hands the lead over."),
     (STOPPED, "The member has stopped in order. Without this line it was killed."),
     (FAILED, "The member stops because of this error. Correct it, then start the member again."),
+    (
+        MEMBER_ID_CHANGED,
+        "The member has a new id, with which it joins next. The folder `old_data` has the data of \
+         the id `former`. Delete it when the member serves again.",
+    ),
     (
         LEADER_CHANGED,
         "Another member leads. If this happens often, the network or a disk is too slow.",
@@ -381,8 +388,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "member_replaced",
         "The cluster continued without this member, for the reason given. It no longer answers \
-         DHCP clients. Hand over its promises with `cluster join`, then let it join with an empty \
-         data directory.",
+         DHCP clients. Bring it back with `cluster rejoin`.",
     ),
     (
         "raft_left",
@@ -393,7 +399,7 @@ pub const EVENTS: &[(&str, &str)] = &[
         "state_differs",
         "The state of another member differs from this one's at the same log index. A disk, \
          a memory or a program is wrong. A member that differs from all others falls \
-         silent: let it join again with an empty data directory.",
+         silent: bring it back with `cluster rejoin`.",
     ),
     (
         "disk_failed",
@@ -416,8 +422,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "leases_handed_over",
-        "This member has handed over everything that it promised to the newer epoch. Its \
-         data directory can be deleted.",
+        "This member has handed over everything that it promised to the cluster, which \
+         needs nothing more of its data.",
     ),
     (
         "hand_over_refused",
@@ -431,8 +437,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "former_member_replaced",
         "A member of the cluster before the restore has started again, and has stopped serving. \
-         Hand over what it promised with `cluster join` there, then let it join with an empty \
-         data directory.",
+         Bring it back with `cluster rejoin` there.",
     ),
     (
         "former_member_runs",

@@ -11,8 +11,12 @@ use clap::Args;
 use ops_api::cluster::{BACKUP_PATH, CLUSTER_PATH};
 use ops_config::MemberConfig;
 use ops_config::value::{display_duration, duration};
+use ops_daemon::error::ServeError;
 use ops_daemon::restore;
+use replication_ledger::MemberId;
+use replication_raft::ReplicationError;
 use serde::Deserialize;
+use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use storage::v5::{self, Migration};
 use storage::{BackupSummary, check_backup};
@@ -43,10 +47,13 @@ pub(crate) struct RestoreArguments {
     /// File with the password of the backup. Default: ask on the terminal if it has one
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
-    /// member.toml of the new member, with an id that the cluster never had, and an empty data
-    /// directory
+    /// member.toml of the new member, with an empty data directory
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     pub(crate) config: Option<PathBuf>,
+    /// The id of the new member, which the cluster never had. Default: that in member.toml, else the
+    /// command chooses
+    #[arg(long, value_name = "ID")]
+    pub(crate) id: Option<NonZeroU32>,
     /// Only read the file and show its contents
     #[arg(long)]
     pub(crate) check: bool,
@@ -147,15 +154,25 @@ pub(crate) fn make_member(arguments: &RestoreArguments) -> Result<()> {
     migration::make_member(old, arguments)
 }
 
+/// The distance of a chosen id from those in a backup. Members that joined after the backup have
+/// the ids in between.
+const ID_GAP: u64 = 100;
+
 /// Reads the configuration of the member to restore. `None` if the command ends with its check.
-pub(super) fn new_member(arguments: &RestoreArguments) -> Result<Option<MemberConfig>> {
+/// `known` is a high id of the cluster.
+pub(super) fn new_member(
+    arguments: &RestoreArguments,
+    known: MemberId,
+) -> Result<Option<MemberConfig>> {
     let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) else {
         println!("it is whole");
         return Ok(None);
     };
     let text = std::fs::read_to_string(path)
         .with_context(|| format!("--config: cannot read {}", path.display()))?;
-    Ok(Some(ops_config::member(&path.display().to_string(), &text)?))
+    let config = ops_config::member(&path.display().to_string(), &text)?;
+    let given = arguments.id.map(|id| MemberId(id.get().into())).or(config.written_id);
+    Ok(Some(config.with_id(given.unwrap_or(MemberId(known.0 + ID_GAP)))))
 }
 
 fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
@@ -165,11 +182,23 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let summary =
         check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
     println!("{shown}: {}", describe(&summary));
-    let Some(config) = new_member(arguments)? else { return Ok(()) };
+    let writer = MemberId(summary.origin.member);
+    let Some(mut config) = new_member(arguments, writer)? else { return Ok(()) };
     restore::check_target(&config)?;
     confirm(arguments.yes, &consequences(&config, arguments))?;
     let (longest, renew) = (arguments.longest_lease, arguments.renew_known_leases);
-    let restored = restore::restore(&config, &backup, longest, renew)?;
+    let is_chosen = arguments.id.is_none() && config.written_id.is_none();
+    let restored = loop {
+        // Only the restored ledger shows the other ids in the backup.
+        match restore::restore(&config, &backup, longest, renew) {
+            Err(ServeError::Replication(ReplicationError::MemberIdUsed { member }))
+                if is_chosen =>
+            {
+                config = config.with_id(MemberId(member.0 + ID_GAP));
+            }
+            restored => break restored?,
+        }
+    };
     let waits = restored.wait_until.seconds().saturating_sub(restore::now().seconds());
     println!(
         "member {} is now the cluster's only one, in epoch {}; new clients get no address for {}",
@@ -205,8 +234,8 @@ fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
     format!(
         "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. LOST is \
          everything since the backup:\nleases, releases and changes of the configuration. All \
-         other members are removed: those that start again\nare told, stop serving, and join under \
-         new ids. If one of them still runs, DO NOT RESTORE: use it, or\n`cluster partner-down`.\n\
+         other members are removed: those that start again\nare told, stop serving, and need \
+         `cluster rejoin`. If one of them still runs, DO NOT RESTORE: use it, or\n`cluster partner-down`.\n\
          Leases that the backup never saw are waited for: until the longest configured lease has \
          passed no client gets a new\naddress. {leases}"
     )

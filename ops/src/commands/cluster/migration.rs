@@ -21,7 +21,9 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
              corrected (if it has `auto_partner_down`, that is off until then):\n{invalid}"
         );
     }
-    let Some(config) = backup::new_member(arguments)? else { return Ok(()) };
+    let Some(config) = backup::new_member(arguments, migration.highest_id())? else {
+        return Ok(());
+    };
     refuse_overlap(&config.data_dir, &arguments.paths)?;
     restore::check_target(&config)?;
     confirm(arguments.yes, &consequences(&migration, &config, arguments))?;

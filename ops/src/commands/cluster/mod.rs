@@ -9,6 +9,7 @@ pub(crate) mod legacy_output;
 mod migration;
 mod partner_down;
 mod password_encryption;
+pub(crate) mod rejoin;
 mod replace;
 
 use crate::client::{AdminClient, AdminTarget};
@@ -26,10 +27,13 @@ use ops_api::cluster::{
     Joined, Member, MemberMode, MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
     Transferred,
 };
+use ops_api::rejoin::Rejoin;
 use ops_config::value::display_duration;
 use ops_daemon::tls::certificates::is_near;
 use partner_down::PartnerDownArguments;
+use rejoin::RejoinArguments;
 use replace::ReplaceArguments;
+use replication_ledger::Version;
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
 
@@ -41,6 +45,9 @@ pub(crate) enum Command {
     Token(AdminTarget),
     /// Join this member to a cluster. Reads the token from standard input
     Join(JoinArguments),
+    /// Bring this member back under a new id, after it was replaced, removed or set back. Reads the
+    /// token from standard input
+    Rejoin(RejoinArguments),
     /// Show the members
     Status(StatusArguments),
     /// Move clients and addresses away from a server, so that it can be stopped without effect on
@@ -146,8 +153,9 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Join(arguments) => {
             let token = secret_input::from_stdin("join token")?;
-            join(&AdminClient::new(&arguments.target)?, arguments.peer, token)?;
+            join(&arguments.target, arguments.peer, token)?;
         }
+        Command::Rejoin(arguments) => rejoin::run(&arguments)?,
         Command::Status(arguments) if arguments.watch => watch(&arguments)?,
         Command::Status(arguments) => {
             let cluster: Cluster = AdminClient::new(&arguments.target)?.get(CLUSTER_PATH)?;
@@ -223,37 +231,46 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> Strin
     let own = cluster.members.iter().find(|member| member.id == cluster.member);
     let address = own.map(|own| &own.address[..]).unwrap_or("HOST:PORT");
     let kinds = KINDS.iter().filter(|(known, ..)| role.is_none_or(|role| role == known));
+    // Release 0.1.0 cannot choose an id, and may still run while its version is in force.
+    let id = match cluster.version > Version::FIRST.0 {
+        true => String::new(),
+        false => format!(" --id {}", cluster.next_id),
+    };
     let commands: String = kinds
         .map(|(_, kind, use_case)| {
-            let id = cluster.next_id;
-            format!("    # {use_case}\n    leasehold setup {kind} --join {address} --id {id}\n")
+            format!("    # {use_case}\n    leasehold setup {kind} --join {address}{id}\n")
         })
         .collect();
     format!(
-        "On the new machine, install the package and run\n\n{commands}\nIt reads this token, which \
-         works once:"
+        "On the new machine, install the package and run\n\n{commands}    # or on a former member \
+         that comes back\n    leasehold cluster rejoin --peer {address}{id}\n\nIt reads this token, \
+         which works once:"
     )
 }
 
 /// Lets a member join the cluster of `peer`.
-pub(crate) fn join(api: &AdminClient, peer: String, token: String) -> Result<()> {
-    let joined: Joined = api.post(JOIN_PATH, &Join { peer, token })?;
-    let member = joined.cluster.member;
+pub(crate) fn join(target: &AdminTarget, peer: String, token: String) -> Result<()> {
+    let api = AdminClient::new(target)?;
+    if api.get::<Cluster>(CLUSTER_PATH)?.needs_id {
+        return rejoin::enter(target, &Rejoin { peer, token, id: None });
+    }
+    let joined: Joined = api.post(JOIN_PATH, &Join { peer: peer.clone(), token })?;
     match joined.handed_over {
-        None => {
-            let name = joined.cluster.cluster.unwrap_or_default();
-            println!("member {member} has joined cluster {name}");
-            println!("{}", wait_for_vote(api, member));
-        }
+        None => report_joined(&api, &joined.cluster),
         Some(handed) => println!(
-            "The cluster went on without member {member} in a newer epoch. It handed over {} \
-             promises, of which {} could not stand\n(`lease conflicts` shows them). Now stop it, \
-             empty its data directory, give it an id that was never used, start it\nand join again \
-             with the same token.",
-            handed.records, handed.conflicts
+            "The cluster went on without member {}. It handed over {} promises, of which {} could \
+             not stand\n(`lease conflicts` shows them). Now run `leasehold cluster rejoin --peer \
+             {peer}` with the same token.",
+            joined.cluster.member, handed.records, handed.conflicts
         ),
     }
     Ok(())
+}
+
+fn report_joined(api: &AdminClient, cluster: &Cluster) {
+    let name = cluster.cluster.as_deref().unwrap_or_default();
+    println!("member {} has joined cluster {name}", cluster.member);
+    println!("{}", wait_for_vote(api, cluster.member));
 }
 
 fn remove(arguments: &RemoveArguments) -> Result<()> {

@@ -72,7 +72,7 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
          reach. Member {me} begins\nepoch {} as the only voter and serves in full. What the others \
          owned or may have extended stays unused for {wait}.\nIf one of them still serves, two \
          clients can get one address; the conflict is shown when it comes back.\nThe others can \
-         not come back as they are: each hands over what it promised and joins under a new id.",
+         not come back as they are: each needs `cluster rejoin`.",
         case.epoch
     );
     if case.lossy {

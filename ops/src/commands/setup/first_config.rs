@@ -36,7 +36,7 @@ pub(crate) struct ClientSettings {
 
 /// Returns member.toml. `link` is `None` for a witness.
 pub(crate) fn member_toml(
-    id: u64,
+    id: Option<u32>,
     name: &str,
     data_dir: &Path,
     peer: IpAddr,
@@ -49,8 +49,13 @@ pub(crate) fn member_toml(
          # After a change: `leasehold config check --member FILE`, then `systemctl restart leasehold`\n\n\
          [member]\n"
     );
-    text += &line(format!("id = {id}"), "unique in the cluster, never used again");
-    text += &format!("name = {name:?}\ndata_dir = {data_dir:?}\nrole = \"{role}\"\n\n");
+    if let Some(id) = id {
+        text += &line(format!("id = {id}"), "unique in the cluster, never used again");
+    }
+    if !name.is_empty() {
+        text += &format!("name = {name:?}\n");
+    }
+    text += &format!("data_dir = {data_dir:?}\nrole = \"{role}\"\n\n");
     if let Some(ClientLink { interface, address, .. }) = link {
         text += "[dhcp]\n";
         let interfaces = format!("interfaces = [\"{interface}\"]");
@@ -207,7 +212,7 @@ mod tests {
         }
         for link in [Some(&link), None] {
             let data = Path::new("/var/lib/leasehold");
-            let text = member_toml(7, "dhcp-a", data, link_address(), link);
+            let text = member_toml(Some(7), "dhcp-a", data, link_address(), link);
             let read = ops_config::member("member.toml", &text).expect("it is good");
             assert_eq!((read.id.0, read.dhcp.is_some()), (7, link.is_some()), "{text}");
         }

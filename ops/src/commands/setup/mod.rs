@@ -6,8 +6,8 @@
 mod first_config;
 mod other_servers;
 
-use super::cluster;
 use super::cluster::backup::{self, RestoreArguments};
+use super::cluster::rejoin::{self, is_out};
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::secret_input;
@@ -16,9 +16,10 @@ use clap::Args;
 use first_config::{ClientLink, ClientSettings};
 use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH, MemberMode};
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
+use ops_api::rejoin::Rejoin;
 use ops_config::MemberConfig;
 use ops_daemon::data_directory::IDENTITY;
-use replication_ledger::{AddressRange, Prefix};
+use replication_ledger::{AddressRange, MemberId, Prefix};
 use replication_member::{Mode, SilentReason};
 use replication_raft::{Entropy, SystemClock};
 use server_link::{Interface, interfaces};
@@ -26,6 +27,7 @@ use server_rules::{DropReason, advice};
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
 use std::net::{IpAddr, Ipv4Addr, ToSocketAddrs, UdpSocket};
+use std::num::NonZeroU32;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -46,13 +48,13 @@ pub(crate) struct Arguments {
     /// address
     interface: Option<String>,
     /// Join the cluster of this member. Reads the token from standard input. Default: a new cluster
-    #[arg(long, value_name = "HOST[:PORT]", requires = "id")]
+    #[arg(long, value_name = "HOST[:PORT]")]
     join: Option<String>,
-    /// Number of this member, which no other member has or had. Default: 1
-    #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u64).range(1..=u64::from(u32::MAX)))]
-    id: Option<u64>,
+    /// Number of this member, which no other member has or had. Default: the cluster chooses
+    #[arg(long, value_name = "ID")]
+    id: Option<NonZeroU32>,
     /// Go on from this file of `cluster backup`, because no member is left
-    #[arg(long, value_name = "FILE", requires = "id", conflicts_with = "join")]
+    #[arg(long, value_name = "FILE", conflicts_with = "join")]
     restore: Option<PathBuf>,
     /// File with the password of the backup. Default: ask on the terminal if it has one
     #[arg(long, value_name = "FILE", requires = "restore")]
@@ -92,6 +94,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             paths: vec![file.clone()],
             password_file: arguments.password_file.clone(),
             config: Some(path.clone()),
+            id: arguments.id,
             check: false,
             longest_lease: 0,
             renew_known_leases: arguments.renew_known_leases,
@@ -102,12 +105,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     match (cluster.cluster, join) {
         (Some(name), _) => println!("{} is in cluster {name} already", config.name),
-        (None, Some(peer)) => cluster::join(&api, peer, secret_input::from_stdin("join token")?)?,
+        (None, Some(peer)) => {
+            let request =
+                Rejoin { peer, token: secret_input::from_stdin("join token")?, id: arguments.id };
+            rejoin::enter(&AdminTarget::local(&config.data_dir), &request)?;
+        }
         (None, None) => {
             let _: Cluster = api.post(INIT_PATH, &serde_json::json!({}))?;
         }
     }
-    let (api, cluster) = wait_until_ready(path, &config)?;
+    let (api, cluster) = wait_until_ready(&config)?;
+    let config = config.with_id(MemberId(cluster.member));
     if cluster.config_revision == 0 {
         apply_network(&api, &config, &interfaces)?;
     }
@@ -136,15 +144,15 @@ fn write_config(
     };
     let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let name = name.trim().split('.').next().unwrap_or_default();
-    let id = arguments.id.unwrap_or(1);
-    let name = if name.is_empty() { format!("member-{id}") } else { name.to_owned() };
+    let is_founder = join.is_none() && arguments.restore.is_none();
+    let id = arguments.id.map(NonZeroU32::get).or(is_founder.then_some(1));
     if let (Some(link), None, None) = (&link, join, &arguments.restore) {
         let settings = client_settings(link);
         let (_, pools) =
             first_config::network_toml(link, &settings).with_context(|| no_room(link))?;
         confirm_clients(arguments.yes, &interfaces[&link.interface], link, &settings, &pools)?;
     }
-    let text = first_config::member_toml(id, &name, &arguments.data, peer, link.as_ref());
+    let text = first_config::member_toml(id, name, &arguments.data, peer, link.as_ref());
     let path = &arguments.config;
     write_readable(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
     println!("{}: written", path.display());
@@ -327,7 +335,7 @@ fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
 
 /// Waits until the member serves clients. In a new cluster its admin port may have another
 /// certificate.
-fn wait_until_ready(path: &Path, config: &MemberConfig) -> Result<(AdminClient, Cluster)> {
+fn wait_until_ready(config: &MemberConfig) -> Result<(AdminClient, Cluster)> {
     let target = AdminTarget::local(&config.data_dir);
     let until = Instant::now() + START_TIMEOUT;
     loop {
@@ -338,8 +346,8 @@ fn wait_until_ready(path: &Path, config: &MemberConfig) -> Result<(AdminClient, 
         let is_over = Instant::now() >= until;
         match answer {
             Ok((api, cluster)) if cluster.mode != MemberMode::Silent => return Ok((api, cluster)),
-            Ok((_, cluster)) if is_over || never_serves_again(&cluster) => {
-                bail!(not_serving(path, config, &cluster))
+            Ok((_, cluster)) if is_over || is_out(&cluster) => {
+                bail!(not_serving(config, &cluster))
             }
             Err(error) if is_over => return Err(error),
             _ => std::thread::sleep(LOOK_EVERY),
@@ -347,13 +355,8 @@ fn wait_until_ready(path: &Path, config: &MemberConfig) -> Result<(AdminClient, 
     }
 }
 
-fn never_serves_again(cluster: &Cluster) -> bool {
-    let reasons = [SilentReason::Replaced, SilentReason::StateDiffers];
-    reasons.iter().any(|reason| cluster.reason.as_deref() == Some(reason.as_str()))
-}
-
 /// Returns the text for the operator about a member that serves no clients.
-fn not_serving(path: &Path, config: &MemberConfig, cluster: &Cluster) -> String {
+fn not_serving(config: &MemberConfig, cluster: &Cluster) -> String {
     let name = &config.name;
     let shown = cluster.reason.as_deref().unwrap_or_default();
     if shown != SilentReason::Replaced.as_str() {
@@ -366,16 +369,10 @@ fn not_serving(path: &Path, config: &MemberConfig, cluster: &Cluster) -> String 
         return format!("{name} serves no clients: {shown}. {}", advice.unwrap_or_default());
     }
     format!(
-        "cluster {} continues without {name}, which was lost or removed. To join again, get a \
-         token with `leasehold cluster token` on another member. Then, on this machine:\n\
-         \x20 leasehold cluster join --peer MEMBER    hands over the leases of {name}\n\
-         \x20 systemctl stop leasehold\n\
-         \x20 rm -r {}/*\n\
-         Write a new `id` into {}. Then:\n\
-         \x20 leasehold setup --join MEMBER --id ID   with the same token",
+        "cluster {} continues without {name}, which was lost or removed. To bring it back, get a \
+         token with `leasehold cluster token` on a server. Then, on this machine:\n\
+         \x20 leasehold cluster rejoin --peer SERVER:6747",
         cluster.cluster.as_deref().unwrap_or_default(),
-        config.data_dir.display(),
-        path.display(),
     )
 }
 
@@ -464,8 +461,13 @@ mod tests {
 
     #[test]
     fn a_member_that_serves_no_clients_has_a_reason_and_advice() {
-        let text =
-            first_config::member_toml(1, "dhcp-a", Path::new("/d"), [10, 0, 0, 1].into(), None);
+        let text = first_config::member_toml(
+            Some(1),
+            "dhcp-a",
+            Path::new("/d"),
+            [10, 0, 0, 1].into(),
+            None,
+        );
         let config = ops_config::member("m.toml", &text).expect("the text is valid");
         let check = |reason: SilentReason, is_final: bool, parts: &[&str]| {
             let cluster = Cluster {
@@ -473,13 +475,13 @@ mod tests {
                 reason: Some(reason.as_str().to_owned()),
                 ..Cluster::default()
             };
-            assert_eq!(never_serves_again(&cluster), is_final, "{reason:?}");
-            let text = not_serving(Path::new("m.toml"), &config, &cluster);
+            assert_eq!(is_out(&cluster), is_final, "{reason:?}");
+            let text = not_serving(&config, &cluster);
             assert!(parts.iter().all(|part| text.contains(part)), "{text}");
         };
         let advice = "dhcp-a serves no clients: no quorum. The member has had no contact";
         check(SilentReason::NoQuorum, false, &[advice]);
-        let steps = ["cluster office continues without dhcp-a", "rm -r /d/*", "`id` into m.toml"];
+        let steps = ["cluster office continues without dhcp-a", "leasehold cluster rejoin"];
         check(SilentReason::Replaced, true, &steps);
     }
 

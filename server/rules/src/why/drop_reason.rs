@@ -304,11 +304,10 @@ table! {
          space, then restart the member.";
     "silent_replaced",
         "The cluster continues without this member: it was removed, or there was a partner-down \
-         or a restore. Hand over its leases with `leasehold cluster join`. Then let it join with \
-         an empty data directory and a new id.";
+         or a restore. Bring it back with `leasehold cluster rejoin`.";
     "silent_state_differs",
-        "The state of this member differs from that of all others. Let it join again with an \
-         empty data directory.";
+        "The state of this member differs from that of all others. Bring it back with \
+         `leasehold cluster rejoin`.";
     "not_while_isolated",
         "The member has no quorum, so it does not know whether another client got the address \
          meanwhile. The client gets another address, or this one when there is a quorum again.";

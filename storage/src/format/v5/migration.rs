@@ -109,6 +109,11 @@ impl Migration {
         matches!(&self.source, MigrationSource::Directories { missing, .. } if missing.is_empty())
     }
 
+    /// The highest id that a member has or had.
+    pub fn highest_id(&self) -> MemberId {
+        self.ledger.globals.members.keys().max().copied().unwrap_or(MemberId(0))
+    }
+
     /// The number of active leases.
     pub fn leases_len(&self) -> usize {
         let bindings = self.ledger.bindings.values();

@@ -20,8 +20,8 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 /// The file in the data directory with the secret of the token `local`.
 pub const AUTHORIZATION: &str = "authorization";
-const TOKENS: &str = "tokens.toml";
-const REMOVED: &str = "tokens-removed";
+pub(crate) const TOKENS: &str = "tokens.toml";
+pub(crate) const REMOVED: &str = "tokens-removed";
 /// The start of the file `authorization`, so that `curl -H @FILE` can use it.
 const HEADER: &str = "Authorization: Bearer ";
 

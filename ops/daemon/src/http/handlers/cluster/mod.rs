@@ -2,6 +2,7 @@
 
 mod backup;
 mod partner_down;
+mod rejoin;
 mod status;
 
 use crate::http::auth::tokens::CallerName;
@@ -75,7 +76,10 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(CHANGE)
             .route(Admin, legacy_output),
     ];
-    [own, partner_down::routes(), backup::routes()].into_iter().flatten().collect()
+    [own, partner_down::routes(), rejoin::routes(), backup::routes()]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 async fn show(State(api): State<Api>) -> Json<Cluster> {
@@ -87,7 +91,8 @@ async fn show(State(api): State<Api>) -> Json<Cluster> {
             pools.map(|pool| view.free_count(MemberId(member), pool)).sum::<u64>()
         };
         let certificates = all_certificates(globals, status.me, api.certificates.list());
-        Cluster { certificates, ..from_status(&status, globals, free) }
+        let needs_id = status.cluster.is_none() && api.rejoin.lets_cluster_choose();
+        Cluster { certificates, needs_id, ..from_status(&status, globals, free) }
     });
     Json(cluster)
 }

@@ -71,6 +71,7 @@ pub(crate) fn from_status(
         removed: all_removed(globals),
         removal_wait_seconds: removal_wait_seconds(globals),
         next_id: globals.members.keys().map(|id| id.0).max().unwrap_or(0) + 1,
+        needs_id: false,
         certificates: Vec::new(),
     }
 }

@@ -1,0 +1,115 @@
+//! The cluster chooses an id where the operator gives none, and a command that failed because of an
+//! id can be repeated.
+
+use std::fs;
+
+use anyhow::{Result, ensure};
+use tests::cluster::{Cluster, NETWORK, seen, status};
+use tests::member::MemberProcess;
+
+use crate::formation::refused;
+use crate::machine_shared;
+use crate::rejoin::{done, rejoin};
+
+/// Replaces the line with the id in member.toml.
+fn write_id(member: &MemberProcess, line: &str) -> Result<()> {
+    let text = fs::read_to_string(member.config_path())?;
+    Ok(fs::write(member.config_path(), text.replace(&format!("id = {}\n", member.id), line))?)
+}
+
+/// Returns members of which only the first runs, as a cluster of its own.
+fn founded(servers: u64) -> Result<Cluster> {
+    let mut cluster = Cluster::unformed(servers, false)?;
+    write_id(&cluster.members[0], "")?;
+    cluster.members[0].start()?;
+    cluster.members[0].succeed(&["cluster", "init"])?;
+    cluster.apply(NETWORK)?;
+    Ok(cluster)
+}
+
+#[test]
+fn members_without_an_id_join_at_the_same_time() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = founded(3)?;
+    for member in &mut cluster.members[1..] {
+        write_id(member, "")?;
+        member.start()?;
+    }
+    let join = |place: usize| cluster.join(&cluster.members[place], &cluster.join_token()?);
+    std::thread::scope(|scope| {
+        let other = scope.spawn(|| join(2));
+        join(1).and(other.join().expect("the thread does not panic"))
+    })?;
+    cluster.wait_ready()?;
+    let id = |member| Ok(status(member)?["member"].as_u64());
+    let mut ids: Vec<_> = cluster.members.iter().map(id).collect::<Result<_>>()?;
+    ids.sort();
+    assert_eq!(ids, [Some(1), Some(2), Some(3)]);
+    Ok(())
+}
+
+#[test]
+fn a_setup_with_a_used_id_is_repeated_with_another_or_with_none() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = founded(3)?;
+    let peer = cluster.members[0].addresses.peer.to_string();
+    for (place, more, expected) in [(1, &["--id", "5"][..], 5), (2, &[], 6)] {
+        let token = cluster.join_token()?;
+        let member = &mut cluster.members[place];
+        write_id(member, "id = 1\n")?;
+        member.start()?;
+        let config = member.config_path().display().to_string();
+        let setup = |more: &[&str]| {
+            let words = [&["setup", "--join", &peer, "--config", &config], more].concat();
+            member.command_with_input(&words, &token)
+        };
+        refused(&setup(&["--id", "1"])?, &["id 1 is or was in use"])?;
+        done(&setup(more)?, &[&format!("member {expected} has joined")])?;
+        done(&setup(more)?, &["already"])?;
+    }
+
+    // Without systemd, `setup` writes member.toml and names the next step.
+    let [config, data] = ["new.toml", "new"].map(|name| cluster.folder().join(name));
+    let [config, data] = [config, data].map(|path| path.display().to_string());
+    let setup = ["setup", "--witness", "--join", &peer, "--config", &config, "--data", &data];
+    refused(&cluster.members[0].command(&setup)?, &["leasehold serve"])?;
+    ensure!(!fs::read_to_string(&config)?.contains("\nid = "));
+    cluster.members[0].succeed(&["config", "check", "--member", &config]).map(drop)
+}
+
+#[test]
+fn a_member_with_an_empty_disk_gets_a_new_id() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::start(2, true)?;
+    cluster.members[1].stop()?;
+    fs::remove_dir_all(cluster.members[1].data_dir())?;
+    cluster.members[1].start()?;
+    let said = ["member 4 has joined", "leasehold cluster remove 2"];
+    done(&rejoin(&cluster, &cluster.join_token()?, &[])?, &said)?;
+    cluster.members[0].succeed(&["cluster", "remove", "2", "--yes"])?;
+    cluster.wait_ready()?;
+    assert_eq!(seen(&cluster.members[0], 4)?["name"], "m2");
+    Ok(())
+}
+
+#[test]
+fn a_restore_chooses_an_id_or_takes_one_that_member_toml_lacks() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = founded(3)?;
+    let file = cluster.folder().join("backup").display().to_string();
+    cluster.members[0].succeed(&["cluster", "backup", &file, "--no-password"])?;
+    cluster.members[0].kill()?;
+    for (place, line, more, expected) in [(1, "", &[][..], 101), (2, "id = 1\n", &["--id", "9"], 9)]
+    {
+        let member = &mut cluster.members[place];
+        write_id(member, line)?;
+        let config = member.config_path().display().to_string();
+        let restore = ["cluster", "restore", &file, "--config", &config, "--yes"];
+        refused(&member.command(&[&restore[..], &["--id", "1"]].concat())?, &["id 1 is or was"])?;
+        member.succeed(&[&restore[..], more].concat())?;
+        member.start()?;
+        assert_eq!(status(member)?["member"], expected);
+        member.kill()?;
+    }
+    Ok(())
+}
