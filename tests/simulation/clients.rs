@@ -121,12 +121,11 @@ impl World {
         let Command::Bind(bind) = &command else { return };
         let reply = WaitingReply {
             sequence: recorded.record.sequence,
-            number,
             client,
             address: bind.address,
             lease_seconds: bind.lease_seconds,
             requested_at,
-            answer_before: recorded.answer_before,
+            outcome: recorded.outcome,
         };
         let node = &mut self.nodes[me];
         node.replies.push(reply);

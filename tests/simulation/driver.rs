@@ -6,12 +6,10 @@ use crate::members::{Commands, Node, Waiter, WaitingReply};
 use crate::oracle::{Promise, Proof, position_of};
 use crate::raft::Message;
 use crate::world::{World, trace};
-use replication_ledger::{
-    Command, LedgerView, MemberId, Outcome, Proposal, VpnAddress, merged_sequence,
-};
+use replication_ledger::{Command, LedgerView, MemberId, Proposal, VpnAddress, merged_sequence};
 use replication_member::{
-    Action, DiskFacts, Event, Facts, Mode, Narrowing, Proposer, RaftFacts, Standing, Ticket,
-    Unconfirmed, plan_merges,
+    Action, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Proposer, RaftFacts, Standing,
+    Ticket, Unconfirmed, plan_merges,
 };
 
 /// Number of consecutive turns that may change the phase.
@@ -253,14 +251,15 @@ impl World {
         me: usize,
         index: usize,
         waiter: Waiter,
-        outcomes: Vec<Outcome>,
+        outcomes: Vec<GatedOutcome>,
     ) {
         match waiter {
             Waiter::Member(ticket) => {
+                let outcomes = outcomes.into_iter().map(|gated| gated.outcome).collect();
                 self.late_events.push((me, Event::Outcome(ticket, Some(outcomes))));
             }
             Waiter::Client { client, address, lease_seconds, requested_at } => {
-                if let Some(Outcome::Bound { .. }) = outcomes.first() {
+                if outcomes.first().is_some_and(|gated| gated.permit.is_some()) {
                     let proof = self.nodes[me].proof_of(index);
                     self.reply(me, client, address, lease_seconds, requested_at, proof);
                 }
@@ -322,8 +321,9 @@ impl World {
             .partition::<Vec<_>, _>(|reply| reply.sequence <= sequence);
         self.nodes[me].replies = waiting;
         for reply in ready {
-            let WaitingReply { number, client, address, lease_seconds, requested_at, .. } = reply;
-            if self.nodes[me].journal.may_answer(number, reply.answer_before, boot) {
+            let WaitingReply { client, address, lease_seconds, requested_at, .. } = reply;
+            let outcome = self.nodes[me].journal.answer(reply.outcome, sequence, boot);
+            if outcome.is_some_and(|gated| gated.permit.is_some()) {
                 let proof = Proof::Record { member: me, sequence: reply.sequence };
                 self.reply(me, client, address, lease_seconds, requested_at, proof);
             }

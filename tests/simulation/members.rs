@@ -13,7 +13,8 @@ use replication_ledger::{
     Timestamp, Version, VpnAddress,
 };
 use replication_member::{
-    Blocks, BootTime, Content, Journal, JournalGate, Member, Proposals, Standing, Start, Ticket,
+    Blocks, BootTime, Content, HeldOutcome, Journal, JournalGate, Member, Proposals, Standing,
+    Start, Ticket,
 };
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -78,15 +79,14 @@ pub(crate) enum Waiter {
 }
 
 /// A client that waits until a journal record is durable.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) struct WaitingReply {
     pub(crate) sequence: u64,
-    pub(crate) number: u64,
     pub(crate) client: usize,
     pub(crate) address: VpnAddress,
     pub(crate) lease_seconds: u32,
     pub(crate) requested_at: i64,
-    pub(crate) answer_before: Option<BootTime>,
+    pub(crate) outcome: HeldOutcome,
 }
 
 /// The state that only a leader has.

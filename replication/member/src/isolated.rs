@@ -24,7 +24,7 @@ use crate::narrowing::Narrowing;
 use replication_ledger::{
     Bind, Binding, BindingState, BucketMap, ClientKey, Globals, JournalKind, JournalRecord,
     LedgerView, MemberId, Octets, Ownership, Refusal, RequestedNames, Reserved, RunningTime,
-    Session, VpnAddress, VpnRange,
+    Session, Timestamp, VpnAddress, VpnRange,
 };
 use std::net::Ipv4Addr;
 
@@ -132,7 +132,15 @@ impl Isolated {
         }
         let binding = self.binding_in(applied, journal, bind.address);
         self.may_promise(applied, bind, binding, now, limit)?;
-        // [AV-I4] No promise ends later than one MCLT from now, or later than the limit.
+        // [AV-I4] No promise ends later than one MCLT from now, or later than the limit. But a
+        // BOOTREPLY has no lease time, so an endless lease that the client has is recorded as such.
+        let is_endless = |known: &Binding| {
+            known.state == BindingState::Active
+                && known.client == bind.client
+                && known.until == Timestamp::NEVER
+        };
+        let stays_endless = bind.lease_seconds == u32::MAX && binding.is_some_and(is_endless);
+        let lease_max = if stays_endless { u32::MAX } else { lease_max };
         let lease_seconds = bind.lease_seconds.min(lease_max);
         if lease_seconds == 0 {
             return Err(Refusal::NoAuthority);

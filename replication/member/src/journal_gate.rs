@@ -10,8 +10,9 @@
 //! - Before each promise, bring the gate up to date with the log ([`JournalGate::update`]).
 //! - With each promise, name the number of the standing under which the gate was opened (AV-G1).
 //! - Write the records to the disk in the order of their numbers.
-//! - Answer a client only when its record is durable, and while that number is in force (AV-G3).
+//! - When a record is durable, fetch its outcome with [`JournalGate::answer`].
 
+use crate::ack_permit::GatedOutcome;
 use crate::authority::{BootTime, PromiseLimit};
 use crate::isolated::Isolated;
 use crate::journal::{Journal, PromiseTime};
@@ -47,16 +48,26 @@ pub struct Unconfirmed {
 }
 
 /// A record that must be written, and the outcome that counts as soon as it is durable.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct Recorded {
     /// The record.
     pub record: JournalRecord,
     /// The number of the record that it replaces on the disk.
     pub replaces: Option<u64>,
     /// The outcome of the command.
-    pub outcome: Outcome,
+    pub outcome: HeldOutcome,
+}
+
+/// The outcome of a command whose record is not durable yet. Only [`JournalGate::answer`] opens it.
+#[derive(Debug, PartialEq, Eq)]
+pub struct HeldOutcome {
+    outcome: Outcome,
+    /// The number of the standing under which it was decided.
+    number: u64,
+    /// The number of its record.
+    sequence: u64,
     /// The reply must be sent before this moment.
-    pub answer_before: Option<BootTime>,
+    answer_before: Option<BootTime>,
 }
 
 impl JournalGate {
@@ -153,15 +164,19 @@ impl JournalGate {
             _ => return Err(Refusal::NotWhileIsolated),
         };
         let replaces = isolated.record(applied, journal, &record, now);
-        Ok(Recorded { record, replaces, outcome, answer_before })
+        let outcome = HeldOutcome { outcome, number, sequence: record.sequence, answer_before };
+        Ok(Recorded { record, replaces, outcome })
     }
 
-    /// True if a promise whose record is durable may be answered now.
-    // [AV-G3] The reply must be in time, and the member must still be in the phase in which it
-    // promised.
-    pub fn may_answer(&self, number: u64, answer_before: Option<BootTime>, now: BootTime) -> bool {
-        let is_open = self.open.as_ref().is_some_and(|open| open.number == number);
-        is_open && answer_before.is_none_or(|before| now <= before)
+    /// Returns an outcome if its client may be answered now. The records up to the number `durable`
+    /// are on the disk.
+    // [AV-I5] The record must be durable. [AV-G3] The reply must be in time, and the member must
+    // still be in the phase in which it promised.
+    pub fn answer(&self, held: HeldOutcome, durable: u64, now: BootTime) -> Option<GatedOutcome> {
+        let is_open = self.open.as_ref().is_some_and(|open| open.number == held.number);
+        let is_in_time = held.answer_before.is_none_or(|before| now <= before);
+        let may_answer = held.sequence <= durable && is_open && is_in_time;
+        may_answer.then(|| GatedOutcome::durable(held.outcome))
     }
 
     /// This member's view of the ledger: the applied state with the journal over it.

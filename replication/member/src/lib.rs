@@ -6,7 +6,7 @@
 //! [`Member`] is a state machine: it takes an event and the facts of the moment, and returns
 //! actions. The driver in `replication-raft` carries them out, and publishes the member's
 //! [`Standing`] for packet threads. Every promise passes one of two gates: [`Proposals`] leads to
-//! the log, [`JournalGate`] to the journal of an isolated member.
+//! the log, [`JournalGate`] to the journal of an isolated member. A DHCPACK needs an [`AckPermit`].
 //!
 //! The rules are in `docs/develop/promises.md` and are cited as `AV-…`. The table in `phase.rs`
 //! lists when a member is silent.
@@ -14,6 +14,7 @@
 //! This crate must not use clocks, locks, threads, disks or the network: the driver has them. So
 //! the simulation in `tests/simulation` can run the same code with simulated ones.
 
+mod ack_permit;
 mod alarms;
 mod authority;
 mod balance;
@@ -37,12 +38,14 @@ mod past_with_journal;
 mod phase;
 mod proposals;
 mod quorum;
+mod repeat;
 mod report;
 mod standing;
 mod state_check;
 #[cfg(test)]
 mod test_support;
 
+pub use ack_permit::{AckPermit, GatedOutcome};
 pub use authority::{
     Authority, BootTime, EchoBook, PAUSE_MAX_MILLIS, PromiseLimit, SendTime, StoredAuthority,
     VotingPosition, may_be_lost, voting_position,
@@ -57,7 +60,7 @@ pub use facts::{DiskFacts, Facts, RaftFacts};
 pub use hand_over::{Receiver, journal_to_hand_over, plan_hand_over};
 pub use isolated::{Isolated, JournaledPromise};
 pub use journal::{Journal, PromiseTime, plan_merges};
-pub use journal_gate::{JournalGate, Recorded, Unconfirmed};
+pub use journal_gate::{HeldOutcome, JournalGate, Recorded, Unconfirmed};
 pub use lease_clock::{LeaseClock, StoredClock};
 pub use member::{Member, Start};
 pub use member_view::MemberView;
@@ -67,5 +70,6 @@ pub use new_epoch::{NoCase, PartnerDownCase, partner_down_case, plan_assertion};
 pub use past_with_journal::PastWithJournal;
 pub use phase::Phase;
 pub use proposals::{Content, Proposals, Proposer, Rejected};
+pub use repeat::{BeyondRate, RepeatFacts, beyond_rate};
 pub use report::{PeerState, Peers, Report};
 pub use standing::Standing;

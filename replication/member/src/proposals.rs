@@ -22,6 +22,7 @@
 //! - *A proposal that was sent and given up* may be in the log all the same. It is kept as
 //!   *unknown*, and restricts an isolated member.
 
+use crate::ack_permit::GatedOutcome;
 use crate::authority::BootTime;
 use crate::limits;
 use replication_ledger::{Outcome, Session};
@@ -293,14 +294,14 @@ impl<C: Content, W> Proposals<C, W> {
         durable_index: Option<u64>,
         sequence: u64,
         outcomes: Vec<Outcome>,
-    ) -> Option<(W, Vec<Outcome>)> {
+    ) -> Option<(W, Vec<GatedOutcome>)> {
         if let Some(content) = self.unknown.remove(&sequence) {
             self.unknown_commands -= content.commands_len();
         }
         let pending = self.pending.remove(&sequence)?;
         self.pending_commands -= pending.content.commands_len();
         if durable_index >= Some(index) {
-            return Some((pending.waiter, outcomes));
+            return Some((pending.waiter, gated(outcomes)));
         }
         self.undurable.push_back((index, pending.waiter, outcomes));
         None
@@ -308,10 +309,11 @@ impl<C: Content, W> Proposals<C, W> {
 
     /// Notes that this member's log is durable up to this index. Returns the waiters that may be
     /// answered, each with its log index and its outcomes.
-    pub fn durable(&mut self, index: u64) -> Vec<(u64, W, Vec<Outcome>)> {
+    pub fn durable(&mut self, index: u64) -> Vec<(u64, W, Vec<GatedOutcome>)> {
         let mut ready = Vec::new();
         while self.undurable.front().is_some_and(|(applied, _, _)| *applied <= index) {
-            ready.extend(self.undurable.pop_front());
+            let next = self.undurable.pop_front();
+            ready.extend(next.map(|(index, waiter, outcomes)| (index, waiter, gated(outcomes))));
         }
         ready
     }
@@ -329,6 +331,11 @@ impl<C: Content, W> Proposals<C, W> {
         self.unknown.values()
     }
 
+    /// Own proposals that may still be applied: those that wait, and the unknown ones.
+    pub fn undecided(&self) -> impl Iterator<Item = &C> {
+        self.pending.values().map(|pending| &pending.content).chain(self.unknown())
+    }
+
     /// The number of commands in the unknown proposals.
     pub fn unknown_commands_len(&self) -> usize {
         self.unknown_commands
@@ -344,6 +351,10 @@ impl<C: Content, W> Proposals<C, W> {
     pub fn pending_commands_len(&self) -> usize {
         self.pending_commands
     }
+}
+
+fn gated(outcomes: Vec<Outcome>) -> Vec<GatedOutcome> {
+    outcomes.into_iter().map(GatedOutcome::durable).collect()
 }
 
 #[cfg(test)]
@@ -433,7 +444,9 @@ mod tests {
         let sent = propose(&mut gate, Proposer::Member, 'a').expect("a session has begun");
         assert_eq!(gate.take_unsent(BootTime(1)), [(sent, Commands(2))]);
         propose(&mut gate, Proposer::Member, 'b').expect("a session has begun");
+        assert_eq!(gate.undecided().count(), 2);
         assert_eq!(gate.expire(BootTime(limits::PROPOSAL_TIMEOUT_MILLIS)), ['a', 'b']);
+        assert_eq!(gate.undecided().count(), 1);
         assert_eq!(gate.unknown_commands_len(), 2, "the second one never left");
         gate.resolve_before(Session(3));
         assert_eq!(gate.unknown_commands_len(), 2, "it is of this session");

@@ -65,7 +65,7 @@ pub use openraft::TokioRuntime;
 pub use peers::admin_certificate::AdminCertificate;
 pub use peers::credentials::CLUSTER_AUTHORITY;
 pub use peers::transport;
-pub use proposals::gate::OnOutcome;
+pub use proposals::gate::{OnGatedOutcome, OnOutcome};
 pub use recovery::hand_over::HandedOver;
 pub use recovery::restore::{Restoration, Restored, migrate, restore};
 pub use secrets::ClusterKey;

@@ -7,17 +7,18 @@ use crate::context::{Context, stopped};
 use crate::driver::{ModeListener, OfferedCheck};
 use crate::error::{ClusterId, ProposeError, ReplicationError};
 use crate::proposals::encoded_proposal::{Proposes, who_proposes};
-use crate::proposals::gate::OnOutcome;
+use crate::proposals::gate::{OnGatedOutcome, OnOutcome, failures, without_permits};
 use crate::recovery::hand_over::HandedOver;
 use crate::secrets::ClusterKey;
 use openraft::{AsyncRuntime, Instant};
 use parking_lot::RwLock;
 use replication_ledger::{
     Binding, Command, LedgerView, LogTime, MemberId, Outcome, PastUnreadable, Role, Timestamp,
+    VpnAddress,
 };
 use replication_member::{
     DrainProgress, LeaseClock, MemberView, Mode, PartnerDownCase, PastWithJournal, PromiseLimit,
-    Proposer,
+    Proposer, RepeatFacts,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -66,28 +67,47 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     pub fn propose_many(&self, commands: Vec<Command>, on_outcome: OnOutcome) {
         let (number, mode) = self.standing();
         match mode {
-            Mode::Isolated => self.context.journal.promise(number, commands, on_outcome),
+            Mode::Isolated => {
+                self.context.journal.promise(number, commands, without_permits(on_outcome))
+            }
             // An operator's command needs a quorum, but this member need not serve clients.
             Mode::Silent(_) => {
                 self.context.proposals.propose(Proposer::Member, commands, on_outcome);
             }
-            Mode::Quorum | Mode::Sole => self.promise_many(number, commands, on_outcome),
+            Mode::Quorum | Mode::Sole => {
+                self.promise_many(number, commands, without_permits(on_outcome))
+            }
         }
     }
 
     /// Proposes commands of clients, as [`MemberHandle::propose_many`] does. They were decided
     /// under this `number` of the standing. If the member has left that phase since, they are
-    /// refused.
-    pub fn promise_many(&self, number: u64, commands: Vec<Command>, on_outcome: OnOutcome) {
+    /// refused. The outcomes have the permits for their DHCPACKs.
+    pub fn promise_many(&self, number: u64, commands: Vec<Command>, on_outcome: OnGatedOutcome) {
         let context = &self.context;
         let (present, mode) = self.standing();
         if present != number || !mode.serves() {
-            return on_outcome(vec![Err(ProposeError::NoQuorum); commands.len()]);
+            return on_outcome(failures(ProposeError::NoQuorum, commands.len()));
         }
         if mode == Mode::Isolated {
             return context.journal.promise(number, commands, on_outcome);
         }
         context.journal.mark_and_propose(Proposer::Client(number), commands, on_outcome);
+    }
+
+    /// Returns the facts that decide whether the lease of this address may be repeated [AV-Q10].
+    /// The caller must hold the view: a command then is either in the view or still pending.
+    pub fn repeat_facts(&self, address: VpnAddress) -> RepeatFacts {
+        let context = &self.context;
+        let published = context.publication.load();
+        RepeatFacts {
+            me: context.me(),
+            mode: published.mode(&context.clocks),
+            durable_index: context.log.durable_index().unwrap_or(0),
+            peers: RepeatFacts::peers_of(published.member.peers(), context.clocks.boot()),
+            is_end_pending: context.proposals.may_end(address)
+                || context.journal.tail.may_end(address),
+        }
     }
 
     /// Returns the number of the present standing and its mode.

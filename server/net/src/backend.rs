@@ -1,9 +1,10 @@
 //! The traits through which the packet path and leasequery over TCP use this member.
 
 use replication_ledger::{
-    Command, LeasequerySecret, LedgerView, MemberId, Outcome, PastUnreadable, PastView, Timestamp,
+    Command, LeasequerySecret, LedgerView, MemberId, PastUnreadable, PastView, Timestamp,
+    VpnAddress,
 };
-use replication_member::{MemberView, Mode, PastWithJournal};
+use replication_member::{GatedOutcome, MemberView, Mode, PastWithJournal, RepeatFacts};
 use replication_raft::{
     ChangeListener, MemberHandle, ProposeError, StateMachineStore, TokioRuntime,
 };
@@ -12,7 +13,7 @@ use std::sync::Arc;
 
 /// Called once with one result per command, in the order of the commands. It may run on any thread,
 /// so it must not block.
-pub type OnOutcomes<E> = Box<dyn FnOnce(Vec<Result<Outcome, E>>) + Send>;
+pub type OnOutcomes<E> = Box<dyn FnOnce(Vec<Result<GatedOutcome, E>>) + Send>;
 
 /// The member, for the packet path.
 pub trait LeaseBackend: Send + Sync + 'static {
@@ -32,6 +33,10 @@ pub trait LeaseBackend: Send + Sync + 'static {
 
     /// Returns the number of the current standing, and the mode of this member.
     fn standing(&self) -> (u64, Mode);
+
+    /// Returns the facts that decide whether the lease of this address may be repeated [AV-Q10]. It
+    /// is called inside [`LeaseBackend::with_view`].
+    fn repeat_facts(&self, address: VpnAddress) -> RepeatFacts;
 
     /// Returns the other members that answer clients, as far as this one knows [AV-Q7].
     fn serving(&self) -> Vec<MemberId>;
@@ -75,6 +80,10 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
         MemberHandle::standing(self)
     }
 
+    fn repeat_facts(&self, address: VpnAddress) -> RepeatFacts {
+        MemberHandle::repeat_facts(self, address)
+    }
+
     fn serving(&self) -> Vec<MemberId> {
         MemberHandle::serving(self)
     }
@@ -115,6 +124,10 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 
     fn standing(&self) -> (u64, Mode) {
         self.as_ref().standing()
+    }
+
+    fn repeat_facts(&self, address: VpnAddress) -> RepeatFacts {
+        self.as_ref().repeat_facts(address)
     }
 
     fn serving(&self) -> Vec<MemberId> {

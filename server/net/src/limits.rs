@@ -21,6 +21,13 @@ pub const LEASEQUERIES_PER_REQUESTOR_MAX: u32 = 8;
 /// that request the address that they have get such an answer.
 pub const REPEATS_PER_BATCH_MAX: u32 = 8;
 
+/// Such DHCPREQUESTs that may cause a write, for each lease and second. They are those that cannot
+/// be answered from memory.
+pub const WRITES_BEYOND_RATE_MAX: u32 = 1;
+
+/// Leases for which one receiving thread remembers these writes. A power of two.
+pub const LEASE_BUCKETS: usize = 1 << 14;
+
 /// After a pause, a sender may send as many messages at once as its rate allows in this time.
 pub const RATE_BURST: Duration = Duration::from_secs(4);
 

@@ -7,8 +7,9 @@
 
 use crate::v4::parsed_message::ParsedMessage;
 use crate::{
-    Answer, Arrival, DecisionContext, DropReason, Intent, MemberFacts, NetworkIndex, OfferLimits,
-    Offers, PendingReply, Probe, answer, decide, encode_reply, leasequery, message_rates, repeat,
+    Answer, Arrival, DecisionContext, DropReason, HeldAcks, Intent, MemberFacts, NetworkIndex,
+    OfferLimits, Offers, PendingReply, Probe, Repeated, decide, encode_reply, leasequery,
+    message_rates, repeat,
 };
 use replication_ledger::{
     AddressRange, Batch, BucketMap, ClientKey, Command, HardwareAddress, LeaseTimes,
@@ -16,7 +17,7 @@ use replication_ledger::{
     Proposal, ReferenceTable, Reservation, ReservationKey, Role, Session, Settings, Subnet,
     Timestamp, Vpn, VpnAddress, VpnRange, apply,
 };
-use replication_member::Mode;
+use replication_member::{BootTime, Content, GatedOutcome, Mode, Proposals, Proposer, RepeatFacts};
 use server_wire::{CodePoints, Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::net::Ipv4Addr;
 
@@ -38,6 +39,40 @@ pub(crate) fn at(ip: Ipv4Addr) -> VpnAddress {
 /// Returns a range of the global VPN.
 pub(crate) fn global(first: &str, last: &str) -> VpnRange {
     VpnRange::global(range(first, last))
+}
+
+#[derive(Clone)]
+struct OneCommand;
+
+impl Content for OneCommand {
+    fn commands_len(&self) -> usize {
+        1
+    }
+
+    fn bytes_len(&self) -> usize {
+        1
+    }
+}
+
+/// Passes an outcome through a gate to the log, as applied and durable.
+pub(crate) fn gated(outcome: Outcome) -> GatedOutcome {
+    let (mut gate, now) = (Proposals::default(), BootTime(0));
+    gate.begin_session(Session(1));
+    let number = gate.number(Proposer::Member, 1, now).expect("a session has begun");
+    gate.take(Proposer::Member, number, OneCommand, (), now).expect("a session has begun");
+    let ((), mut outcomes) = gate.applied(1, Some(1), number.1, vec![outcome]).expect("durable");
+    outcomes.remove(0)
+}
+
+/// Calls [`crate::answer`] with the DHCPACK of [`Seen::Promised`] and a committed outcome.
+pub(crate) fn answer(
+    pending: &PendingReply,
+    outcome: &Outcome,
+    ack: &[u8],
+    buffer: &mut Vec<u8>,
+) -> Answer {
+    let (acks, ack) = HeldAcks::of_octets(ack);
+    crate::answer(pending, gated(outcome.clone()), (&acks, &ack), buffer)
 }
 
 /// A message of a client or a requestor.
@@ -296,7 +331,7 @@ impl Fixture {
             Intent::Drop(reason) => Seen::Dropped(reason),
             Intent::Record(command) => Seen::Recorded(command),
             Intent::Probe(probe) => Seen::Probed(probe),
-            Intent::Reply(plan) if plan.message_type.is_none() => {
+            Intent::Reply(plan) if plan.message_type().is_none() => {
                 encode_reply(&plan, &mut buffer);
                 Seen::RepliedBootp(buffer)
             }
@@ -305,7 +340,8 @@ impl Fixture {
                 Seen::Replied(Reply::decode(&buffer))
             }
             Intent::Promise { command, ack, pending } => {
-                encode_reply(&ack, &mut buffer);
+                let bound = gated(Outcome::Bound { until: self.now, cltt: self.now });
+                ack.encode(bound.permit.expect("it is a promise"), &mut buffer);
                 Seen::Promised { command, ack: buffer, pending }
             }
             Intent::Leasequery(mut plan) => {
@@ -320,13 +356,26 @@ impl Fixture {
         }
     }
 
-    /// Returns the reply to a client that exceeds its rate.
-    pub(crate) fn repeat(&mut self, ask: &Ask) -> Option<Reply> {
+    /// Returns the reply to a client that exceeds its rate, or else the address whose promise must
+    /// pass a gate. Both members have applied everything, and have it on their disks.
+    pub(crate) fn repeat(&mut self, ask: &Ask) -> Option<Result<Reply, Ipv4Addr>> {
+        let durable_index = self.table.globals().applied_index;
+        let facts = RepeatFacts {
+            me: self.me.id,
+            mode: self.mode,
+            durable_index,
+            peers: vec![(MemberId(2), durable_index)],
+            is_end_pending: false,
+        };
         self.with_relayed(ask, |message, arrival, context, offers| {
-            let plan = repeat(message, arrival, context, offers)?;
-            let mut buffer = Vec::new();
-            encode_reply(&plan, &mut buffer);
-            Some(Reply::decode(&buffer))
+            Some(match repeat(message, arrival, context, offers, |_| facts)? {
+                Repeated::FromMemory(ack, permit) => {
+                    let mut buffer = Vec::new();
+                    ack.encode(permit, &mut buffer);
+                    Ok(Reply::decode(&buffer))
+                }
+                Repeated::ThroughGate(address, _) => Err(address.ip),
+            })
         })
     }
 

@@ -1,9 +1,9 @@
 //! The fuzz targets of this crate. Each function panics if a check fails, and returns true if the
 //! octets are valid.
 
-use crate::fixture::{self, Fixture, RELAY, Seen};
+use crate::Answer;
+use crate::fixture::{self, Fixture, RELAY, Seen, answer};
 use crate::leasequery::tcp::line_tests;
-use crate::{Answer, answer};
 use replication_ledger::{AuthenticationProtocol, LeasequerySecret, Settings};
 use server_wire::authentication_code::{is_signed, sign};
 use server_wire::{Authentication, Message, OptionCode};

@@ -4,6 +4,7 @@ use crate::allocation::probe::Probe;
 use crate::leasequery::AnswerPlan;
 use crate::v4::answer::PendingReply;
 use crate::v4::reply::ReplyPlan;
+use crate::v4::reply::lease_ack::LeaseAck;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::Command;
 
@@ -12,14 +13,14 @@ use replication_ledger::Command;
 pub enum Intent<'m> {
     /// Send nothing, for this reason.
     Drop(DropReason),
-    /// Send this reply now. It promises nothing that is not committed.
+    /// Send this reply now. It grants no lease.
     Reply(ReplyPlan<'m>),
     /// Propose this command. `ack` is encoded now and sent when [`crate::answer`] permits it.
     Promise {
         /// The `Bind` to propose.
         command: Command,
         /// The DHCPACK, if the promise is committed.
-        ack: ReplyPlan<'m>,
+        ack: LeaseAck<'m>,
         /// The arguments of [`crate::answer`].
         pending: PendingReply,
     },

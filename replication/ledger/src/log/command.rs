@@ -2,9 +2,9 @@
 
 use crate::{
     BucketMap, ClientKey, ConfigChange, DnsResult, EventId, Fingerprint, HardwareAddress,
-    HostChange, LimitedClasses, MemberId, Merge, Merged, Octets, PartnerDown, RequestedNames,
-    ReservationKey, Role, SecretHash, Session, Settings, Timestamp, Token, Version, VpnAddress,
-    VpnRange,
+    HostChange, JournalKind, LimitedClasses, MemberId, Merge, Merged, Octets, PartnerDown,
+    RequestedNames, ReservationKey, Role, SecretHash, Session, Settings, Timestamp, Token, Version,
+    VpnAddress, VpnRange,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -225,6 +225,19 @@ impl Command {
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::RecordDnsResult { address, .. } => Some(*address),
+            _ => None,
+        }
+    }
+
+    /// The address whose lease a client or an operator ends by this command.
+    pub fn ended_address(&self) -> Option<VpnAddress> {
+        match self {
+            Command::Release { address, .. }
+            | Command::Decline { address, .. }
+            | Command::Reset { address } => Some(*address),
+            Command::Merge(merge) if merge.record.kind != JournalKind::Promise => {
+                Some(merge.record.address)
+            }
             _ => None,
         }
     }

@@ -38,6 +38,62 @@ fn a_promise_enters_the_journal_only_in_its_own_phase() {
     assert_eq!(promise(&mut gate, 7), Ok(()));
 }
 
+/// The gate of A, open under the number 5, and the clocks of this moment.
+pub(super) fn isolated(cluster: &Cluster, narrowing: Narrowing) -> (JournalGate, PromiseTime) {
+    let now = PromiseTime {
+        boot: BootTime(1_000),
+        lease: time(cluster.now),
+        running: RunningTime(1_000),
+        off_millis: 0,
+        contact_off_millis: 0,
+    };
+    let mut gate = JournalGate::new(A, Journal::default());
+    gate.open(5, Session(1), &cluster.table, Unconfirmed { narrowing, log_changes: 0 }, Vec::new());
+    gate.limit(PromiseLimit::Open, now.boot);
+    (gate, now)
+}
+
+// proves [AV-G4] [AV-I5]
+#[test]
+fn the_journal_permits_an_ack_only_for_a_durable_record() {
+    let cluster = Cluster::new();
+    let is_permitted = |durable, later_millis, closes| {
+        let (mut gate, now) = isolated(&cluster, Narrowing::default());
+        let command = bind("10.0.0.1", 1);
+        let recorded = gate.promise(5, &cluster.table, &command, now, PromiseLimit::Open);
+        let held = recorded.expect("the address is its own").outcome;
+        if closes {
+            gate.close();
+        }
+        let answered = gate.answer(held, durable, now.boot.plus_millis(later_millis));
+        answered.is_some_and(|outcome| outcome.permit.is_some())
+    };
+    assert!(is_permitted(1, 0, false));
+    assert!(!is_permitted(0, 0, false), "it is not on the disk");
+    assert!(!is_permitted(1, 2_001, false), "it is too late");
+    assert!(!is_permitted(1, 0, true), "the phase has ended");
+}
+
+// proves [AV-I4]
+#[test]
+fn the_journal_takes_an_endless_lease_only_if_the_client_has_it() {
+    let endless = |address, client| {
+        let Command::Bind(bind) = bind(address, client) else { unreachable!() };
+        Command::Bind(Box::new(Bind { lease_seconds: u32::MAX, ..*bind }))
+    };
+    let mut cluster = Cluster::new();
+    assert!(is_bound(cluster.command(A, endless("10.0.0.1", 1))));
+    assert!(is_bound(cluster.bind(A, "10.0.0.2", 2)));
+    let (mut gate, now) = isolated(&cluster, Narrowing::default());
+    let mut until = |command| {
+        let recorded = gate.promise(5, &cluster.table, &command, now, PromiseLimit::Open);
+        recorded.map(|recorded| recorded.record.until)
+    };
+    assert_eq!(until(endless("10.0.0.1", 1)), Ok(RunningTime::NEVER));
+    assert_eq!(until(endless("10.0.0.2", 2)), Err(Refusal::NoAuthority), "its lease has an end");
+    assert_eq!(until(endless("10.0.0.3", 3)), Err(Refusal::NoAuthority), "a new client");
+}
+
 #[test]
 fn a_survivor_sets_aside_what_it_gains_by_entries_that_nobody_confirmed() {
     let mut cluster = Cluster::new();

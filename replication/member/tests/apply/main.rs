@@ -18,6 +18,7 @@ mod hosts;
 mod import;
 mod isolation;
 mod recovery;
+mod repeat;
 mod stored_log;
 mod vpns;
 

@@ -10,13 +10,17 @@ use super::types::{Entry, Payload, voter_sets};
 use crate::error::Malformed;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use replication_ledger::{Command, MemberId};
+use replication_ledger::{Command, MemberId, VpnAddress};
 use replication_member::Narrowing;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use storage::encoding::CommittedBatch;
 use storage::{LogStore, StorageError, encoding};
+
+/// The most bytes of entries that a packet thread decodes to look for the end of a lease. The log
+/// cannot grow meanwhile.
+const SEARCHED_BYTES_MAX: usize = 128 << 10;
 
 /// The entries of the log that are not applied yet.
 #[derive(Default)]
@@ -32,6 +36,8 @@ enum TailEntry {
     Batch {
         bytes: Bytes,
         losses: OnceCell<Vec<MemberId>>,
+        /// The addresses whose leases it ends, also read when needed. `None` if it is unreadable.
+        ends: OnceCell<Option<Vec<VpnAddress>>>,
     },
     Voters(Vec<BTreeSet<MemberId>>),
 }
@@ -102,10 +108,23 @@ impl LogTail {
     pub(crate) fn losses(&self) -> BTreeSet<MemberId> {
         let entries = self.entries.lock();
         let losses = entries.values().map(|entry| match entry {
-            TailEntry::Batch { bytes, losses } => &losses.get_or_init(|| losses_in(bytes))[..],
+            TailEntry::Batch { bytes, losses, .. } => &losses.get_or_init(|| losses_in(bytes))[..],
             _ => &[],
         });
         losses.flatten().copied().collect()
+    }
+
+    /// False if no entry ends the lease of this address. True also if the entries are too long to
+    /// search.
+    pub(crate) fn may_end(&self, address: VpnAddress) -> bool {
+        let mut searched = 0;
+        self.entries.lock().values().any(|entry| {
+            let TailEntry::Batch { bytes, ends, .. } = entry else { return false };
+            searched += bytes.len();
+            let has_address = |ends: &Vec<VpnAddress>| ends.contains(&address);
+            searched > SEARCHED_BYTES_MAX
+                || ends.get_or_init(|| ends_in(bytes)).as_ref().is_none_or(has_address)
+        })
     }
 
     /// Returns the voter sets of every membership after this index.
@@ -123,9 +142,11 @@ impl TailEntry {
     fn from_payload(payload: &Payload) -> TailEntry {
         match payload {
             Payload::Blank => TailEntry::Blank,
-            Payload::Normal(batch) => {
-                TailEntry::Batch { bytes: batch.0.clone(), losses: OnceCell::new() }
-            }
+            Payload::Normal(batch) => TailEntry::Batch {
+                bytes: batch.0.clone(),
+                losses: OnceCell::new(),
+                ends: OnceCell::new(),
+            },
             Payload::Membership(membership) => TailEntry::Voters(voter_sets(membership)),
         }
     }
@@ -143,6 +164,12 @@ fn losses_in(batch: &[u8]) -> Vec<MemberId> {
         _ => None,
     });
     losses.collect()
+}
+
+fn ends_in(batch: &[u8]) -> Option<Vec<VpnAddress>> {
+    let batch = encoding::decode_batch(batch).ok()?;
+    let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
+    Some(commands.filter_map(Command::ended_address).collect())
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 use crate::consensus::codec::{self, Reader};
 use crate::error::{Malformed, ProposalFault};
 use bytes::Bytes;
-use replication_ledger::{Command, MemberId, Proposal, Role, Version};
+use replication_ledger::{Command, MemberId, Proposal, Role, Version, VpnAddress};
 use storage::encoding::{self, TooNew};
 
 /// An encoded proposal, with the facts that the leader needs of it.
@@ -19,6 +19,8 @@ pub(crate) struct EncodedProposal {
     pub(crate) names_loss: bool,
     /// True if all commands come from messages of clients.
     pub(crate) is_of_clients: bool,
+    /// The addresses whose leases it ends.
+    pub(crate) ends: Vec<VpnAddress>,
 }
 
 impl AsRef<[u8]> for EncodedProposal {
@@ -49,7 +51,8 @@ fn with_facts(version: Version, bytes: Bytes, proposal: &Proposal) -> EncodedPro
         matches!(command, Command::Bind(_) | Command::Release { .. } | Command::Decline { .. })
     });
     let commands_len = proposal.commands.len();
-    EncodedProposal { bytes, version, commands_len, names_loss, is_of_clients }
+    let ends = proposal.commands.iter().filter_map(Command::ended_address).collect();
+    EncodedProposal { bytes, version, commands_len, names_loss, is_of_clients, ends }
 }
 
 /// The leader's check of a proposal that another member sent. Only what passes may enter the log.
@@ -146,7 +149,7 @@ pub(crate) fn decode_forwarded(bytes: Bytes) -> Result<Vec<ReceivedProposal>, Ma
 #[cfg(test)]
 mod tests {
     use super::*;
-    use replication_ledger::{Session, VpnAddress};
+    use replication_ledger::Session;
 
     const SENDER: MemberId = MemberId(2);
 

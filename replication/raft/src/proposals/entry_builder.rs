@@ -145,7 +145,14 @@ mod tests {
     fn proposal(commands_len: usize, bytes_len: usize) -> EncodedProposal {
         let bytes = Bytes::from(vec![0; bytes_len]);
         let version = Version::FIRST;
-        EncodedProposal { bytes, version, commands_len, names_loss: false, is_of_clients: true }
+        EncodedProposal {
+            bytes,
+            version,
+            commands_len,
+            names_loss: false,
+            is_of_clients: true,
+            ends: Vec::new(),
+        }
     }
 
     fn pack(builder: &EntryBuilder) -> Option<usize> {

@@ -8,8 +8,8 @@ use crate::consensus::state_machine::AppliedListener;
 use crate::error::ProposeError;
 use crate::metrics;
 use parking_lot::Mutex;
-use replication_ledger::{Command, LogTime, MemberId, Outcome, Proposal, Session};
-use replication_member::{Content, Proposals, Proposer, Rejected, limits};
+use replication_ledger::{Command, LogTime, MemberId, Outcome, Proposal, Session, VpnAddress};
+use replication_member::{Content, GatedOutcome, Proposals, Proposer, Rejected, limits};
 use std::sync::Arc;
 use std::time::Duration;
 use storage::{LogStore, ProposalOutcome, StorageError, encoding};
@@ -18,6 +18,21 @@ use tokio::sync::Notify;
 /// Called once, with one result per command. It runs on a task or thread of this crate, and must
 /// return quickly.
 pub type OnOutcome = Box<dyn FnOnce(Vec<Result<Outcome, ProposeError>>) + Send>;
+
+/// As [`OnOutcome`], with the permits for DHCPACKs.
+pub type OnGatedOutcome = Box<dyn FnOnce(Vec<Result<GatedOutcome, ProposeError>>) + Send>;
+
+/// Adapts a caller that sends no DHCPACK.
+pub(crate) fn without_permits(on_outcome: OnOutcome) -> OnGatedOutcome {
+    Box::new(move |outcomes| {
+        on_outcome(outcomes.into_iter().map(|gated| Ok(gated?.outcome)).collect());
+    })
+}
+
+/// Returns the same error for each of so many commands.
+pub(crate) fn failures(error: ProposeError, len: usize) -> Vec<Result<GatedOutcome, ProposeError>> {
+    (0..len).map(|_| Err(error)).collect()
+}
 
 /// The proposals of this member that wait for an outcome.
 pub(crate) struct ProposalGate {
@@ -32,7 +47,7 @@ pub(crate) struct ProposalGate {
 
 /// A caller that waits for the outcomes of a proposal.
 struct ProposalWaiter {
-    on_outcome: OnOutcome,
+    on_outcome: OnGatedOutcome,
     commands_len: usize,
     proposed_at_nanos: u64,
     /// It comes from a client's packet.
@@ -42,7 +57,7 @@ struct ProposalWaiter {
 impl ProposalWaiter {
     fn fail(self, error: ProposeError) {
         metrics::proposal_failed(error);
-        (self.on_outcome)(vec![Err(error); self.commands_len]);
+        (self.on_outcome)(failures(error, self.commands_len));
     }
 }
 
@@ -97,6 +112,16 @@ impl ProposalGate {
         proposer: Proposer,
         commands: Vec<Command>,
         on_outcome: OnOutcome,
+    ) {
+        self.promise(proposer, commands, without_permits(on_outcome));
+    }
+
+    /// As [`ProposalGate::propose`], for a caller that sends DHCPACKs.
+    pub(crate) fn promise(
+        &self,
+        proposer: Proposer,
+        commands: Vec<Command>,
+        on_outcome: OnGatedOutcome,
     ) {
         let commands_len = commands.len();
         let proposed_at_nanos = self.clocks.0.boot_nanos();
@@ -189,6 +214,11 @@ impl ProposalGate {
         self.proposals.lock().unknown_commands_len()
     }
 
+    /// True if an own command that may still be applied ends the lease of this address.
+    pub(crate) fn may_end(&self, address: VpnAddress) -> bool {
+        self.proposals.lock().undecided().any(|proposal| proposal.ends.contains(&address))
+    }
+
     /// This member's own commands that may or may not be in the log.
     ///
     /// # Errors
@@ -205,7 +235,7 @@ impl ProposalGate {
         Ok(commands)
     }
 
-    fn succeed(&self, waiter: ProposalWaiter, outcomes: Vec<Outcome>) {
+    fn succeed(&self, waiter: ProposalWaiter, outcomes: Vec<GatedOutcome>) {
         let took = self.clocks.0.boot_nanos().saturating_sub(waiter.proposed_at_nanos);
         let took = Duration::from_nanos(took);
         // [AV-G3] The lease counts from the entry. After a pause of this process, the client would

@@ -4,7 +4,7 @@
 //! Locks are taken in one order: first the ledger, then the gate. Neither lock is held during a
 //! write to the disk.
 
-use super::gate::{OnOutcome, ProposalGate};
+use super::gate::{OnGatedOutcome, ProposalGate, failures};
 use super::version::VersionInForce;
 use crate::clock::Clocks;
 use crate::consensus::log_tail::LogTail;
@@ -18,8 +18,8 @@ use replication_ledger::{
     Command, JournalRecord, LedgerView, MemberId, Outcome, Refusal, Session, merged_sequence,
 };
 use replication_member::{
-    BlockMarks, Blocks, JournalGate, MemberView, Narrowing, PromiseLimit, Proposer, Recorded,
-    Unconfirmed,
+    BlockMarks, Blocks, GatedOutcome, HeldOutcome, JournalGate, MemberView, Narrowing,
+    PromiseLimit, Proposer, Recorded, Unconfirmed,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -41,7 +41,10 @@ pub(crate) struct IsolatedPromises<S> {
     pub(crate) durable_sequence: Arc<AtomicU64>,
 }
 
-type Outcomes = Vec<Result<Outcome, ProposeError>>;
+type Outcomes = Vec<Result<GatedOutcome, ProposeError>>;
+
+/// The outcome of each command that the journal does not take.
+const REFUSED: Outcome = Outcome::Refused(Refusal::NotWhileIsolated);
 
 /// Reads the records of the journal after this number, in portions.
 pub(crate) fn read_journal(
@@ -100,7 +103,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
         &self,
         proposer: Proposer,
         commands: Vec<Command>,
-        on_outcome: OnOutcome,
+        on_outcome: OnGatedOutcome,
     ) {
         let view = self.ledger.view();
         // The lock is held until the write is queued. Each write replaces all marks, so the newest
@@ -114,7 +117,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
             self.disk.go_on();
         } else {
             drop(blocks);
-            self.proposals.propose(proposer, commands, on_outcome);
+            self.proposals.promise(proposer, commands, on_outcome);
         }
     }
 
@@ -131,7 +134,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
         marks: BlockMarks,
         proposer: Proposer,
         commands: Vec<Command>,
-        on_outcome: OnOutcome,
+        on_outcome: OnGatedOutcome,
     ) {
         let (blocks, proposals) = (Arc::clone(&self.blocks), Arc::clone(&self.proposals));
         let waiter = JournalWaiter::new(on_outcome, commands.len());
@@ -144,7 +147,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
                 }
                 let on_outcome = waits.on_outcome.lock().take();
                 if let Some(on_outcome) = on_outcome {
-                    proposals.propose(proposer, commands, on_outcome);
+                    proposals.promise(proposer, commands, on_outcome);
                 }
             });
             let written = log.put_mark(marks::BLOCKS, all, Some(on_durable));
@@ -205,7 +208,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
 
     /// Makes promises without a quorum. Every refusal is [`Refusal::NotWhileIsolated`]. The other
     /// members may have newer facts, so no client may get a reason.
-    pub(crate) fn promise(&self, number: u64, commands: Vec<Command>, on_outcome: OnOutcome) {
+    pub(crate) fn promise(&self, number: u64, commands: Vec<Command>, on_outcome: OnGatedOutcome) {
         let waiter = JournalWaiter::new(on_outcome, commands.len());
         let outcomes = {
             let view = self.ledger.view();
@@ -240,7 +243,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
         let standing = &published.standing;
         let (mut recorded, mut outcomes) = (Vec::new(), Vec::with_capacity(commands.len()));
         // All commands have one time. A pause between two of them ends the validity before the
-        // reply: `may_answer` reads the clock again.
+        // reply: the clock is read again for it.
         let (boot, wall) = (self.clocks.boot(), self.clocks.wall());
         if !standing.is_valid(boot, wall) {
             return None;
@@ -248,52 +251,56 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
         let now = standing.promise_time(boot, wall, view.globals().log_time);
         for command in commands {
             match gate.promise(number, view, command, now, standing.limit) {
-                Ok(promise) => {
-                    outcomes.push(Ok(promise.outcome.clone()));
-                    recorded.push(promise);
+                Ok(Recorded { record, replaces, outcome }) => {
+                    outcomes.push(Some(outcome));
+                    recorded.push((record, replaces));
                 }
                 Err(refusal) => {
                     tracing::debug!(event = "not_promised_isolated", %refusal);
-                    outcomes.push(Ok(Outcome::Refused(Refusal::NotWhileIsolated)));
+                    outcomes.push(None);
                 }
             }
         }
         if recorded.is_empty() {
-            return Some(PromiseAnswer::Now(outcomes));
+            return Some(PromiseAnswer::Now(commands.iter().map(|_| Ok(REFUSED.into())).collect()));
         }
-        self.write(number, recorded, outcomes, Arc::clone(waiter));
+        self.write(recorded, outcomes, Arc::clone(waiter));
         Some(PromiseAnswer::WhenDurable)
     }
 
+    /// Writes records, each in place of the one with the other number. `outcomes` has `None` for a
+    /// refused command.
     fn write(
         &self,
-        number: u64,
-        recorded: Vec<Recorded>,
-        outcomes: Outcomes,
+        recorded: Vec<(JournalRecord, Option<u64>)>,
+        outcomes: Vec<Option<HeldOutcome>>,
         waiter: Arc<JournalWaiter>,
     ) {
         let version = self.version.get();
         let (gate, clocks) = (Arc::clone(&self.gate), self.clocks.clone());
         let durable_sequence = Arc::clone(&self.durable_sequence);
         self.disk.queue(move |log| {
-            let last = recorded.last().map_or(0, |one| one.record.sequence);
-            let answer_before = recorded.iter().filter_map(|one| one.answer_before).min();
-            let writes = recorded.into_iter().map(|Recorded { record, replaces, .. }| {
+            let last = recorded.last().map_or(0, |(record, _)| record.sequence);
+            let writes = recorded.into_iter().map(|(record, replaces)| {
                 let bytes = encoding::encode_journal_record(version, &record).into();
                 JournalWrite { number: record.sequence, replaces, bytes }
             });
             let waits = Arc::clone(&waiter);
             let on_durable = Box::new(move |durable: Result<(), StorageError>| {
-                if durable.is_ok() {
-                    durable_sequence.fetch_max(last, Ordering::AcqRel);
+                if durable.is_err() {
+                    return waits.fail();
                 }
+                durable_sequence.fetch_max(last, Ordering::AcqRel);
                 // [AV-I5] The reply may leave only if the record is durable, and the member is
                 // still in the phase of the promise. Otherwise the client sends its request again.
-                let may_answer = gate.read().may_answer(number, answer_before, clocks.boot());
-                match durable.is_ok() && may_answer {
-                    true => waits.answer(outcomes),
-                    false => waits.fail(),
-                }
+                let (gate, now) = (gate.read(), clocks.boot());
+                let outcomes = outcomes.into_iter().map(|held| match held {
+                    Some(held) => gate.answer(held, last, now).ok_or(ProposeError::NoQuorum),
+                    None => Ok(REFUSED.into()),
+                });
+                let outcomes = outcomes.collect();
+                drop(gate);
+                waits.answer(outcomes);
             });
             let written = log.append_journal(writes.collect(), on_durable);
             if written.is_err() {
@@ -313,12 +320,12 @@ enum PromiseAnswer {
 
 /// A caller that waits for the journal. It is answered once.
 struct JournalWaiter {
-    on_outcome: Mutex<Option<OnOutcome>>,
+    on_outcome: Mutex<Option<OnGatedOutcome>>,
     commands_len: usize,
 }
 
 impl JournalWaiter {
-    fn new(on_outcome: OnOutcome, commands_len: usize) -> Arc<JournalWaiter> {
+    fn new(on_outcome: OnGatedOutcome, commands_len: usize) -> Arc<JournalWaiter> {
         Arc::new(JournalWaiter { on_outcome: Mutex::new(Some(on_outcome)), commands_len })
     }
 
@@ -330,6 +337,6 @@ impl JournalWaiter {
     }
 
     fn fail(&self) {
-        self.answer(vec![Err(ProposeError::NoQuorum); self.commands_len]);
+        self.answer(failures(ProposeError::NoQuorum, self.commands_len));
     }
 }

@@ -15,23 +15,23 @@ use crate::v4::reply_address::{Ports, ReplyAddress, answer_address, on_link, rep
 use crate::v4::service::Service;
 use crate::v4::sockets::{ReplyRoute, SocketId, Sockets};
 use replication_ledger::{Command, LedgerView, Octets, Settings, VpnAddress};
+use replication_member::RepeatFacts;
 use server_link::LinkAddress;
 use server_rules::{
-    Arrival, ClientMessage, DecisionContext, DropReason, Intent, Offers, ParsedMessage,
-    PendingReply, ReplyPlan, address_of_link, check_relay, decide, encode_reply, leasequery,
-    message_rates, repeat,
+    Arrival, ClientMessage, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, Offers,
+    ParsedMessage, PendingReply, Repeated, ReplyPlan, address_of_link, check_relay, decide,
+    encode_reply, leasequery, message_rates, repeat,
 };
 use server_wire::{Message, MessageType, OptionCode, OptionSet};
 use std::cell::Cell;
 use std::net::{Ipv4Addr, SocketAddrV4};
-use std::ops::Range;
 use std::sync::Arc;
 use std::time::Instant;
 
 /// The reply that waits for the command at the same position in [`BatchOutput::commands`].
 pub(crate) enum PendingOutcome {
-    /// A DHCPACK. `octets` is its position in [`BatchOutput::acks`].
-    Ack { pending: PendingReply, octets: Range<usize>, ack_to: ReplyAddress, nak_to: ReplyAddress },
+    /// A DHCPACK. `ack` is its position in [`BatchOutput::acks`].
+    Ack { pending: PendingReply, ack: HeldAck, ack_to: ReplyAddress, nak_to: ReplyAddress },
     /// There is no reply.
     Record { declined: Option<VpnAddress> },
 }
@@ -50,7 +50,7 @@ pub(crate) struct BatchOutput {
     /// The message for each of `pending_outcomes`.
     pub(crate) pending_messages: Vec<Option<ClientMessage>>,
     /// The encoded DHCPACKs of `pending_outcomes`.
-    pub(crate) acks: Vec<u8>,
+    pub(crate) acks: HeldAcks,
     /// The messages whose reply is known. They are kept until the table of recent clients has them.
     pub(crate) recent: Vec<ClientMessage>,
     /// Keeps its state from batch to batch.
@@ -159,7 +159,7 @@ enum MessageResult {
 
 impl MessageResult {
     fn from_plan(plan: &ReplyPlan<'_>) -> MessageResult {
-        let ReplyPlan { message_type, yiaddr, explanation: reason, .. } = *plan;
+        let (message_type, yiaddr, reason) = (plan.message_type(), plan.yiaddr(), plan.explanation);
         MessageResult::Replied { message_type, yiaddr, reason, has_lease: false }
     }
 }
@@ -242,16 +242,33 @@ fn process<P: LeaseBackend>(
         if received_on.link.is_some() { on_link(to, message) } else { to }
     };
     let rates = service.rates.within(message_rates(parsed, arrival, context));
-    if is_new && let Err(reason) = output.rates.admit(parsed, message_type, rates) {
+    let decided = if is_new && let Err(reason) = output.rates.admit(parsed, message_type, rates) {
         let may_repeat = output.rates.may_repeat(message_type);
-        let repeated = may_repeat.then(|| repeat(parsed, arrival, context, offers)).flatten();
-        let ack = repeated.ok_or(reason)?;
-        let route = sockets.route(received_on.socket_id, to(ack.message_type, ack.yiaddr))?;
-        output.outbox.put(route, ack.message_type, |buffer| encode(&ack, buffer, counters));
-        let ReplyPlan { message_type, yiaddr, .. } = ack;
-        return Ok(MessageResult::Replied { message_type, yiaddr, reason: "", has_lease: true });
-    }
-    let intent = match decide(parsed, arrival, context, offers) {
+        let facts = |address| repeat_facts(service, &output.commands, address);
+        match may_repeat.then(|| repeat(parsed, arrival, context, offers, facts)).flatten() {
+            Some(Repeated::FromMemory(ack, permit)) => {
+                let (message_type, yiaddr) = (ack.message_type(), ack.yiaddr());
+                let route = sockets.route(received_on.socket_id, to(message_type, yiaddr))?;
+                output.outbox.put(route, message_type, |buffer| {
+                    count_omitted(message, ack.encode(permit, buffer), counters);
+                });
+                let reason = "";
+                return Ok(MessageResult::Replied {
+                    message_type,
+                    yiaddr,
+                    reason,
+                    has_lease: true,
+                });
+            }
+            Some(Repeated::ThroughGate(address, intent)) if output.rates.may_write(address) => {
+                intent
+            }
+            Some(Repeated::ThroughGate(..)) | None => return Err(reason),
+        }
+    } else {
+        decide(parsed, arrival, context, offers)
+    };
+    let intent = match decided {
         Intent::Probe(probe) if datagram.probes >= PROBES_PER_MESSAGE_MAX => {
             // The next message of the client starts with new probes.
             offers.settle(probe.address);
@@ -269,8 +286,9 @@ fn process<P: LeaseBackend>(
         // The prober processes the message again.
         Intent::Probe(_) => Ok(MessageResult::Unrecorded),
         Intent::Reply(plan) => {
-            let route = sockets.route(received_on.socket_id, to(plan.message_type, plan.yiaddr))?;
-            output.outbox.put(route, plan.message_type, |buffer| encode(&plan, buffer, counters));
+            let message_type = plan.message_type();
+            let route = sockets.route(received_on.socket_id, to(message_type, plan.yiaddr()))?;
+            output.outbox.put(route, message_type, |buffer| encode(&plan, buffer, counters));
             Ok(MessageResult::from_plan(&plan))
         }
         Intent::Leasequery(mut plan) => {
@@ -290,13 +308,13 @@ fn process<P: LeaseBackend>(
         }
         _ if output.commands.len() >= service.promises_left() => Err(DropReason::Overloaded),
         Intent::Promise { command, ack, pending } => {
-            let start = output.acks.len();
-            encode(&ack, &mut output.acks, counters);
+            let (held, left_out) = output.acks.hold(&ack);
+            count_omitted(message, left_out, counters);
             output.commands.push(command);
             output.pending_outcomes.push(PendingOutcome::Ack {
                 pending,
-                octets: start..output.acks.len(),
-                ack_to: to(ack.message_type, ack.yiaddr),
+                ack: held,
+                ack_to: to(ack.message_type(), ack.yiaddr()),
                 nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED),
             });
             Ok(MessageResult::Proposed)
@@ -311,6 +329,18 @@ fn process<P: LeaseBackend>(
             Ok(MessageResult::Proposed)
         }
     }
+}
+
+/// Returns the facts for a repeat. The member does not know the `collected` commands of this batch
+/// yet.
+fn repeat_facts<P: LeaseBackend>(
+    service: &Service<P>,
+    collected: &[Command],
+    address: VpnAddress,
+) -> RepeatFacts {
+    let mut facts = service.backend.repeat_facts(address);
+    facts.is_end_pending |= collected.iter().any(|one| one.ended_address() == Some(address));
+    facts
 }
 
 /// Returns the origin of a datagram, for `server-rules`.

@@ -21,6 +21,7 @@ use nix::sys::socket::{SockaddrIn, recvfrom, setsockopt};
 use nix::sys::time::TimeVal;
 use parking_lot::{Condvar, Mutex};
 use replication_ledger::{Outcome, VpnAddress};
+use replication_member::GatedOutcome;
 use server_rules::{Probe, quarantine};
 use socket2::{Domain, Protocol, Socket, Type};
 use std::collections::BTreeMap;
@@ -243,7 +244,7 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
             let count = commands.len();
             service.add_pending(count);
             let shared = service.clone();
-            let done = move |outcomes: Vec<Result<Outcome, P::Error>>| {
+            let done = move |outcomes: Vec<Result<GatedOutcome, P::Error>>| {
                 shared.remove_pending(count);
                 report(address, &outcomes);
             };
@@ -263,9 +264,12 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
 }
 
 /// Logs that a host without a lease uses an address.
-fn report<E: std::fmt::Display>(address: VpnAddress, outcomes: &[Result<Outcome, E>]) {
+fn report<E: std::fmt::Display>(address: VpnAddress, outcomes: &[Result<GatedOutcome, E>]) {
     match outcomes {
-        [Ok(Outcome::Bound { .. }), Ok(Outcome::Done { .. })] => {
+        [
+            Ok(GatedOutcome { outcome: Outcome::Bound { .. }, .. }),
+            Ok(GatedOutcome { outcome: Outcome::Done { .. }, .. }),
+        ] => {
             tracing::warn!(
                 target: targets::PROBER,
                 event = "address_in_use",

@@ -14,8 +14,8 @@
 //!
 //! Two kinds of messages have other rules. DHCPDECLINEs have a second bucket per circuit, because
 //! each of them blocks an address for a day. A client beyond its rate may still request the address
-//! that it has, because the answer needs no commit ([`RateGuard::may_repeat`]). Leasequeries do not
-//! count here: see `leasequery/flood.rs`.
+//! that it has ([`RateGuard::may_repeat`]). If the answer needs a write, it takes a token from a
+//! bucket of that lease. Leasequeries do not count here: see `leasequery/flood.rs`.
 //!
 //! An attacker can invent any number of clients, so the tables have a fixed size. A new bucket
 //! replaces the fullest of [`BUCKETS_PER_SET`]. The sender of that bucket may then exceed its rate
@@ -25,11 +25,11 @@
 //! Each receiving thread has its own tables.
 
 use crate::limits::{
-    CIRCUIT_BUCKETS, CLIENT_BUCKETS, DECLINE_BURST, DECLINE_EVERY, RATE_BURST, RATE_EVENT_EVERY,
-    RELAY_BUCKETS, REPEATS_PER_BATCH_MAX,
+    CIRCUIT_BUCKETS, CLIENT_BUCKETS, DECLINE_BURST, DECLINE_EVERY, LEASE_BUCKETS, RATE_BURST,
+    RATE_EVENT_EVERY, RELAY_BUCKETS, REPEATS_PER_BATCH_MAX, WRITES_BEYOND_RATE_MAX,
 };
 use crate::targets;
-use replication_ledger::MessageRates;
+use replication_ledger::{MessageRates, VpnAddress};
 use server_rules::{DropReason, ParsedMessage, hash_identifiers};
 use server_wire::MessageType;
 use std::hash::{BuildHasher, RandomState};
@@ -72,6 +72,7 @@ pub(crate) struct RateGuard {
     circuits: BucketTable,
     relays: BucketTable,
     declines: BucketTable,
+    leases: BucketTable,
     started: Instant,
     /// The time of the current batch, since `started`.
     now: Duration,
@@ -89,6 +90,7 @@ impl Default for RateGuard {
             circuits: BucketTable::new(CIRCUIT_BUCKETS),
             relays: BucketTable::new(RELAY_BUCKETS),
             declines: BucketTable::new(CIRCUIT_BUCKETS),
+            leases: BucketTable::new(LEASE_BUCKETS),
             started: Instant::now(),
             now: Duration::ZERO,
             reported_at: None,
@@ -120,6 +122,13 @@ impl RateGuard {
             message_type == Some(MessageType::Request) && self.repeats < REPEATS_PER_BATCH_MAX;
         self.repeats += u32::from(may);
         may
+    }
+
+    /// True if such a message may cause a write to the log or the journal. Takes a token of its
+    /// lease.
+    pub(crate) fn may_write(&mut self, address: VpnAddress) -> bool {
+        let (key, rate) = (self.keys.hash_one(address), Rate::per_second(WRITES_BEYOND_RATE_MAX));
+        self.leases.take(key, rate, self.now) == BucketResult::Taken
     }
 
     /// Takes the tokens for a message. `rates` are those of its subnet. `message_type` is `None`

@@ -118,7 +118,7 @@ fn propose<P: LeaseBackend>(
     let service = &dispatcher.service;
     service.add_pending(output.commands.len());
     // The lists of `output` keep their memory, so that they need not grow in every batch.
-    let (commands, acks) = (output.commands.split_off(0), output.acks.split_off(0));
+    let (commands, acks) = (output.commands.split_off(0), output.acks.take());
     let pending_outcomes = output.pending_outcomes.split_off(0);
     let messages = output.pending_messages.split_off(0);
     let dispatcher = Arc::downgrade(dispatcher);

@@ -14,7 +14,8 @@ use crate::v4::receive::Dispatcher;
 use crate::v4::service::Service;
 use crate::v4::sockets::{SocketId, Sockets};
 use replication_ledger::{Outcome, VpnAddress};
-use server_rules::{Answer, ClientMessage, DropReason, Offers, answer};
+use replication_member::GatedOutcome;
+use server_rules::{Answer, ClientMessage, DropReason, HeldAcks, Offers, answer};
 use server_wire::MessageType;
 use std::net::Ipv4Addr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -28,11 +29,11 @@ pub(crate) struct Completed<E> {
     /// The socket that has received its datagrams.
     pub(crate) socket_id: SocketId,
     /// The encoded DHCPACKs of `pending_outcomes`.
-    pub(crate) acks: Vec<u8>,
+    pub(crate) acks: HeldAcks,
     pub(crate) pending_outcomes: Vec<PendingOutcome>,
     /// The message for each of `pending_outcomes`.
     pub(crate) messages: Vec<Option<ClientMessage>>,
-    pub(crate) outcomes: Vec<Result<Outcome, E>>,
+    pub(crate) outcomes: Vec<Result<GatedOutcome, E>>,
     /// The time at which its datagrams were received.
     pub(crate) received_at: Instant,
 }
@@ -112,10 +113,10 @@ fn send_due<P: LeaseBackend>(dispatcher: &Dispatcher<P>) {
     let Dispatcher { service, sockets, transmitter } = dispatcher;
     let Transmitter { due, outbox, counters, recent, overflow } = &mut *transmitter.lock();
     let Some(oldest) = due.iter().map(|batch| batch.received_at).min() else { return };
-    for batches in due.chunk_by(|one, next| one.socket_id == next.socket_id) {
+    for batches in due.chunk_by_mut(|one, next| one.socket_id == next.socket_id) {
         // A reply that causes a panic must not stop later ones.
         let added = catch_unwind(AssertUnwindSafe(|| {
-            for batch in batches {
+            for batch in batches.iter_mut() {
                 outbox.received_later = batch.received_at - oldest;
                 add_replies(service, sockets, batch, outbox, recent, counters);
             }
@@ -142,13 +143,13 @@ fn send_due<P: LeaseBackend>(dispatcher: &Dispatcher<P>) {
 fn add_replies<P: LeaseBackend>(
     service: &Service<P>,
     sockets: &Sockets,
-    batch: &Completed<P::Error>,
+    batch: &mut Completed<P::Error>,
     outbox: &mut Outbox,
     recent: &mut Vec<ClientMessage>,
     counters: &mut ThreadCounters,
 ) {
     let mut offers = service.offers.lock();
-    let mut outcomes = batch.outcomes.iter();
+    let mut outcomes = std::mem::take(&mut batch.outcomes).into_iter();
     for (pending_outcome, message) in batch.pending_outcomes.iter().zip(&batch.messages) {
         let result = match outcomes.next() {
             Some(Ok(outcome)) => {
@@ -192,23 +193,20 @@ fn add_reply<E>(
     sockets: &Sockets,
     batch: &Completed<E>,
     pending_outcome: &PendingOutcome,
-    outcome: &Outcome,
+    outcome: GatedOutcome,
     outbox: &mut Outbox,
     offers: &mut Offers,
 ) -> Result<CommandResult, DropReason> {
-    let (pending, octets, ack_to, nak_to) = match pending_outcome {
-        PendingOutcome::Ack { pending, octets, ack_to, nak_to } => {
-            (pending, octets, ack_to, nak_to)
-        }
-        PendingOutcome::Record { declined } => return report(*declined, outcome),
+    let (pending, ack, ack_to, nak_to) = match pending_outcome {
+        PendingOutcome::Ack { pending, ack, ack_to, nak_to } => (pending, ack, ack_to, nak_to),
+        PendingOutcome::Record { declined } => return report(*declined, &outcome.outcome),
     };
     // Now the ledger shows who has the address, so the offer is not needed.
     offers.settle(pending.address);
-    let ack = &batch.acks[octets.clone()];
+    let ack = (&batch.acks, ack);
     let start = outbox.octets.len();
     let (to, message_type, result) = match answer(pending, outcome, ack, &mut outbox.octets) {
         Answer::Ack => {
-            outbox.octets.extend_from_slice(ack);
             let message_type = pending.reply_type();
             let result = CommandResult::Acknowledged(message_type, pending.address.ip);
             (ack_to, message_type, result)

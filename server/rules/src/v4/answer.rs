@@ -1,8 +1,9 @@
 //! Decides whether a DHCPACK is sent, after the outcome of its promise is known.
 
-use crate::v4::reply;
+use crate::v4::reply::lease_ack::{HeldAck, HeldAcks};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{Outcome, Refusal, VpnAddress};
+use replication_member::GatedOutcome;
 use server_wire::MessageType;
 
 /// The state of a client, as its message shows it. For a DHCPREQUEST, see RFC 2131 section 4.3.2,
@@ -54,26 +55,28 @@ pub enum Answer {
     Drop(DropReason),
 }
 
-/// Decides by the outcome. `ack` is the encoded DHCPACK. A DHCPNAK in its place is written to the
-/// end of `buffer`.
-// [AV-Q1] [H-42] Only a `Bound` outcome leads to a DHCPACK, and it follows the commit.
+/// Decides by the outcome. The DHCPACK, or a DHCPNAK in its place, is written to the end of `buffer`.
+// [AV-Q1] [H-42] Only a permit leads to a DHCPACK, and it follows the commit.
 pub fn answer(
     pending: &PendingReply,
-    outcome: &Outcome,
-    ack: &[u8],
+    outcome: GatedOutcome,
+    (acks, ack): (&HeldAcks, &HeldAck),
     buffer: &mut Vec<u8>,
 ) -> Answer {
-    match outcome {
-        Outcome::Bound { .. } => Answer::Ack,
-        Outcome::Refused(refusal) => match explanation(pending, *refusal) {
+    match (outcome.permit, outcome.outcome) {
+        (Some(permit), _) => {
+            acks.release(ack, permit, buffer);
+            Answer::Ack
+        }
+        (None, Outcome::Refused(refusal)) => match explanation(pending, refusal) {
             Some(explanation) => {
-                reply::nak_instead_of(ack, explanation, buffer);
-                Answer::Nak(*refusal)
+                acks.refuse(ack, explanation, buffer);
+                Answer::Nak(refusal)
             }
-            None => Answer::Drop(DropReason::Refused(*refusal)),
+            None => Answer::Drop(DropReason::Refused(refusal)),
         },
-        // A `Bind` has no such outcome. Without a promise, no DHCPACK is sent.
-        Outcome::Done { .. } | Outcome::Merged(_) => Answer::Drop(DropReason::NotProposed),
+        // No gate returns such an outcome for a `Bind`.
+        (None, _) => Answer::Drop(DropReason::NotProposed),
     }
 }
 
@@ -107,6 +110,7 @@ fn explanation(pending: &PendingReply, refusal: Refusal) -> Option<&'static str>
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixture::gated;
     use replication_ledger::Timestamp;
 
     // proves [H-47] [H-43]
@@ -149,7 +153,7 @@ mod tests {
         }
     }
 
-    // proves [AV-Q1]
+    // proves [AV-Q1] [AV-G4]
     #[test]
     fn an_ack_leaves_only_for_a_promise_that_stands() {
         let address = VpnAddress::global([10, 0, 0, 1].into());
@@ -159,19 +163,17 @@ mod tests {
             shared_identifier: false,
             isolated: false,
         };
-        let mut buffer = Vec::new();
+        let (acks, ack) = HeldAcks::of_octets(b"the DHCPACK");
+        let check = |outcome: GatedOutcome, expected: Answer, octets: &[u8]| {
+            let mut buffer = Vec::new();
+            assert_eq!(answer(&pending, outcome, (&acks, &ack), &mut buffer), expected);
+            assert_eq!(buffer, octets);
+        };
         let bound = Outcome::Bound { until: Timestamp(2), cltt: Timestamp(1) };
-        assert_eq!(answer(&pending, &bound, &[], &mut buffer), Answer::Ack);
-        let done = Outcome::Done { count: 1 };
-        assert_eq!(
-            answer(&pending, &done, &[], &mut buffer),
-            Answer::Drop(DropReason::NotProposed)
-        );
-        let stale = Outcome::Refused(Refusal::StaleSession);
-        assert_eq!(
-            answer(&pending, &stale, &[], &mut buffer),
-            Answer::Drop(DropReason::Refused(Refusal::StaleSession))
-        );
-        assert!(buffer.is_empty());
+        check(gated(bound.clone()), Answer::Ack, b"the DHCPACK");
+        check(bound.into(), Answer::Drop(DropReason::NotProposed), b"");
+        check(gated(Outcome::Done { count: 1 }), Answer::Drop(DropReason::NotProposed), b"");
+        let stale = Refusal::StaleSession;
+        check(gated(Outcome::Refused(stale)), Answer::Drop(DropReason::Refused(stale)), b"");
     }
 }

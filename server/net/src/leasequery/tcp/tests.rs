@@ -9,7 +9,7 @@ use replication_ledger::{
     PastUnreadable, PastView, Prefix, ReferencePast, ReferenceTable, RequestorSettings, Settings,
     Subnet, Timestamp, VpnAddress, view::contract,
 };
-use replication_member::Mode;
+use replication_member::{Mode, RepeatFacts};
 use replication_raft::ChangeListener;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -90,6 +90,10 @@ impl LeaseBackend for Ledger {
 
     fn standing(&self) -> (u64, Mode) {
         (1, Mode::Quorum)
+    }
+
+    fn repeat_facts(&self, _: VpnAddress) -> RepeatFacts {
+        panic!("leasequery repeats no lease")
     }
 
     fn serving(&self) -> Vec<MemberId> {

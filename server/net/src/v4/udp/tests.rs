@@ -13,11 +13,11 @@ use replication_ledger::{
     LeasequerySettings, LedgerView, LogTime, MemberId, Outcome, Prefix, Proposal, ReferenceTable,
     Role, Session, Settings, Subnet, Timestamp, VpnAddress, apply,
 };
-use replication_member::Mode;
+use replication_member::{BootTime, Content, GatedOutcome, Mode, Proposals, Proposer, RepeatFacts};
 use server_rules::{ClientSearch, Exchange, MemberFacts, OfferLimits};
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::net::Ipv4Addr;
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 
 /// The longest time for a reply on a slow machine. Tests that pass do not wait so long.
@@ -35,6 +35,7 @@ struct Cluster {
     held: Mutex<Option<Vec<HeldProposal>>>,
     unreachable: AtomicBool,
     panics_left: AtomicUsize,
+    durable_index: AtomicU64,
 }
 
 impl Cluster {
@@ -46,6 +47,7 @@ impl Cluster {
             held: Mutex::new(None),
             unreachable: AtomicBool::new(false),
             panics_left: AtomicUsize::new(0),
+            durable_index: AtomicU64::new(u64::MAX),
         };
         let member = MemberId(1);
         let (name, role, server_identifier) = ("m1".into(), Role::Server, None);
@@ -72,9 +74,32 @@ impl Cluster {
 
     fn commit_held(&self) {
         for (commands, done) in self.held.lock().take().unwrap_or_default() {
-            done(self.commit(commands).into_iter().map(Ok).collect());
+            done(gated(self.commit(commands)));
         }
     }
+}
+
+#[derive(Clone)]
+struct AnyCommands;
+
+impl Content for AnyCommands {
+    fn commands_len(&self) -> usize {
+        1
+    }
+
+    fn bytes_len(&self) -> usize {
+        1
+    }
+}
+
+/// Passes outcomes through a gate to the log, as applied and durable.
+fn gated(outcomes: Vec<Outcome>) -> Vec<Result<GatedOutcome, &'static str>> {
+    let (mut gate, now) = (Proposals::default(), BootTime(0));
+    gate.begin_session(Session(1));
+    let number = gate.number(Proposer::Member, 1, now).expect("a session has begun");
+    gate.take(Proposer::Member, number, AnyCommands, (), now).expect("a session has begun");
+    let ((), outcomes) = gate.applied(1, Some(1), number.1, outcomes).expect("durable");
+    outcomes.into_iter().map(Ok).collect()
 }
 
 impl LeaseBackend for Cluster {
@@ -89,7 +114,7 @@ impl LeaseBackend for Cluster {
         if let Some(held) = &mut *self.held.lock() {
             return held.push((commands, done));
         }
-        done(self.commit(commands).into_iter().map(Ok).collect());
+        done(gated(self.commit(commands)));
     }
 
     fn with_view<R>(&self, look: impl FnOnce(&ReferenceTable) -> R) -> R {
@@ -102,6 +127,16 @@ impl LeaseBackend for Cluster {
 
     fn standing(&self) -> (u64, Mode) {
         (1, Mode::Quorum)
+    }
+
+    fn repeat_facts(&self, _: VpnAddress) -> RepeatFacts {
+        RepeatFacts {
+            me: MemberId(1),
+            mode: Mode::Quorum,
+            durable_index: self.durable_index.load(Ordering::Relaxed),
+            peers: Vec::new(),
+            is_end_pending: false,
+        }
     }
 
     fn serving(&self) -> Vec<MemberId> {

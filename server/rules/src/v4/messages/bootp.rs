@@ -2,7 +2,7 @@
 //!
 //! A BOOTP client accepts one reply, and keeps the address for ever. There is no lease time, no
 //! second message and no refusal. So the promise is infinite and must be committed before the reply
-//! is sent. A member without a quorum does not make it.
+//! is sent. A member without a quorum only confirms an existing one, through its journal.
 
 use super::{Decided, Grant, promise, server_identifier};
 use crate::allocation::allocator::{self, Choice};
@@ -19,7 +19,6 @@ use crate::v4::subnet_selection::Link;
 use crate::v4::{responsibility, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{Binding, BindingState, BootpService, LedgerView, Timestamp};
-use std::net::Ipv4Addr;
 
 /// Gives the client an infinite lease. A client that has an address gets only the other data.
 pub(super) fn bootp<'m, V: LedgerView>(
@@ -51,11 +50,10 @@ pub(super) fn bootp<'m, V: LedgerView>(
     is_wanted(request, &parameters)?;
     admission::within_limit(&choice, request, &request.relay, context, offers)?;
     if context.view.lease_limit_seconds().is_some() {
-        // [AV-I4] Promises without a quorum are short, and this one cannot be. An existing one is
-        // repeated.
+        // [AV-I4] Promises without a quorum are short, and this one cannot be. So the client must
+        // have it already.
         let stands = |b: &&Binding| b.client == request.client && is_for_ever(b);
         context.view.binding(address).filter(stands).ok_or(DropReason::NoPermanentPromise)?;
-        return Ok(reply(request, address.ip, parameters, context));
     }
     let pool_len = context.index.pool_len(settings, subnet);
     let giaddr = subnet.at(request.message.header.giaddr);
@@ -98,27 +96,10 @@ fn configure<'m, V: LedgerView>(
     let settings = context.settings();
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address);
     is_wanted(request, &parameters)?;
-    Ok(reply(request, Ipv4Addr::UNSPECIFIED, parameters, context))
-}
-
-// [H-58] A BOOTREPLY has no message type and no lease times.
-fn reply<'m, V: LedgerView>(
-    request: &Request<'m>,
-    yiaddr: Ipv4Addr,
-    parameters: Parameters<'m>,
-    context: &DecisionContext<'m, V>,
-) -> Intent<'m> {
-    Intent::Reply(ReplyPlan {
-        message: request.message,
-        message_type: None,
-        yiaddr,
-        server_identifier: server_identifier(&request.relay, context),
-        granted_times: None,
-        parameters: Some(parameters),
-        explanation: "",
-        rapid_commit: false,
-        settings: context.settings(),
-    })
+    let identifier = server_identifier(&request.relay, context);
+    // [H-58] A BOOTREPLY has no message type and no lease times.
+    let plan = ReplyPlan::configuration(request.message, settings, identifier, parameters, None);
+    Ok(Intent::Reply(plan))
 }
 
 /// RFC 951 section 7.3: a client may request one server by its name.

@@ -1,9 +1,18 @@
 //! RFC 1534: BOOTP clients, with each setting of the subnet.
 
-use crate::fixture::{Ask, Fixture, Seen, at, client, hardware, ip, option, settings};
-use crate::{Answer, DropReason, RequestState, answer};
+use crate::fixture::{
+    Ask, Fixture, OUR_ID, RELAY, Seen, answer, at, client, hardware, ip, option, settings,
+};
+use crate::{
+    Answer, Arrival, DecisionContext, DropReason, Intent, NetworkIndex, ParsedMessage,
+    RequestState, decide,
+};
 use replication_ledger::{
-    BindingState, Boot, BootpService, Command, LedgerView, ReservationKey, Settings, Timestamp,
+    BindingState, Boot, BootpService, Command, LedgerView, ReservationKey, Session, Settings,
+    Timestamp,
+};
+use replication_member::{
+    BootTime, Journal, JournalGate, Mode, Narrowing, PromiseLimit, Unconfirmed,
 };
 use server_wire::{Header, Message, MessageWriter, Op, OptionCode};
 use std::net::Ipv4Addr;
@@ -73,6 +82,41 @@ fn a_bootp_client_has_its_address_for_ever() {
     fixture.pass(100 * 365 * 24 * 3600);
     fixture.commit(1, Command::Expire { addresses: vec![at(address)] });
     assert_eq!(address_of(&mut fixture, &bootp(1)), Ok(address));
+}
+
+// proves [AV-G4]
+#[test]
+fn an_isolated_member_answers_a_known_bootp_client_through_its_journal() {
+    let mut fixture = Fixture::with_settings(serving(BootpService::Automatic));
+    let address = address_of(&mut fixture, &bootp(1)).expect("an address");
+    let (table, me) = (&fixture.table, &fixture.me);
+    let mut gate = JournalGate::new(me.id, Journal::default());
+    let unconfirmed = Unconfirmed { narrowing: Narrowing::default(), log_changes: 0 };
+    gate.open(1, Session(1), table, unconfirmed, Vec::new());
+    gate.limit(PromiseLimit::Open, BootTime(0));
+    let context = DecisionContext {
+        view: &gate.view(table),
+        index: &NetworkIndex::new(&table.globals().settings),
+        me,
+        mode: Mode::Isolated,
+        now: fixture.now,
+        serving: &[],
+        findings: Default::default(),
+    };
+    let mut proposed = |number| {
+        let octets = bootp(number).encode();
+        let message = Message::decode(&octets).expect("it decodes");
+        let arrival = Arrival { source: RELAY, source_port: 67, local: OUR_ID, link: None };
+        match decide(&ParsedMessage::new(&message), arrival, &context, &mut fixture.offers) {
+            Intent::Promise { command: Command::Bind(bind), .. } => {
+                Ok((bind.address.ip, bind.lease_seconds))
+            }
+            Intent::Drop(reason) => Err(reason),
+            other => panic!("{other:?}"),
+        }
+    };
+    assert_eq!(proposed(1), Ok((address, u32::MAX)));
+    assert_eq!(proposed(2), Err(DropReason::NoPermanentPromise));
 }
 
 // proves [H-58] [O-01]

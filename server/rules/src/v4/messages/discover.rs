@@ -16,7 +16,7 @@ use crate::v4::subnet_selection::Link;
 use crate::v4::{responsibility, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{BindingState, LedgerView, Reserved, VpnAddress};
-use server_wire::{Message, MessageType, OptionCode};
+use server_wire::{Message, OptionCode};
 use std::net::Ipv4Addr;
 
 /// The reason for no address if the client prefers IPv6 (RFC 8925).
@@ -70,17 +70,10 @@ pub(super) fn discover<'m, V: LedgerView>(
         return Ok(promise(request, grant, context));
     }
     let lease_seconds = limited(lease_seconds, context);
-    Ok(Intent::Reply(ReplyPlan {
-        message,
-        message_type: Some(MessageType::Offer),
-        yiaddr: address.ip,
-        server_identifier: server_identifier(&request.relay, context),
-        granted_times: Some(GrantedTimes::new(&subnet.lease, lease_seconds, &request.client)),
-        parameters: Some(parameters),
-        explanation: "",
-        rapid_commit: false,
-        settings: context.settings(),
-    }))
+    let times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
+    let identifier = server_identifier(&request.relay, context);
+    let plan = ReplyPlan::offer(message, settings, identifier, parameters, address.ip, times);
+    Ok(Intent::Reply(plan))
 }
 
 /// Returns the configuration of a client that requests option 108, on a link where it gets that
@@ -138,17 +131,13 @@ fn offer_nothing<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
 ) -> Intent<'m> {
     let times = &parameters.lease_times();
-    Intent::Reply(ReplyPlan {
-        message: request.message,
-        message_type: Some(MessageType::Offer),
-        yiaddr: Ipv4Addr::UNSPECIFIED,
-        server_identifier: server_identifier(&request.relay, context),
-        granted_times: Some(GrantedTimes::new(times, times.default_seconds, &request.client)),
-        parameters: Some(parameters),
-        explanation: reason,
-        rapid_commit: false,
-        settings: context.settings(),
-    })
+    let times = GrantedTimes::new(times, times.default_seconds, &request.client);
+    let (settings, identifier) = (context.settings(), server_identifier(&request.relay, context));
+    let nowhere = Ipv4Addr::UNSPECIFIED;
+    let mut plan =
+        ReplyPlan::offer(request.message, settings, identifier, parameters, nowhere, times);
+    plan.explanation = reason;
+    Intent::Reply(plan)
 }
 
 /// True if this DHCPDISCOVER is answered with a DHCPACK.

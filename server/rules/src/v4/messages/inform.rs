@@ -11,7 +11,6 @@ use crate::v4::{responsibility, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{LedgerView, Reserved};
 use server_wire::MessageType;
-use std::net::Ipv4Addr;
 
 /// Sends the parameters to a client that has an address from elsewhere.
 // [H-55] The message makes, checks and extends no lease. The reply has no lease times and no
@@ -35,15 +34,7 @@ pub(super) fn inform<'m, V: LedgerView>(
         context.index.reservations(settings, link.positions, request, &request.relay).next();
     let reservation = reservation.map(Reserved::Reservation);
     let address = message.header.ciaddr;
-    Ok(Intent::Reply(ReplyPlan {
-        message,
-        message_type: Some(MessageType::Ack),
-        yiaddr: Ipv4Addr::UNSPECIFIED,
-        server_identifier: server_identifier(&request.relay, context),
-        granted_times: None,
-        parameters: Some(Parameters::for_request(request, settings, subnet, reservation, address)),
-        explanation: "",
-        rapid_commit: false,
-        settings,
-    }))
+    let parameters = Parameters::for_request(request, settings, subnet, reservation, address);
+    let (identifier, ack) = (server_identifier(&request.relay, context), Some(MessageType::Ack));
+    Ok(Intent::Reply(ReplyPlan::configuration(message, settings, identifier, parameters, ack)))
 }

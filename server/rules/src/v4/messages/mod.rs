@@ -10,7 +10,7 @@ mod repeat;
 mod request;
 
 pub(crate) use decline::quarantine_seconds;
-pub use repeat::repeat;
+pub use repeat::{Repeated, repeat};
 
 use crate::allocation::offers::Offers;
 use crate::context::{Arrival, DecisionContext};
@@ -23,6 +23,7 @@ use crate::v4::answer::{PendingReply, RequestState};
 use crate::v4::identity;
 use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::reply::ReplyPlan;
+use crate::v4::reply::lease_ack::LeaseAck;
 use crate::v4::request::{Request, type_of};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{Bind, Class, Command, LedgerView, Octets, Reserved, Subnet, VpnAddress};
@@ -114,7 +115,10 @@ fn promise<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
 ) -> Intent<'m> {
     let Grant { address, subnet, reservation, .. } = grant;
-    let lease_seconds = limited(grant.lease_seconds, context);
+    // A BOOTREPLY cannot tell its client of a shorter time.
+    let is_bootp = grant.state == RequestState::Bootp;
+    let lease_seconds =
+        if is_bootp { grant.lease_seconds } else { limited(grant.lease_seconds, context) };
     let (message, settings) = (request.message, context.settings());
     let pending = PendingReply {
         state: grant.state,
@@ -124,17 +128,13 @@ fn promise<'m, V: LedgerView>(
     };
     let granted_times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
-    let ack = ReplyPlan {
-        message,
-        message_type: pending.reply_type(),
-        yiaddr: address.ip,
-        server_identifier: server_identifier(&grant.relay, context),
-        granted_times: (grant.state != RequestState::Bootp).then_some(granted_times),
-        parameters: Some(parameters),
-        explanation: "",
-        rapid_commit: grant.state == RequestState::Init,
-        settings,
-    };
+    let identifier = server_identifier(&grant.relay, context);
+    let ack = LeaseAck::new(
+        ReplyPlan::configuration(message, settings, identifier, parameters, pending.reply_type()),
+        address.ip,
+        (!is_bootp).then_some(granted_times),
+        grant.state == RequestState::Init,
+    );
     // [Q-40] [L-45] Options 82 and 60 are stored with the binding. [Q-41] [L-46] Every member
     // stores them, because they are in the command. [O-07] [O-19] If a renewal arrives without its
     // relay agent, the stored option 82 stays.

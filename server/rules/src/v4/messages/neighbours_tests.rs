@@ -110,17 +110,21 @@ fn an_address_is_given_up_only_from_where_its_client_is() {
     recorded(release().giaddr(Ipv4Addr::UNSPECIFIED));
 }
 
+// proves [AV-Q10]
 #[test]
 fn a_client_beyond_its_rate_is_told_what_it_has_and_gets_nothing_new() {
     let mut fixture = Fixture::new();
     let address = fixture.obtain(1);
     fixture.pass(600);
-    for ask in [Ask::rebinding(1, address), Ask::renewing(1, address), Ask::init_reboot(1, address)]
-    {
-        let reply = fixture.repeat(&ask).expect("an answer");
+    for ask in [Ask::rebinding(1, address), Ask::renewing(1, address)] {
+        let reply = fixture.repeat(&ask).expect("its lease").expect("from memory");
         assert_eq!((reply.message_type, reply.header.yiaddr), (Ack, address));
         let left = reply.number(51).expect("a lease time");
-        assert!((LEASE_SECONDS - 602..=LEASE_SECONDS - 600).contains(&left), "{left} s");
+        // The margin of 10 s is left out.
+        assert!((LEASE_SECONDS - 612..=LEASE_SECONDS - 610).contains(&left), "{left} s");
+    }
+    for ask in [Ask::init_reboot(1, address), Ask::selecting(1, OUR_ID, address)] {
+        assert_eq!(fixture.repeat(&ask), Some(Err(address)), "it may have sent a DHCPRELEASE");
     }
     assert!(fixture.repeat(&Ask::rebinding(2, address)).is_none(), "another's address");
     assert!(fixture.repeat(&Ask::selecting(2, OUR_ID, ip("10.0.0.12"))).is_none());

@@ -92,7 +92,7 @@ fn a_promise_that_is_refused_is_no_reason_for_a_nak() {
     fixture.commit(1, Command::Bind(faster));
     let outcome = fixture.commit(1, command);
     let mut buffer = Vec::new();
-    let answer = crate::answer(&pending, &outcome, &ack, &mut buffer);
+    let answer = crate::fixture::answer(&pending, &outcome, &ack, &mut buffer);
     let refused = DropReason::Refused(Refusal::HeldByAnother);
     assert_eq!(answer, crate::Answer::Drop(refused));
 }

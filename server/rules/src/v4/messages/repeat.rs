@@ -4,30 +4,44 @@ use super::decide;
 use crate::allocation::offers::Offers;
 use crate::context::{Arrival, DecisionContext};
 use crate::intent::Intent;
-use crate::policy::granted_times::GrantedTimes;
+use crate::v4::answer::RequestState;
 use crate::v4::parsed_message::ParsedMessage;
-use crate::v4::reply::ReplyPlan;
-use replication_ledger::{BindingState, Command, LedgerView};
+use crate::v4::reply::lease_ack::LeaseAck;
+use replication_ledger::{Command, LedgerView, VpnAddress};
+use replication_member::{AckPermit, BeyondRate, RepeatFacts, beyond_rate};
 
-/// Returns the DHCPACK for a DHCPREQUEST about an address that the client already has, with the
-/// rest of the lease time. `None` if the request needs a promise.
-///
-/// This writes nothing to the log. So a sender that exceeds its rate can be answered, and nobody
-/// can take away a client's address by sending in its name.
+/// The answer to a DHCPREQUEST beyond the rate, for an address that the client already has.
+#[derive(Debug)]
+pub enum Repeated<'m> {
+    /// Send this DHCPACK now, with the rest of the lease time. It costs no write, so nobody can
+    /// take away a client's address by sending in its name.
+    FromMemory(LeaseAck<'m>, AckPermit),
+    /// The lease of this address may not be repeated. The caller may carry out the ordinary
+    /// decision, and must limit how often.
+    ThroughGate(VpnAddress, Intent<'m>),
+}
+
+/// Decides about a DHCPREQUEST beyond the rate [AV-Q10]. `None` if the client does not have the
+/// address. `facts` is called with the address if the answer depends on them.
 pub fn repeat<'m, V: LedgerView>(
     parsed: &ParsedMessage<'m>,
     arrival: Arrival,
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
-) -> Option<ReplyPlan<'m>> {
+    facts: impl FnOnce(VpnAddress) -> RepeatFacts,
+) -> Option<Repeated<'m>> {
     let intent = decide(parsed, arrival, context, offers);
-    let Intent::Promise { command: Command::Bind(bind), mut ack, .. } = intent else { return None };
-    let binding = context.view.binding(bind.address)?;
-    let seconds = binding.until.lease_seconds_left(context.now);
-    if binding.state != BindingState::Active || binding.client != bind.client || seconds == 0 {
-        return None;
+    let Intent::Promise { command, mut ack, pending } = intent else { return None };
+    let Command::Bind(bind) = &command else { return None };
+    let is_extending = matches!(pending.state, RequestState::Renewing | RequestState::Rebinding);
+    match beyond_rate(context.view, bind, is_extending, context.now, || facts(bind.address)) {
+        BeyondRate::Repeat { lease_seconds, permit } => {
+            ack.set_lease_seconds(lease_seconds, &bind.client);
+            Some(Repeated::FromMemory(ack, permit))
+        }
+        BeyondRate::Propose => {
+            Some(Repeated::ThroughGate(pending.address, Intent::Promise { command, ack, pending }))
+        }
+        BeyondRate::Drop => None,
     }
-    let times = ack.parameters.as_ref()?.lease_times();
-    ack.granted_times = Some(GrantedTimes::new(&times, seconds, &bind.client));
-    Some(ack)
 }

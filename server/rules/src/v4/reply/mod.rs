@@ -2,6 +2,7 @@
 
 mod fields;
 mod fqdn;
+pub(crate) mod lease_ack;
 pub(crate) mod options;
 
 use crate::limits::DIRECT_REPLY_LEN_MAX;
@@ -19,15 +20,18 @@ use std::net::Ipv4Addr;
 /// 2).
 const REPLY_LEN_DEFAULT: usize = MINIMUM_DATAGRAM_LEN as usize - 28;
 
-/// A DHCPOFFER, DHCPACK, DHCPNAK or BOOTREPLY to be encoded.
+/// A reply to be encoded. Outside this module it grants no lease: that takes a
+/// [`LeaseAck`](lease_ack::LeaseAck).
+// [AV-G4] `message_type` and `yiaddr` are private, and no constructor here gives an address to a
+// DHCPACK or a BOOTREPLY.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplyPlan<'m> {
     /// The request that it answers.
     pub message: &'m Message<'m>,
     /// The message type. `None` for a BOOTREPLY to a BOOTP client.
-    pub message_type: Option<MessageType>,
+    message_type: Option<MessageType>,
     /// "Your" address; 0.0.0.0 in a DHCPNAK and in the answer to a DHCPINFORM.
-    pub yiaddr: Ipv4Addr,
+    yiaddr: Ipv4Addr,
     /// Option 54.
     pub server_identifier: Ipv4Addr,
     /// Options 51, 58 and 59. `None` in a DHCPNAK and in the answer to a DHCPINFORM.
@@ -62,6 +66,48 @@ impl<'m> ReplyPlan<'m> {
             rapid_commit: false,
             settings,
         }
+    }
+
+    /// Returns a DHCPOFFER of this address, which may be 0.0.0.0.
+    pub(crate) fn offer(
+        message: &'m Message<'m>,
+        settings: &'m Settings,
+        server_identifier: Ipv4Addr,
+        parameters: Parameters<'m>,
+        yiaddr: Ipv4Addr,
+        granted_times: GrantedTimes,
+    ) -> ReplyPlan<'m> {
+        ReplyPlan {
+            message_type: Some(MessageType::Offer),
+            yiaddr,
+            granted_times: Some(granted_times),
+            ..ReplyPlan::configuration(message, settings, server_identifier, parameters, None)
+        }
+    }
+
+    /// Returns a reply with parameters, but without an address or lease times.
+    pub(crate) fn configuration(
+        message: &'m Message<'m>,
+        settings: &'m Settings,
+        server_identifier: Ipv4Addr,
+        parameters: Parameters<'m>,
+        message_type: Option<MessageType>,
+    ) -> ReplyPlan<'m> {
+        ReplyPlan {
+            message_type,
+            parameters: Some(parameters),
+            ..ReplyPlan::nak(message, settings, server_identifier, "")
+        }
+    }
+
+    /// Returns the message type. `None` for a BOOTREPLY to a BOOTP client.
+    pub fn message_type(&self) -> Option<MessageType> {
+        self.message_type
+    }
+
+    /// Returns the offered address, or 0.0.0.0.
+    pub fn yiaddr(&self) -> Ipv4Addr {
+        self.yiaddr
     }
 }
 
@@ -124,7 +170,7 @@ fn bootreply_writer<'b>(message: &Message<'_>, buffer: &'b mut Vec<u8>) -> Messa
 
 /// Writes a DHCPNAK in the place of this DHCPACK to the end of `buffer`. Writes nothing if `ack` is
 /// no DHCPACK.
-pub(crate) fn nak_instead_of(ack: &[u8], explanation: &'static str, buffer: &mut Vec<u8>) {
+fn nak_instead_of(ack: &[u8], explanation: &'static str, buffer: &mut Vec<u8>) {
     // This is our own encoding, so it is valid.
     let Ok(ack) = Message::decode(ack) else { return };
     let Some(server_identifier) = ack.server_identifier() else { return };
