@@ -4,7 +4,7 @@ use std::fs;
 
 use anyhow::{Result, ensure};
 use tests::client::Client;
-use tests::cluster::Cluster;
+use tests::cluster::{Cluster, NETWORK};
 use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait;
@@ -37,6 +37,40 @@ fn clients_keep_their_addresses_when_another_cluster_takes_over() -> Result<()> 
             ensure!(renewed.kind() == kind::ACK, "{address}: type {}", renewed.kind());
             ensure!(renewed.yiaddr == *address, "{address} became {}", renewed.yiaddr);
         }
+    }
+    Ok(())
+}
+
+// proves [AV-Q11]
+#[test]
+fn an_import_waits_for_every_server_and_names_the_absent_one() -> Result<()> {
+    let _machine = machine_shared();
+    for (witness, version) in [(true, "7"), (false, "7"), (true, "6")] {
+        let mut cluster = Cluster::unformed(2, witness)?;
+        for member in &mut cluster.members {
+            member.set_environment("LEASEHOLD_PRETEND_VERSION", version);
+            member.start()?;
+        }
+        cluster.form()?;
+        cluster.apply(NETWORK)?;
+        cluster.wait_ready()?;
+        let file = cluster.folder().join("leases.jsonl");
+        fs::write(&file, r#"{"ip":"10.16.1.7","mac":"00:00:5e:00:53:01"}"#)?;
+        let file = file.display().to_string();
+        let absent = usize::from(cluster.leader()? != 1);
+        let (here, absent) = (&cluster.members[1 - absent], &cluster.members[absent]);
+        // The server is not committed as lost yet, and in a pair it never is.
+        absent.pause()?;
+        let refusal = here.succeed(&["lease", "import", &file]).err();
+        let refusal = refusal.map(|error| format!("{error:#}")).unwrap_or_default();
+        let named = format!("there is no contact with {} ", absent.name);
+        ensure!(refusal.contains(&named), "witness {witness}, version {version}: {refusal}");
+        ensure!(here.leases()?.leases.is_empty(), "a lease was imported");
+        absent.resume()?;
+        let imported = wait::until("import", wait::TIMEOUT, || {
+            here.succeed(&["lease", "import", &file]).ok()
+        })?;
+        ensure!(imported == "1 leases read, 1 imported, 0 left out\n", "{imported}");
     }
     Ok(())
 }

@@ -386,6 +386,18 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Test(&["--package", "replication-member", "a_lease_that_may_be_lost"]),
     },
     Mutation {
+        name: "AnnouncementInLogIgnored",
+        breaks: "AV-Q11: an announcement counts only when it is applied",
+        file: "replication/member/src/narrowing.rs",
+        text: "self.let_go.extend(ranges),",
+        by: "self.let_go.extend(ranges.iter().take(0)),",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-member",
+            "an_isolated_server_keeps_announced",
+        ]),
+    },
+    Mutation {
         name: "ReservedAtOnce",
         breaks: "AV-Q5: an address is reserved although its owner may give it away",
         file: "replication/ledger/src/apply/configure.rs",

@@ -38,6 +38,7 @@ mod merge;
 mod record;
 
 pub use config_preview::ConfigPreview;
+pub use import::{may_announce_import, may_import};
 
 /// Applies the log entry at `index`. Returns one list of outcomes for each proposal, with one
 /// outcome for each command.
@@ -47,6 +48,7 @@ pub fn apply(table: &mut impl LedgerTable, index: u64, batch: Batch) -> Vec<Vec<
     if table.globals().wall_clock.has_stepped(time) {
         table.globals_mut().wall_clock.step(time);
     }
+    import::drop_old_announcements(table);
     let checksum = Mixer(table.globals().checksum.value);
     let mut applying = Applying { table, index, now: time.at, checksum };
     let outcomes = batch.proposals.into_iter().map(|proposal| applying.proposal(proposal));
@@ -172,6 +174,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             Command::AssertPartnerDown(assertion) => self.assert_partner_down(*assertion),
             Command::Drain { member, draining } => self.drain(member, draining),
             Command::RaiseVersion { version } => Ok(self.raise_version(version)),
+            Command::AnnounceImport(ranges) => self.announce_import(ranges),
             Command::ImportLeases(leases) => self.import_leases(sender, leases),
             Command::ChangeHosts { change, hosts } => self.change_hosts(*change, hosts),
             Command::AdvanceHook { url, taken } => Ok(self.advance_hook(&url, taken)),

@@ -32,7 +32,7 @@ mod testing;
 mod types;
 pub mod view;
 
-pub use apply::{ConfigPreview, apply, may_bind};
+pub use apply::{ConfigPreview, apply, may_announce_import, may_bind, may_import};
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
 pub use cluster::partner_down::{
@@ -42,6 +42,7 @@ pub use cluster::tokens::{SecretHash, TOKENS_LEN_MAX, Token, TokenRole, Tokens};
 pub use hosts::reserved::{Reserved, reserved_in, rival_of_hosts};
 pub use hosts::revisions::HostRevision;
 pub use hosts::{Host, HostChange, HostKey, HostTable, ReplacedHost};
+pub use leases::announced_import::AnnouncedImport;
 pub use leases::binding::{
     Binding, BindingEvent, BindingState, TRANSITIONS, Transition, relay_sub_option,
 };
@@ -53,7 +54,9 @@ pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
 pub use leases::ownership::{Ownership, OwnershipMap};
 pub use leases::past::{BindingKey, PastUnreadable, PastView};
-pub use leases::reuse::{authority_over, settled_by, settled_everywhere};
+pub use leases::reuse::{
+    authority_end, authority_over, settled_by, settled_everywhere, unsettled_servers,
+};
 pub use log::batch::{Batch, Proposal};
 pub use log::checksum::Checksum;
 pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};

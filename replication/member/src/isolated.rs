@@ -86,6 +86,7 @@ impl Isolated {
         self.globals.log_time = globals.log_time;
         self.globals.members.clone_from(&globals.members);
         self.globals.ownership.clone_from(&globals.ownership);
+        self.globals.imports.clone_from(&globals.imports);
         self.take_away(globals, journal);
     }
 
@@ -96,6 +97,7 @@ impl Isolated {
         let singles = self.narrowing.single_addresses().chain(journal.new_addresses());
         let mut away: Vec<VpnRange> = singles.map(VpnRange::one).collect();
         away.extend(self.narrowing.ranges().iter().chain(&self.barred));
+        away.extend(applied.imports.iter().flat_map(|import| &import.ranges));
         if self.narrowing.has_settings() {
             away.extend(applied.ownership.iter().map(|(range, _)| range));
         }
@@ -212,6 +214,10 @@ impl Isolated {
             return Err(Refusal::Disowned);
         }
         if self.barred.iter().any(|block| block.contains(address)) {
+            return Err(Refusal::NotWhileIsolated);
+        }
+        // [AV-Q11] The others may have imported a lease of this address.
+        if applied.globals().imports.iter().any(|import| import.contains(address)) {
             return Err(Refusal::NotWhileIsolated);
         }
         match applied.globals().ownership.of(address) {

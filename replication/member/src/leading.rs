@@ -11,7 +11,9 @@ use crate::balance::{plan_buckets, plan_expiry, plan_frees, plan_grants};
 use crate::facts::Facts;
 use crate::limits;
 use crate::report::Peers;
-use replication_ledger::{Command, Globals, LedgerView, MemberId, Role, Session, Version};
+use replication_ledger::{
+    Command, Globals, LedgerView, MemberId, Role, Session, Version, unsettled_servers,
+};
 use std::collections::BTreeMap;
 
 /// The state of a leader in one term.
@@ -170,6 +172,22 @@ fn holds_lost(member: MemberId, facts: &Facts<'_>, globals: &Globals) -> bool {
     facts.raft.is_writing_loss
         || facts.raft.losses.contains(&member)
         || known.is_none_or(|known| known.lost.is_some() || known.removed)
+}
+
+/// Returns the settled indexes that let an announced import go on, as soon as all are reported. An
+/// operator waits for that once for every part of a file.
+pub(crate) fn plan_import_settling(
+    globals: &Globals,
+    settled_index: impl Fn(MemberId) -> Option<u64>,
+) -> Option<Command> {
+    globals.imports.iter().find_map(|import| {
+        let reported = unsettled_servers(globals, import.index).map(|(id, server)| {
+            let is_enough = |index: &u64| server.serves() && *index >= import.index;
+            settled_index(id).filter(is_enough).map(|index| (id, index))
+        });
+        let indexes: Vec<(MemberId, u64)> = reported.collect::<Option<_>>()?;
+        (!indexes.is_empty()).then_some(Command::Settle { indexes })
+    })
 }
 
 /// Raises the version in force to the newest one that all members support.

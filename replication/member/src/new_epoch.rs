@@ -126,6 +126,9 @@ pub fn plan_assertion(
     if let Some(lossy) = lossy {
         set_aside_changed(committed, all, &mut set_aside, &mut ended);
         set_aside.extend(barred);
+        // [AV-Q11] The import that follows an announcement may be among the missing entries.
+        let announced = committed.globals().imports.iter().chain(&all.globals().imports);
+        set_aside.extend(announced.flat_map(|import| &import.ranges));
         for command in unknown {
             set_aside_unknown(command, all, &mut set_aside, &mut ended);
         }

@@ -7,12 +7,12 @@
 use super::stored::{Reader, Stored, TooNew, Unreadable, Writer, plain};
 use super::tagged::{Fields, Row, fields, row, variants};
 use replication_ledger::{
-    ActiveLeasequerySettings, AddressRange, Allocation, Assertion, AuthenticationProtocol,
-    Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService, BucketMap, Checksum, Class,
-    ClientKey, ClientRules, Command, Condition, ConfigChange, Conflict, ContactLoss, DnsKey,
-    DnsKeyAlgorithm, DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId, EventKind, Field,
-    Fingerprint, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease, LeasePart,
-    LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
+    ActiveLeasequerySettings, AddressRange, Allocation, AnnouncedImport, Assertion,
+    AuthenticationProtocol, Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService,
+    BucketMap, Checksum, Class, ClientKey, ClientRules, Command, Condition, ConfigChange, Conflict,
+    ContactLoss, DnsKey, DnsKeyAlgorithm, DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId,
+    EventKind, Field, Fingerprint, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease,
+    LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
     LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
     NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PoolRules,
     Prefix, Proposal, Question, ReplacedHost, RequestorSettings, Reservation, ReservationKey, Role,
@@ -26,8 +26,9 @@ fields! {
         since 6: 1 applied_index, 2 log_time, 3 epoch, 4 members, 5 buckets, 6 settings,
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
-        since 7: 18 tokens, 19 has_legacy_output;
+        since 7: 18 tokens, 19 has_legacy_output, 20 imports;
     }
+    AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
     Token { since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds; }
     MemberRecord {
@@ -134,7 +135,8 @@ variants! {
             23 AddTokens { base_index, tokens },
             24 RemoveTokens(hashes),
             25 RecordTokenUses(uses),
-            26 SetLegacyOutput(is_on);
+            26 SetLegacyOutput(is_on),
+            27 AnnounceImport(ranges);
     }
     TokenRole { since 7: 0 Read, 1 Operate, 2 Admin; }
     Role { since 6: 0 Server, 1 Witness; }

@@ -103,6 +103,12 @@ pub(crate) enum ApiError {
         /// The conflict, and the next step.
         reason: String,
     },
+    /// A lease import cannot be completed, because of another server.
+    #[error("refused: {reason}")]
+    ImportWaits {
+        /// The server, and the next step.
+        reason: String,
+    },
     /// The change needs a version that is not in force. Nothing was changed.
     #[error("refused: {too_new}, and the upgrade to it waits for {waits_for}")]
     NotInForce {
@@ -152,9 +158,10 @@ impl ApiError {
             | ApiError::HostRefused {
                 refusal: Refusal::HostChanged | Refusal::HostExists, ..
             } => (StatusCode::PRECONDITION_FAILED, "changed-meanwhile"),
-            ApiError::Refused(_) | ApiError::HostRefused { .. } | ApiError::Rejoin(_) => {
-                (StatusCode::CONFLICT, "refused")
-            }
+            ApiError::Refused(_)
+            | ApiError::HostRefused { .. }
+            | ApiError::Rejoin(_)
+            | ApiError::ImportWaits { .. } => (StatusCode::CONFLICT, "refused"),
             ApiError::Propose(ProposeError::Witness) => (StatusCode::CONFLICT, "refused"),
             ApiError::NotInForce { .. } | ApiError::Propose(ProposeError::TooNew(_)) => {
                 (StatusCode::CONFLICT, "not-upgraded")

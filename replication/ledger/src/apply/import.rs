@@ -5,23 +5,79 @@ use super::{Applied, Applying};
 use crate::leases::binding::BindingEvent;
 use crate::log::command::ImportedLease;
 use crate::view::LedgerTable;
-use crate::{BindingState, MemberId, Outcome, Refusal, Reserved, Timestamp};
+use crate::{
+    AnnouncedImport, BindingState, Globals, MemberId, Outcome, Refusal, Reserved, Timestamp,
+    VpnRange, settled_everywhere, unsettled_servers, waits_for_unseen,
+};
+
+/// Checks that the servers could settle an announcement soon. Otherwise it would only keep addresses
+/// from clients.
+///
+/// # Errors
+/// A server is lost or removed and still has authority, or a lossy recovery waits.
+pub fn may_announce_import(globals: &Globals) -> Result<(), Refusal> {
+    if waits_for_unseen(globals) {
+        return Err(Refusal::UnseenPromises);
+    }
+    match unsettled_servers(globals, u64::MAX).any(|(_, server)| server.lost.is_some()) {
+        true => Err(Refusal::ServerMissing),
+        false => Ok(()),
+    }
+}
+
+/// Checks that leases with exactly these addresses may be imported now.
+///
+/// # Errors
+/// [`Refusal::NotSettled`] if they are not announced, or a server may not know that.
+// [AV-Q11] A server that has settled the announcement has no journal record from before it.
+pub fn may_import(globals: &Globals, ranges: &[VpnRange]) -> Result<(), Refusal> {
+    let announced = globals.imports.iter().find(|import| import.ranges == ranges);
+    let is_settled = announced.is_some_and(|import| settled_everywhere(globals, import.index));
+    if is_settled { Ok(()) } else { Err(Refusal::NotSettled) }
+}
+
+/// Drops the announcements that no import has followed in time.
+pub(super) fn drop_old_announcements(table: &mut impl LedgerTable) {
+    let now = table.globals().log_time.at;
+    if table.globals().imports.iter().any(|import| import.until <= now) {
+        table.globals_mut().imports.retain(|import| import.until > now);
+    }
+}
 
 impl<T: LedgerTable> Applying<'_, T> {
+    /// Announces addresses. If they are announced already, that announcement stays longer.
+    pub(super) fn announce_import(&mut self, ranges: Vec<VpnRange>) -> Applied {
+        may_announce_import(self.table.globals())?;
+        let (index, until) = (self.index, self.now.plus_seconds(AnnouncedImport::SECONDS));
+        let imports = &mut self.table.globals_mut().imports;
+        if let Some(known) = imports.iter_mut().find(|known| known.ranges == ranges) {
+            known.until = until;
+            return Ok(Outcome::Done { count: 0 });
+        }
+        if imports.len() >= AnnouncedImport::COUNT_MAX {
+            return Err(Refusal::NotSettled);
+        }
+        imports.push(AnnouncedImport { index, until, ranges });
+        Ok(Outcome::Done { count: 1 })
+    }
+
     /// Puts each lease into the ledger if nobody else has its address. The outcome has the number
-    /// of leases that are there now. An import can be repeated.
-    // [AV-Q3] Only the owner gives out a free address. The owners are in contact, so a promise of
-    // theirs that comes later in the log is refused.
+    /// of leases that are there now. An import can be announced and made again.
+    // [AV-Q3] Only the owner gives out a free address. A promise of the owner that comes later in
+    // the log is refused.
     pub(super) fn import_leases(
         &mut self,
         sender: MemberId,
         leases: Vec<ImportedLease>,
     ) -> Applied {
-        let mut servers = self.table.globals().servers();
-        if servers.any(|(_, server)| !server.removed && server.lost.is_some()) {
+        let globals = self.table.globals();
+        if globals.version >= AnnouncedImport::SINCE {
+            let ranges = AnnouncedImport::ranges_of(&leases);
+            may_import(globals, &ranges)?;
+            self.table.globals_mut().imports.retain(|import| import.ranges != ranges);
+        } else if globals.servers().any(|(_, server)| !server.removed && server.lost.is_some()) {
             return Err(Refusal::ServerMissing);
         }
-        drop(servers);
         let mut count = 0;
         for lease in leases {
             let address = lease.bind.address;
@@ -59,7 +115,14 @@ impl<T: LedgerTable> Applying<'_, T> {
         }
         if is_held {
             // The client has been here meanwhile. Its lease may be longer than the imported one.
-            self.table.amend(address, |known| known.until = known.until.max(until));
+            let (index, version) = (self.index, self.table.globals().version);
+            self.table.amend(address, |known| {
+                // [AV-Q10] A repeat takes this index for that of the lease's end.
+                if until > known.until && version >= AnnouncedImport::SINCE {
+                    known.changed_index = index;
+                }
+                known.until = known.until.max(until);
+            });
             return true;
         }
         if is_declined {

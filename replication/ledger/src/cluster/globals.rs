@@ -2,8 +2,8 @@
 //! and stored as a whole.
 
 use crate::{
-    Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets, OwnershipMap,
-    Session, Settings, Timestamp, Tokens, Version, VpnNumber, WallClock,
+    AnnouncedImport, Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets,
+    OwnershipMap, Session, Settings, Timestamp, Tokens, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -121,6 +121,8 @@ pub struct Globals {
     pub tokens: Tokens,
     /// True if the admin API answers as programs of format 5 expect, where later ones differ.
     pub has_legacy_output: bool,
+    /// The lease imports that are announced [AV-Q11].
+    pub imports: Vec<AnnouncedImport>,
 }
 
 impl Globals {

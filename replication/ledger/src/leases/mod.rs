@@ -1,5 +1,6 @@
 //! The state of addresses: bindings, ownership, reuse, lease history and DNS names.
 
+pub(crate) mod announced_import;
 pub(crate) mod binding;
 pub(crate) mod dns_names;
 pub(crate) mod holding;

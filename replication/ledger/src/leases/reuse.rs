@@ -17,17 +17,19 @@
 //! - Removed members count until their authority is over.
 
 use crate::cluster::partner_down::waits_for_unseen;
-use crate::{Globals, MemberId, MemberRecord};
+use crate::{Globals, MemberId, MemberRecord, Timestamp};
 
 /// True if this lost member cannot make promises without a quorum any more. Since its loss, the
 /// largest MCLT and the margin must have passed, with 1/1000 more for slow clocks.
 // [AV-Q9] A removed server counts as lost since its removal: `apply` sets `lost` then.
 pub fn authority_over(globals: &Globals, member: &MemberRecord) -> bool {
-    member.lost.is_some_and(|lost| {
-        let wait =
-            globals.settings.mclt_max_seconds.saturating_add(globals.settings.margin_seconds);
-        globals.log_time.at >= lost.at.lease_end(wait)
-    })
+    authority_end(globals, member).is_some_and(|end| globals.log_time.at >= end)
+}
+
+/// The log time from which [`authority_over`] is true. `None` if the member is not lost.
+pub fn authority_end(globals: &Globals, member: &MemberRecord) -> Option<Timestamp> {
+    let wait = globals.settings.mclt_max_seconds.saturating_add(globals.settings.margin_seconds);
+    member.lost.map(|lost| lost.at.lease_end(wait))
 }
 
 /// True if every server has settled this log index or has no authority left. Always false while a
@@ -45,6 +47,14 @@ pub fn settled_by(globals: &Globals, member: MemberId, index: u64) -> bool {
     !waits_for_unseen(globals) && globals.members.get(&member).is_none_or(bound)
 }
 
+/// The servers that have not settled this log index, and still have authority.
+pub fn unsettled_servers(
+    globals: &Globals,
+    index: u64,
+) -> impl Iterator<Item = (MemberId, &MemberRecord)> {
+    globals.servers().filter(move |(_, server)| !is_bound_by(globals, server, index))
+}
+
 /// True if this server cannot act any more on a state before this log index.
 fn is_bound_by(globals: &Globals, member: &MemberRecord, index: u64) -> bool {
     member.settled_index >= index || authority_over(globals, member)
@@ -53,7 +63,7 @@ fn is_bound_by(globals: &Globals, member: &MemberRecord, index: u64) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{ContactLoss, LogTime, Role, Session, Timestamp};
+    use crate::{ContactLoss, LogTime, Role, Session};
 
     fn server(settled_index: u64, lost_at: Option<u64>) -> MemberRecord {
         MemberRecord {

@@ -191,7 +191,8 @@ pub enum Command {
         taken: EventId,
     },
     /// Takes over leases of other DHCP servers. A lease is left out if another client has its
-    /// address, or if its own client may not have it.
+    /// address, or if its own client may not have it. From version 7 on, every server must have
+    /// settled an `AnnounceImport` of exactly these addresses.
     ImportLeases(Vec<ImportedLease>),
     /// Changes hosts. If one change is refused, none is made.
     ChangeHosts {
@@ -213,6 +214,8 @@ pub enum Command {
     RecordTokenUses(Vec<(SecretHash, u32)>),
     /// Sets [`Globals::has_legacy_output`](crate::Globals::has_legacy_output).
     SetLegacyOutput(bool),
+    /// Keeps free addresses from isolated servers: the first step of an import.
+    AnnounceImport(Vec<VpnRange>),
 }
 
 impl Command {

@@ -6,7 +6,7 @@ use crate::balance::plan_disowns;
 use crate::drain::plan_cancelled;
 use crate::event::{Action, LogEvent};
 use crate::facts::Facts;
-use crate::leading::{best_heir, plan_version};
+use crate::leading::{best_heir, plan_import_settling, plan_version};
 use crate::limits;
 use crate::mode::Mode;
 use crate::phase::Phase;
@@ -59,6 +59,9 @@ impl Member {
                 commands.extend(settle.filter(|_| leads));
                 self.leading = Some(leading);
             }
+        }
+        if leads {
+            commands.extend(plan_import_settling(globals, |member| self.settled_index_of(member)));
         }
         if now >= self.housekeeping_at {
             self.housekeeping_at = now.plus_millis(limits::HOUSEKEEPING_INTERVAL_MILLIS);

@@ -105,6 +105,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::AddTokens { .. }
         | Command::RemoveTokens(_)
         | Command::SetLegacyOutput(_)
+        | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,
         Command::RecordTokenUses(_) => Proposes::Members,
         Command::ContactRestored { member, .. } => Proposes::Only(*member),

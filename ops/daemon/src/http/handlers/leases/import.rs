@@ -1,11 +1,12 @@
 //! `POST /v1/leases`: imports leases of other DHCP servers.
 
+use super::import_steps;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Body;
 use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
-use crate::http::state::{Api, commit};
+use crate::http::state::Api;
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
@@ -14,8 +15,8 @@ use ops_api::leases::{LEASES_PATH, LeaseImport, LeaseRecord, LeftOut};
 use ops_api::tokens::Permission::Operate;
 use ops_config::{number_of_vpn, value, vpn_of_number};
 use replication_ledger::{
-    Bind, ClientKey, Command, ImportedLease, LedgerView, Octets, Outcome, RequestedNames, Reserved,
-    Timestamp, VpnAddress,
+    Bind, ClientKey, ImportedLease, LedgerView, Octets, RequestedNames, Reserved, Timestamp,
+    VpnAddress,
 };
 use std::net::Ipv4Addr;
 
@@ -60,12 +61,7 @@ async fn post(
     }
     let asked: Vec<(VpnAddress, ClientKey)> =
         leases.iter().map(|lease| (lease.bind.address, lease.bind.client.clone())).collect();
-    let count = match commit(&api, Command::ImportLeases(leases)).await? {
-        Outcome::Refused(refusal) => return Err(ApiError::Refused(refusal)),
-        Outcome::Done { count } => count,
-        // An import has no other outcome.
-        Outcome::Bound { .. } | Outcome::Merged(_) => 0,
-    };
+    let count = import_steps::import(&api, leases).await?;
     if count < asked.len() as u64 {
         let explained = api.backend.read(|view| {
             let missing = asked.iter().filter_map(|(address, client)| {

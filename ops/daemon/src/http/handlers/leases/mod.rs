@@ -1,6 +1,8 @@
 //! `/v1/leases`: lists, shows and releases leases.
 
 mod import;
+mod import_steps;
+mod import_wait;
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;

@@ -1,0 +1,64 @@
+//! Tells the operator what a lease import waits for, and what to do.
+
+use ops_config::value::display_duration;
+use replication_ledger::{
+    Globals, MemberId, MemberRecord, Timestamp, authority_end, unsettled_servers, waits_for_unseen,
+};
+use replication_member::Mode;
+
+/// The last report of a server.
+pub(super) struct ServerReport {
+    pub(super) id: MemberId,
+    /// `None` without contact.
+    pub(super) mode: Option<Mode>,
+    pub(super) settled_index: u64,
+}
+
+/// Returns the text for an import that needs every server to have settled `index`.
+pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -> String {
+    let left =
+        |end: Timestamp| display_duration(u64::from(end.seconds_since(globals.log_time.at)) + 1);
+    if let Some(assertion) = globals.assertion.filter(|_| waits_for_unseen(globals)) {
+        return format!(
+            "after the partner-down or restore, clients may have leases that this cluster does not \
+             know; repeat the import in {}, when they have expired",
+            left(assertion.wait_until)
+        );
+    }
+    let name = |id: MemberId, server: &MemberRecord| format!("{} (member {id})", server.name);
+    let (removed, present): (Vec<_>, Vec<_>) =
+        unsettled_servers(globals, u64::MAX).partition(|(_, server)| server.removed);
+    let ends = removed.iter().filter_map(|(id, it)| Some((authority_end(globals, it)?, *id, *it)));
+    if let Some((end, id, server)) = ends.max_by_key(|(end, ..)| *end) {
+        return format!(
+            "the removed server {} could still give the same addresses to other clients; repeat \
+             the import in {}",
+            name(id, server),
+            left(end)
+        );
+    }
+    let report = |id| reports.iter().find(|report| report.id == id);
+    let named = |is_awaited: &dyn Fn(MemberId, &MemberRecord) -> bool| {
+        let awaited = present.iter().filter(|(id, server)| is_awaited(*id, server));
+        awaited.map(|(id, server)| name(*id, server)).collect::<Vec<_>>().join(" and ")
+    };
+    let absent = named(&|id, _| report(id).is_none_or(|report| report.mode.is_none()));
+    if !absent.is_empty() {
+        return format!(
+            "the import waits for every server, and there is no contact with {absent}. Such a \
+             server could give the same addresses to other clients. Start it or restore its \
+             connection, then repeat the import. If it is lost for good, use `leasehold cluster \
+             replace`, or in a pair `leasehold cluster partner-down`, and import one mclt later"
+        );
+    }
+    let behind = named(&|id, server| {
+        let is_level =
+            |it: &ServerReport| it.settled_index >= index && it.mode.is_some_and(Mode::commits);
+        !server.serves() || !report(id).is_some_and(is_level)
+    });
+    format!(
+        "the import waits for every server, and lacks the confirmation of {}. Repeat the import \
+         when `leasehold cluster status` shows all servers with a quorum",
+        if behind.is_empty() { "the leader" } else { &behind }
+    )
+}
