@@ -383,7 +383,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         file: "replication/member/src/repeat.rs",
         text: "if is_extending && lease_seconds > 0",
         by: "if (is_extending || true) && lease_seconds > 0",
-        noticed: Noticed::Test(&["--package", "replication-member", "a_lease_that_may_be_lost"]),
+        noticed: Noticed::Story("ReleaseThenRush"),
     },
     Mutation {
         name: "AnnouncementInLogIgnored",
@@ -396,6 +396,50 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
             "replication-member",
             "an_isolated_server_keeps_announced",
         ]),
+    },
+    Mutation {
+        name: "RepeatUnchecked",
+        breaks: "AV-Q10: a request beyond the rate is answered from memory",
+        file: "replication/member/src/repeat.rs",
+        text: "if is_extending && lease_seconds > 0 && facts()",
+        by: "if lease_seconds > 0 || is_extending && facts()",
+        noticed: Noticed::Story("RushBeforePowerLoss"),
+    },
+    Mutation {
+        name: "ImportAtOnce",
+        breaks: "AV-Q11: an import does not wait for the servers",
+        file: "replication/ledger/src/apply/import.rs",
+        text: "may_import(globals, &ranges)?;",
+        by: "let _ = may_import(globals, &ranges);",
+        noticed: Noticed::Story("ImportBesideCut"),
+    },
+    Mutation {
+        name: "AnnouncedGivenAway",
+        breaks: "AV-Q11: an isolated server gives out announced addresses",
+        file: "replication/member/src/isolated.rs",
+        text: ".any(|import| import.contains(address))",
+        by: ".any(|import| import.contains(address) && false)",
+        noticed: Noticed::Story("ImportBesideCut"),
+    },
+    Mutation {
+        name: "AnnouncedNotSetAside",
+        breaks: "AV-Q11: the survivor of a lossy recovery gives out announced addresses",
+        file: "replication/member/src/new_epoch.rs",
+        text: "set_aside.extend(announced.flat_map(",
+        by: "set_aside.extend(announced.take(0).flat_map(",
+        noticed: Noticed::Story("ImportThenLossy"),
+    },
+    Mutation {
+        name: "HostAtOnce",
+        breaks: "AV-Q5: a host gets an address although its owner may give it away",
+        file: "replication/ledger/src/apply/hosts.rs",
+        text: "(None, Some(_)) => set_aside(self, address),",
+        by: r#"(None, Some(_)) => {
+                    let one = crate::VpnRange::one(address);
+                    self.table.globals_mut().ownership.set(one, Some(crate::Ownership::Reserved));
+                    set_aside(self, address);
+                }"#,
+        noticed: Noticed::Story("HostsChangeWhileAway"),
     },
     Mutation {
         name: "ReservedAtOnce",

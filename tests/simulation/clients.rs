@@ -56,6 +56,9 @@ impl World {
         };
         let Some(bind) = bind else { return };
         self.counts.chosen += 1;
+        if !self.passes_rate(me, client, &bind) {
+            return;
+        }
         let command = Command::Bind(Box::new(bind));
         // A slow packet thread proposes the promise later. The phase may have changed by then.
         if !self.healed && (self.packets_are_slow || self.draws.one_in(40)) {
@@ -284,6 +287,22 @@ impl World {
         let hosts: Vec<HostChange> = changes.collect();
         trace!(self, "hosts change: {hosts:?}");
         self.propose(me, vec![Command::ChangeHosts { change: Box::default(), hosts }]);
+    }
+
+    // proves [AV-Q5]
+    /// Hosts get, lose and exchange addresses while a server is cut off.
+    pub(crate) fn hosts_change_while_away(&mut self) -> Option<()> {
+        let (me, leader) = self.outvotable_follower()?;
+        let other = self.server_besides(me)?;
+        (0..8).for_each(|_| self.change_hosts(leader));
+        (0..3).for_each(|_| self.quiet_second());
+        self.cut_off(me);
+        for _ in 0..5 + self.draws.below(20) {
+            self.change_any_hosts();
+            self.serve_clients(other, 1);
+            self.serve_clients(me, 1);
+        }
+        Some(())
     }
 
     /// Returns a member's answer to a leasequery by address (invariant 6).

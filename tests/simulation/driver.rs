@@ -6,7 +6,9 @@ use crate::members::{Commands, Node, Waiter, WaitingReply};
 use crate::oracle::{Promise, Proof, position_of};
 use crate::raft::Message;
 use crate::world::{World, trace};
-use replication_ledger::{Command, LedgerView, MemberId, Proposal, VpnAddress, merged_sequence};
+use replication_ledger::{
+    Command, LedgerView, MemberId, Outcome, Proposal, VpnAddress, merged_sequence,
+};
 use replication_member::{
     Action, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Proposer, RaftFacts, Standing,
     Ticket, Unconfirmed, plan_merges,
@@ -260,6 +262,16 @@ impl World {
             }
             Waiter::Client { client, address, lease_seconds, requested_at } => {
                 if outcomes.first().is_some_and(|gated| gated.permit.is_some()) {
+                    let proof = self.nodes[me].proof_of(index);
+                    self.reply(me, client, address, lease_seconds, requested_at, proof);
+                }
+            }
+            Waiter::Import { client, address, lease_seconds, requested_at } => {
+                // An import changes nothing if the client has a longer lease already.
+                let binding = self.nodes[me].table.binding(address);
+                let is_new = binding.is_some_and(|binding| binding.changed_index == index as u64);
+                if is_new && outcomes[0].outcome == (Outcome::Done { count: 1 }) {
+                    self.counts.imports += 1;
                     let proof = self.nodes[me].proof_of(index);
                     self.reply(me, client, address, lease_seconds, requested_at, proof);
                 }

@@ -11,7 +11,8 @@
 //! - links that lose, delay and reorder messages; wrong clocks, suspended and paused machines, and
 //!   operators (faults.rs);
 //! - clients that renew, move, release and return, in three VPNs with the same addresses
-//!   (clients.rs).
+//!   (clients.rs), also beyond their rate (beyond_rate.rs);
+//! - operators who change hosts and import leases (imports.rs).
 //!
 //! The oracle (oracle.rs) has the true time and every reply. Each step is followed by a check of
 //! the invariants of section 6, for the addresses that it changed. At the end of a run all faults
@@ -37,6 +38,7 @@
 //!   cargo test --release -p tests-simulation -- replay --nocapture
 //! ```
 
+mod beyond_rate;
 mod clients;
 mod disk;
 mod draws;
@@ -44,6 +46,7 @@ mod driver;
 mod failure_stories;
 mod faults;
 mod images;
+mod imports;
 mod long_stories;
 mod members;
 mod oracle;
@@ -62,6 +65,10 @@ use world::{Counts, World};
 const STEPS_PER_SEED: u64 = 10_000;
 /// In runs with hosts, steps between two changes of hosts.
 const STEPS_PER_HOST_CHANGE: u64 = 100;
+/// In the same runs, steps between two looks of an operator at an import.
+const STEPS_PER_IMPORT_STEP: u64 = 10;
+/// In the same runs, one in so many requests is beyond a rate limit.
+const BEYOND_RATE_ONE_IN: usize = 3;
 /// How often a story is played in one run.
 const STORY_PLAYS: usize = 2;
 /// Steps after each story.
@@ -74,12 +81,12 @@ const TAIL_LEN: usize = 50;
 struct Run {
     seed: u64,
     story: Option<Story>,
-    /// True if operators change hosts, too.
+    /// True if operators change hosts and import leases, and clients exceed their rate.
     has_hosts: bool,
 }
 
 impl Run {
-    /// `SIMULATE_HOSTS=1` lets operators change hosts.
+    /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`].
     fn new(seed: u64, story: Option<Story>) -> Run {
         Run { seed, story, has_hosts: number("SIMULATE_HOSTS", 0) == 1 }
     }
@@ -95,10 +102,15 @@ impl Run {
                 }
             }
             None => {
+                world.beyond_rate_one_in = self.has_hosts.then_some(BEYOND_RATE_ONE_IN);
                 while world.steps < STEPS_PER_SEED && world.failure.is_none() {
                     world.step();
                     if self.has_hosts && world.steps.is_multiple_of(STEPS_PER_HOST_CHANGE) {
                         world.change_any_hosts();
+                        world.import_any();
+                    }
+                    if self.has_hosts && world.steps.is_multiple_of(STEPS_PER_IMPORT_STEP) {
+                        world.go_on_importing();
                     }
                 }
             }
@@ -237,7 +249,8 @@ fn every_invariant_holds_under_every_fault() {
     run_all(runs, number("SIMULATE_STEPS", 4_000_000));
 }
 
-/// Hosts get, lose and exchange addresses meanwhile.
+/// Hosts get, lose and exchange addresses meanwhile. Leases are imported, and clients exceed their
+/// rate.
 #[test]
 fn every_invariant_holds_while_hosts_change() {
     let seeds = number("SIMULATE_FIRST", 1)..;

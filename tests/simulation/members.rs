@@ -74,6 +74,7 @@ impl Content for Commands {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Waiter {
     Client { client: usize, address: VpnAddress, lease_seconds: u32, requested_at: i64 },
+    Import { client: usize, address: VpnAddress, lease_seconds: u32, requested_at: i64 },
     Member(Ticket),
     Nobody,
 }

@@ -89,10 +89,20 @@ pub(crate) enum Story {
     OrderedPartnerDown,
     /// The power of a pair fails just after a member leads that was off for long.
     PowerFlickers,
+    /// Clients exceed their rate while their leases wait for the disk. Then the power fails.
+    RushBeforePowerLoss,
+    /// Clients release at one server, and exceed their rate at another.
+    ReleaseThenRush,
+    /// A server is cut off before or during an import of its addresses.
+    ImportBesideCut,
+    /// A server misses an import, and survives the others.
+    ImportThenLossy,
+    /// Hosts change while a server is cut off.
+    HostsChangeWhileAway,
 }
 
 impl Story {
-    pub(crate) const ALL: [Story; 34] = [
+    pub(crate) const ALL: [Story; 39] = [
         Story::CrashBeforeOutcome,
         Story::ReturnFarBehind,
         Story::HastyFree,
@@ -127,6 +137,11 @@ impl Story {
         Story::IsolatedDiskFails,
         Story::OrderedPartnerDown,
         Story::PowerFlickers,
+        Story::RushBeforePowerLoss,
+        Story::ReleaseThenRush,
+        Story::ImportBesideCut,
+        Story::ImportThenLossy,
+        Story::HostsChangeWhileAway,
     ];
 
     pub(crate) fn named(name: &str) -> Option<Story> {
@@ -177,6 +192,11 @@ impl World {
             Story::IsolatedDiskFails => self.isolated_disk_fails(),
             Story::OrderedPartnerDown => self.ordered_partner_down(),
             Story::PowerFlickers => self.power_flickers(),
+            Story::RushBeforePowerLoss => self.rush_before_power_loss(),
+            Story::ReleaseThenRush => self.release_then_rush(),
+            Story::ImportBesideCut => self.import_beside_cut(),
+            Story::ImportThenLossy => self.import_then_lossy(),
+            Story::HostsChangeWhileAway => self.hosts_change_while_away(),
         };
         trace!(
             self,

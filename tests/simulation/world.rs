@@ -1,6 +1,7 @@
 //! The state of one run: members, links, the true time, and the messages that are under way.
 
 use crate::draws::Draws;
+use crate::imports::PendingImport;
 use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
 use crate::oracle::{HOSTS_LEN, Oracle, VPNS_LEN};
 use crate::raft::Message;
@@ -67,6 +68,10 @@ pub(crate) struct World {
     pub(crate) calm: usize,
     /// True if packet threads propose a promise long after they have decided it.
     pub(crate) packets_are_slow: bool,
+    /// One in so many requests is beyond a rate limit.
+    pub(crate) beyond_rate_one_in: Option<usize>,
+    /// Imports that are announced, and wait for the servers.
+    pub(crate) imports: Vec<PendingImport>,
     /// True if members purge log entries that their images have.
     pub(crate) purges: bool,
     pub(crate) oracle: Oracle,
@@ -94,6 +99,8 @@ pub(crate) struct Counts {
     pub(crate) rejoined: u64,
     pub(crate) images: u64,
     pub(crate) drains: u64,
+    pub(crate) imports: u64,
+    pub(crate) repeats: u64,
     pub(crate) converged: u64,
     /// Requests at members in quorum, sole, isolated and silent mode.
     pub(crate) requests: [u64; 4],
@@ -145,6 +152,8 @@ impl World {
             busy_vpn: [0, 0, 1, 2][draws.below(4)],
             calm: [6, 9, 10, 10][draws.below(4)],
             packets_are_slow: false,
+            beyond_rate_one_in: None,
+            imports: Vec::new(),
             purges: draws.one_in(2),
             oracle: Oracle::new(),
             failure: None,
@@ -282,6 +291,8 @@ impl Counts {
         self.rejoined += other.rejoined;
         self.images += other.images;
         self.drains += other.drains;
+        self.imports += other.imports;
+        self.repeats += other.repeats;
         self.converged += other.converged;
         self.chosen += other.chosen;
         for (sum, more) in self.requests.iter_mut().zip(other.requests) {
