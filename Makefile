@@ -94,7 +94,7 @@ mutations: toolchain
 
 endurance: build
 	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test cluster -- --nocapture \
-	  kill_loop day_alone
+	  kill_loop day_alone damage
 	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test availability -- "disk hangs"
 
 soak: build

@@ -77,6 +77,13 @@ groups:
           summary: "The disk of {{ $labels.instance }} refuses writes, so it serves nobody"
           action: "Check the disk and its free space. Then restart the member."
           page: docs/operate/monitoring.md#leaseholddiskfailed
+      - alert: LeaseholdFilesDamaged
+        expr: leasehold_damaged_folders > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has set damaged files aside"
+          action: "Read the errors in its log, and check the disk. Then empty the folder `damaged` of its data directory."
+          page: docs/operate/monitoring.md#leaseholdfilesdamaged
       - alert: LeaseholdDiskSlow
         expr: |
           rate(leasehold_log_fsync_seconds_sum[2m]) / rate(leasehold_log_fsync_seconds_count[2m]) > 0.05

@@ -127,6 +127,24 @@ pub enum StorageError {
 }
 
 impl StorageError {
+    /// Returns the description of the damage if the cause is a damaged or missing file. A disk that
+    /// is full or refuses access is no damage, and neither is a newer format.
+    pub fn damage(&self) -> Option<String> {
+        // RocksDB passes errors of the system on as text only, sometimes inside a "Corruption".
+        const DAMAGE: [&str; 4] =
+            ["Corruption", "NotFound", "No such file or directory", "Column family not found"];
+        const OTHER: [&str; 3] = ["Permission denied", "Too many open files", "No space left"];
+        let (StorageError::Open { source, .. }
+        | StorageError::Read { source, .. }
+        | StorageError::Write { source, .. }) = self
+        else {
+            return matches!(self, StorageError::Corrupt { .. }).then(|| self.to_string());
+        };
+        let text = source.downcast_ref::<rocksdb::Error>()?.to_string();
+        let has_any = |words: &[&str]| words.iter().any(|word| text.contains(word));
+        (has_any(&DAMAGE) && !has_any(&OTHER)).then_some(text)
+    }
+
     pub(crate) fn write(
         database: &'static str,
         operation: &'static str,

@@ -5,6 +5,7 @@
 //! the ledger's image. After a crash the ledger is rebuilt from the last flushed image and the log.
 //! The third has the history of all addresses, and the events.
 
+mod damage;
 mod error;
 mod format;
 #[cfg(any(test, fuzzing))]
@@ -16,19 +17,24 @@ pub mod metrics;
 mod table;
 mod testing;
 
+pub use damage::{Aside, repairs_kept};
 pub use error::{Cause, StorageError};
 pub use format::encoding;
 pub use format::schema::OPEN_FILES_MAX;
+pub use format::side_files::Marks;
 pub use format::v5;
 pub use history::copy::HistoryRecord;
 pub use history::events::EventPage;
 pub use history::{History, HistoryKey};
 pub use ledger::backup::{BackupKeys, BackupOrigin, BackupSource, BackupSummary, check_backup};
 pub use ledger::committed_entry::{CommittedEntry, EntryContent, ProposalOutcome};
+pub use ledger::examination::ExaminedLedger;
 pub use ledger::past::Past;
 pub use ledger::snapshot;
 pub use ledger::snapshot::{SnapshotSummary, snapshot_summary};
 pub use ledger::store::LedgerStore;
+pub use log::examination::ExaminedLog;
+pub use log::salvage::Salvage;
 pub use log::store as log_store;
 pub use log::store::{
     DurableListener, JournalBounds, JournalWrite, LogBounds, LogStore, OnDurable, RocksLogStore,

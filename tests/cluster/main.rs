@@ -7,6 +7,7 @@ mod certificates;
 mod clock_skew;
 mod commands;
 mod config_changes;
+mod damage;
 mod day_alone;
 mod demo;
 mod events;

@@ -305,6 +305,15 @@ stage_disk_full() {
   over
 }
 
+stage_damage() {
+  end server2
+  rm "$STATE/server2/data/log/CURRENT"
+  start server2
+  fires "a file of the log is gone" LeaseholdFilesDamaged
+  rm -r "$STATE/server2/data/damaged"
+  over
+}
+
 stage_certificate() {
   certificate 5
   kill -HUP "${member[server2]}"
@@ -450,5 +459,5 @@ empty_member() {
 }
 is_in() { inside "$1" curl -ks "https://192.0.2.$(number "$1"):6780/readyz" | grep -q "$2"; } # NAME MODE
 
-STAGES=${STAGES:-member_down isolated no_quorum one_way clock disk_slow disk_full certificate pool link webhook relay board counted conflict}
+STAGES=${STAGES:-member_down isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board counted conflict}
 for stage in $STAGES; do "stage_$stage"; done

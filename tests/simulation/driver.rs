@@ -100,6 +100,7 @@ impl World {
                 trace!(self, "member {me} is replaced: {reason:?}");
                 self.nodes[me].disk.write(Write::Replaced(reason), now);
             }
+            Action::StoreRepair(_) => unreachable!("no log is damaged here"),
             Action::EpochStarted(_) => node.assertion = None,
             Action::Propose(ticket, commands) => {
                 self.propose_as(me, Proposer::Member, commands, Waiter::Member(ticket));

@@ -368,6 +368,7 @@ fn start_member(
         log_end: log_end as u64,
         assertion,
         replaced: disk.durable.replaced,
+        repair: None,
         newest: Version::FIRST,
     })
 }

@@ -44,6 +44,13 @@ pub struct Cluster {
     /// The seconds for which it may still serve clients without a quorum; null if it is not
     /// isolated, or if there is no limit.
     pub isolated_seconds_left: Option<u64>,
+    /// True while the member rebuilds damaged files from the other members.
+    #[serde(default)]
+    pub rebuilding: bool,
+    /// The member has lost leases with a damaged file. Their addresses are kept back until this
+    /// time, in seconds since 1970; null if none are.
+    #[serde(default)]
+    pub keeps_back_until: Option<u64>,
     /// The leader; null if there is none.
     pub leader: Option<u64>,
     /// The leader's term.

@@ -44,7 +44,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use storage::{RocksLogStore, StorageError};
+use storage::RocksLogStore;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::signal::unix::{SignalKind, signal};
@@ -59,8 +59,8 @@ const HAND_OVER_DEADLINE: Duration = Duration::from_secs(1);
 /// The interval at which samples of histograms are merged. Without this they would fill the memory
 /// while nobody reads `/metrics`.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
-/// The shortest time between two starts of a member that has no free file descriptor.
-const DESCRIPTORS_RETRY: Duration = Duration::from_secs(60);
+/// The shortest time between two starts of a member that starts again because it has failed.
+const FAILURE_RETRY: Duration = Duration::from_secs(60);
 const LEADER_WATCH_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The reason why a member has stopped.
@@ -166,7 +166,7 @@ pub async fn serve(
         admin_runtime.spawn(console_records::count(running.clone(), records.clone())),
         admin_runtime.spawn(console_records::follow(running.clone(), records)),
         admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases)),
-        tokio::spawn(watch_free_space(config.data_dir.clone())),
+        tokio::spawn(watch_disk(config.data_dir.clone())),
         tokio::spawn(watch_leader(running.clone())),
         tokio::spawn(names.run()),
         tokio::spawn(certificates.warn(|| restore::now().seconds() as i64)),
@@ -182,7 +182,7 @@ pub async fn serve(
     let ended = tokio::select! {
         () = stop => Ended::Stopped,
         () = running.member.wants_restart() => Ended::Again,
-        () = lacks_descriptors(&running, started) => Ended::Again,
+        () = failed_until_restart(&running, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
@@ -293,11 +293,12 @@ pub fn set_test_version() {
 /// Opens the log and the ledger. This may read a million bindings, so it runs on its own thread.
 async fn open_stores(path: &Path) -> Result<(RocksLogStore, DiskLedger), ServeError> {
     let path = path.to_owned();
-    let opened = tokio::task::spawn_blocking(move || -> Result<_, StorageError> {
-        Ok((RocksLogStore::open(&path.join("log"))?, DiskLedger::open(&path)?))
-    });
+    let now = jiff::Timestamp::now().strftime("%Y%m%dT%H%M%SZ").to_string();
+    let opened = tokio::task::spawn_blocking(move || replication_raft::open_stores(&path, &now));
     match opened.await {
-        Ok(stores) => stores.map_err(ServeError::Storage),
+        Ok(Ok(stores)) => Ok(stores),
+        Ok(Err(ReplicationError::Storage(error))) => Err(ServeError::Storage(error)),
+        Ok(Err(error)) => Err(ServeError::Replication(error)),
         Err(panic) => std::panic::resume_unwind(panic.into_panic()),
     }
 }
@@ -399,10 +400,10 @@ async fn within<T, E: std::fmt::Display>(
     }
 }
 
-/// Waits until a member without free file descriptors may start again.
-async fn lacks_descriptors(running: &RunningMember, started: Instant) {
-    running.member.lacks_descriptors().await;
-    tokio::time::sleep_until(started + DESCRIPTORS_RETRY).await;
+/// Waits until a member without free file descriptors, or with a damaged file, may start again.
+async fn failed_until_restart(running: &RunningMember, started: Instant) {
+    running.member.failed_until_restart().await;
+    tokio::time::sleep_until(started + FAILURE_RETRY).await;
 }
 
 async fn keep_metrics(metrics: PrometheusHandle) {
@@ -413,12 +414,12 @@ async fn keep_metrics(metrics: PrometheusHandle) {
     }
 }
 
-async fn watch_free_space(data_dir: PathBuf) {
+async fn watch_disk(data_dir: PathBuf) {
     let mut ticks = tokio::time::interval(UPKEEP_INTERVAL);
     loop {
         ticks.tick().await;
         let data_dir = data_dir.clone();
-        let shown = tokio::task::spawn_blocking(move || metrics::show_free_space(&data_dir));
+        let shown = tokio::task::spawn_blocking(move || metrics::show_disk(&data_dir));
         if let Err(panic) = shown.await {
             std::panic::resume_unwind(panic.into_panic());
         }

@@ -2,6 +2,7 @@
 
 use crate::authority::StoredAuthority;
 use crate::lease_clock::StoredClock;
+use crate::repair::Repair;
 use crate::report::Report;
 use replication_ledger::{Command, MemberId, Outcome, Session};
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,8 @@ pub enum Event {
     PeerDown(MemberId),
     /// Another member refused this one permanently.
     Refused(ReplacedReason),
+    /// The replaced log has every entry again that was committed before its damage.
+    CaughtUp,
     /// This session number is durable.
     SessionStored(Session),
     /// The outcomes of commands that this member proposed; `None` if they are unknown.
@@ -70,6 +73,8 @@ pub enum Action {
     StoreClocks(Option<StoredAuthority>, StoredClock),
     /// Store, synced, why the cluster continued without this member.
     StoreReplaced(ReplacedReason),
+    /// Store the state of the repair; `None` if it is over. The member does not wait for this write.
+    StoreRepair(Option<Repair>),
     /// The first command of this epoch is applied, so its stored plan may be deleted.
     EpochStarted(u64),
     /// Send these commands to the leader.

@@ -25,6 +25,7 @@ use crate::limits;
 use crate::mode::Mode;
 use crate::phase::Phase;
 use crate::quorum::Quorum;
+use crate::repair::Repair;
 use crate::report::{Peers, Report};
 use crate::standing::Standing;
 use crate::state_check::StateCheck;
@@ -63,6 +64,8 @@ pub struct Start {
     pub assertion: Option<PartnerDown>,
     /// Set if the cluster continued without this member.
     pub replaced: Option<ReplacedReason>,
+    /// Set if a damaged log was replaced, and the repair is not over.
+    pub repair: Option<Repair>,
     /// The newest version that this program supports.
     pub newest: Version,
 }
@@ -85,6 +88,9 @@ pub struct Member {
     had_contact: bool,
     assertion: Option<PartnerDown>,
     replaced: Option<ReplacedReason>,
+    repair: Option<Repair>,
+    /// The log may lack entries that were committed before this start.
+    lacks_entries: bool,
 
     authority: Authority,
     clock: LeaseClock,
@@ -142,6 +148,8 @@ impl Member {
             had_contact: false,
             assertion: start.assertion,
             replaced: start.replaced,
+            repair: start.repair,
+            lacks_entries: start.repair.is_some_and(Repair::is_unproven),
             authority: Authority::start(boot_id, run, boot, wall, start.authority),
             clock: LeaseClock::start(boot_id, boot, wall, start.clock, start.log_end),
             quorum: Quorum::new(boot),
@@ -188,9 +196,10 @@ impl Member {
         self.compare_states(facts, globals, &mut actions);
         self.watch_return(globals);
         while let Some(next) = self.next_phase(facts, globals) {
-            self.enter(next, facts, &mut actions);
+            self.enter(next, facts, globals, &mut actions);
         }
         self.go_on(facts, globals, &mut actions);
+        self.follow_repair(globals, &mut actions);
         self.settle(facts);
         self.keep_house(facts, ledger, &mut actions);
         self.ask_raft(facts, globals, &mut actions);
@@ -241,6 +250,7 @@ impl Member {
                     actions.push(Action::StoreReplaced(reason));
                 }
             }
+            Event::CaughtUp => self.lacks_entries = false,
             Event::SessionStored(session) => {
                 if session == self.session && self.phase == Phase::Renewing {
                     self.has_session = true;
@@ -283,8 +293,9 @@ impl Member {
             outcomes.iter().any(|outcome| matches!(outcome, Outcome::Refused(_)))
         });
         if self.phase == Phase::Asking {
-            // Without an outcome, the return may still be committed.
-            self.is_return_refused = is_refused;
+            // Without an outcome, the return may still be committed. It is the first command.
+            let first = outcomes.iter().flatten().next();
+            self.is_return_refused = matches!(first, Some(Outcome::Refused(_)));
         } else if is_refused || outcomes.is_none() {
             self.way_back_at = facts.boot.plus_millis(limits::SETTLE_INTERVAL_MILLIS);
         }
@@ -406,6 +417,16 @@ impl Member {
     /// The highest log index that this member has settled.
     pub fn settled_index(&self) -> u64 {
         self.settled_index
+    }
+
+    /// The state of the repair, if a damaged log was replaced and that is not over.
+    pub fn repair(&self) -> Option<Repair> {
+        self.repair
+    }
+
+    /// True from the replacement of a damaged log until the next return.
+    pub fn is_unproven(&self) -> bool {
+        self.repair.is_some_and(Repair::is_unproven)
     }
 
     /// The other members, by their newest reports.

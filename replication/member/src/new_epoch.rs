@@ -78,7 +78,9 @@ pub fn partner_down_case(
     let settings = &globals.settings;
     // [AV-E1] A replaced member may lack all that was promised since.
     let lossy = member.voting_position(facts) != VotingPosition::PlainPair
-        || member.phase() == Phase::Replaced;
+        || member.phase() == Phase::Replaced
+        // [AV-F4]
+        || member.is_unproven();
     let limit = member.limit(facts, globals);
     let wait = match lossy {
         true => lease_seconds_max(globals).max(settings.mclt_max_seconds),

@@ -5,8 +5,8 @@ use replication_ledger::{
     ReferenceTable, Role, Session, Timestamp, Version, apply,
 };
 use replication_member::{
-    Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, RaftFacts,
-    ReplacedReason, Report, SendTime, SilentReason, Start, Ticket,
+    Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, RaftFacts, Repair,
+    ReplacedReason, Report, SendTime, SilentReason, Start, Ticket, partner_down_case,
 };
 use std::collections::BTreeSet;
 
@@ -29,6 +29,10 @@ impl OnlyVoter {
     }
 
     fn with_role(role: Role) -> OnlyVoter {
+        OnlyVoter::start(role, None)
+    }
+
+    fn start(role: Role, repair: Option<Repair>) -> OnlyVoter {
         let member = Member::start(Start {
             me: ME,
             role,
@@ -42,6 +46,7 @@ impl OnlyVoter {
             log_end: 0,
             assertion: None,
             replaced: None,
+            repair,
             newest: Version::FIRST,
         });
         let voters = BTreeSet::from([ME]);
@@ -169,6 +174,60 @@ fn a_member_stores_a_new_session_returns_and_only_then_takes_promises() {
     assert!(stored < returned && returned < opened, "{actions:?}");
     assert_eq!(voter.globals().members[&ME].session, Session(5));
     assert_eq!(voter.mode(), Mode::Quorum);
+}
+
+// proves [AV-F2]
+#[test]
+fn a_member_with_a_replaced_log_returns_only_when_it_has_caught_up() {
+    let mut voter = OnlyVoter::start(Role::Server, Some(Repair::after_damage(None, false)));
+    voter.handle(Event::Tick);
+    voter.handle(Event::SessionStored(voter.member.session()));
+    for _ in 0..3 {
+        voter.now += 1_000;
+        voter.handle(Event::Tick);
+        assert_eq!(voter.member.phase(), Phase::Waiting);
+    }
+    let actions = voter.handle(Event::CaughtUp);
+    let Action::Propose(_, commands) = &actions[place(&actions, is_return)] else { unreachable!() };
+    voter.commit(commands.clone());
+    let actions = voter.serve();
+    assert!(actions.contains(&Action::StoreRepair(None)), "{actions:?}");
+}
+
+// proves [AV-F4]
+#[test]
+fn partner_down_with_a_replaced_log_is_lossy_even_in_a_pair() {
+    for repair in [None, Some(Repair::after_damage(None, false))] {
+        let mut voter = OnlyVoter::start(Role::Server, repair);
+        let pair = vec![BTreeSet::from([ME, MemberId(2)])];
+        (voter.raft.voters, voter.raft.voter_sets) = (pair.clone(), pair);
+        let facts = facts(0, 0, &voter.raft, voter.disk);
+        let case = partner_down_case(&voter.member, ME, 0, &facts, voter.globals());
+        assert_eq!(case.map(|case| case.lossy), Ok(repair.is_some()));
+    }
+}
+
+// proves [AV-F3]
+#[test]
+fn a_member_that_lost_journal_records_settles_nothing_for_one_mclt() {
+    let mut voter = OnlyVoter::start(Role::Server, Some(Repair::after_damage(None, true)));
+    voter.raft.committed_index = 1;
+    voter.member.handle(
+        Event::CaughtUp,
+        &Facts { has_cluster: false, ..facts(0, 0, &voter.raft, voter.disk) },
+        &voter.table,
+    );
+    voter.serve();
+    let Some(Repair::KeepsBack { until }) = voter.member.repair() else { panic!("it waits") };
+    assert!(until > Timestamp::from_seconds(3_600));
+    let again = Repair::after_damage(voter.member.repair(), false);
+    assert_eq!(again, Repair::Unproven { lacks_journal: true });
+    while voter.globals().log_time.at < until {
+        assert_eq!(voter.member.settled_index(), 0);
+        voter.now += 900;
+        voter.handle(Event::Tick);
+    }
+    assert_eq!((voter.member.repair(), voter.member.settled_index()), (None, 1));
 }
 
 // proves [AV-D2]

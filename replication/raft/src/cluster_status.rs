@@ -2,7 +2,7 @@
 
 use crate::error::ClusterId;
 use replication_ledger::{MemberId, Role, Version};
-use replication_member::{DrainProgress, Mode};
+use replication_member::{DrainProgress, Mode, Repair};
 use std::time::Duration;
 
 /// The content of `cluster status`.
@@ -18,6 +18,8 @@ pub struct ClusterStatus {
     pub mode: Mode,
     /// For how long it may promise addresses without a quorum. None if its service has no end.
     pub isolated_service_left: Option<Duration>,
+    /// The state of the repair of its damaged files, if one is under way.
+    pub repair: Option<Repair>,
     /// The leader, if one is known.
     pub leader: Option<MemberId>,
     /// The Raft term.

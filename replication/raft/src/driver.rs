@@ -35,7 +35,7 @@ use parking_lot::RwLock;
 use replication_ledger::{Command, LedgerView, MemberId, Outcome, VpnAddress, VpnRange};
 use replication_member::{
     Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, PromiseLimit,
-    PromiseTime, Proposer, RaftFacts, Ticket, limits, plan_merges,
+    PromiseTime, Proposer, RaftFacts, Repair, Ticket, limits, plan_merges,
 };
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -261,6 +261,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 self.journal.forget_marks();
             }
             Action::StoreSession(session) => {
+                let ceiling = marks::encode(&marks::session_ceiling(session));
+                self.disk_worker().queue(|log| log.put_mark(marks::SESSION_CEILING, ceiling, None));
                 let sender = self.sender.clone();
                 self.store_and_then(
                     marks::SESSION,
@@ -276,11 +278,20 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
                 tracing::error!(event = "member_replaced", ?reason);
                 self.store(marks::REPLACED, &reason);
             }
+            Action::StoreRepair(Some(repair)) => {
+                if let Repair::KeepsBack { until } = repair {
+                    let seconds = until.seconds_since(self.ledger.view().globals().log_time.at);
+                    tracing::warn!(event = "addresses_kept_back", seconds);
+                }
+                self.store(marks::REPAIR, &repair);
+            }
+            Action::StoreRepair(None) => {
+                tracing::info!(event = "store_repaired");
+                self.clear(marks::REPAIR);
+            }
             Action::EpochStarted(epoch) => {
                 tracing::warn!(event = "new_epoch_started", epoch);
-                self.disk_worker().queue(|log| {
-                    log.put_mark(marks::PLAN, bytes::Bytes::new(), Some(Box::new(|_| ())))
-                });
+                self.clear(marks::PLAN);
             }
             Action::Propose(ticket, commands) => self.propose(ticket, commands),
             Action::MergeJournal(ticket, follows) => self.merge_journal(ticket, follows),
@@ -308,6 +319,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
     fn store(&self, key: &'static str, value: &impl serde::Serialize) {
         let bytes = marks::encode(value);
         self.disk_worker().queue(move |log| log.put_mark(key, bytes, Some(Box::new(|_| ()))));
+    }
+
+    fn clear(&self, key: &'static str) {
+        let empty = bytes::Bytes::new();
+        self.disk_worker().queue(move |log| log.put_mark(key, empty, Some(Box::new(|_| ()))));
     }
 
     fn store_and_then(

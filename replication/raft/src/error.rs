@@ -90,6 +90,18 @@ pub enum ReplicationError {
     /// The storage of the log failed.
     #[error("the log's storage failed")]
     Storage(#[from] StorageError),
+    /// A database is damaged, and nothing is left from which this member could rebuild it.
+    #[error(
+        "the {database} database is damaged ({cause}), and this member cannot rebuild it. Nothing \
+         was deleted. If other members run, replace this one with `leasehold cluster replace`. \
+         Otherwise move the data directory aside, and run `leasehold cluster restore` with a backup"
+    )]
+    BeyondRepair {
+        /// `log` or `ledger`.
+        database: &'static str,
+        /// The description of the damage.
+        cause: String,
+    },
     /// This member cannot run any more.
     #[error("replication has stopped: {reason}")]
     Stopped {

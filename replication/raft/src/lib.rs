@@ -45,6 +45,7 @@ mod proposals;
 mod published;
 mod reach;
 mod recovery;
+mod repair;
 mod reporting;
 mod secrets;
 mod service;
@@ -68,6 +69,8 @@ pub use peers::transport;
 pub use proposals::gate::{OnGatedOutcome, OnOutcome};
 pub use recovery::hand_over::HandedOver;
 pub use recovery::restore::{Restoration, Restored, migrate, restore};
+pub use repair::plan::{KEPT_MARKS, mark_as_unproven};
+pub use repair::stores::open_stores;
 pub use secrets::ClusterKey;
 
 /// The member type of production: tokio is its runtime, RocksDB its storage.

@@ -13,6 +13,8 @@ const THREADS_END_TIMEOUT: Duration = Duration::from_secs(2);
 /// The texts of EMFILE and ENFILE begin with this. RocksDB passes errors of the system on as text
 /// only.
 const NO_DESCRIPTORS: &str = "Too many open files";
+/// RocksDB begins with this when it finds a damaged file. The next start repairs that.
+const DAMAGE: &str = "Corruption";
 
 #[derive(Default)]
 pub(crate) struct Lifecycle {
@@ -22,8 +24,8 @@ pub(crate) struct Lifecycle {
     stopped: Notify,
     /// Signals that the process has to start this member again.
     pub(crate) restart: Notify,
-    /// Signals that the disk is intact, but the process had no file descriptor left for it.
-    pub(crate) lacked_descriptors: Notify,
+    /// Signals a failure that the next start cures: no free file descriptor, or a damaged file.
+    pub(crate) start_helps: Notify,
     /// One receiver for each thread of this member. The thread drops the sender as its last step.
     threads: Mutex<Vec<oneshot::Receiver<()>>>,
 }
@@ -65,8 +67,8 @@ impl Lifecycle {
         let causes = std::iter::successors(error.source(), |cause| cause.source());
         causes.for_each(|cause| text.push_str(&format!(": {cause}")));
         tracing::error!(event = "disk_failed", error = text);
-        if text.contains(NO_DESCRIPTORS) {
-            self.lacked_descriptors.notify_one();
+        if text.contains(NO_DESCRIPTORS) || text.contains(DAMAGE) {
+            self.start_helps.notify_one();
         }
     }
 

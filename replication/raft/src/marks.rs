@@ -4,7 +4,7 @@
 use crate::consensus::types::MemberAddress;
 use bytes::Bytes;
 use replication_ledger::{PartnerDown, Session};
-use replication_member::{ReplacedReason, StoredAuthority, StoredClock};
+use replication_member::{Repair, ReplacedReason, StoredAuthority, StoredClock};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,6 +32,16 @@ pub(crate) const FORMER: &str = "former-members";
 /// The notice to former members after a restore (`recovery/restore_notice.rs`).
 pub(crate) const NOTICE: &str = "restore-notice";
 
+/// The other voters of the newest membership, with their addresses: [`Voters`].
+pub(crate) const VOTERS: &str = "voters";
+/// The state of the repair of a damaged log: [`Repair`]. Empty once it is over.
+pub(crate) const REPAIR: &str = "repair";
+/// A session that is higher than all that this member has used: [`session_ceiling`].
+pub(crate) const SESSION_CEILING: &str = "session-ceiling";
+
+/// The voters except this member.
+pub(crate) type Voters = BTreeMap<u64, MemberAddress>;
+
 /// Members that were asserted to be down.
 pub(crate) type FormerMembers = BTreeMap<u64, MemberAddress>;
 
@@ -50,6 +60,7 @@ pub(crate) struct StoredMarks {
     pub(crate) session: Session,
     pub(crate) clocks: Option<StoredClocks>,
     pub(crate) replaced: Option<ReplacedReason>,
+    pub(crate) repair: Option<Repair>,
     pub(crate) blocks: BlockNumbers,
     pub(crate) assertion: Option<PartnerDown>,
 }
@@ -64,10 +75,16 @@ impl StoredMarks {
             session: read(log, SESSION)?.unwrap_or(Session(0)),
             clocks: read(log, CLOCKS)?,
             replaced: read(log, REPLACED)?,
+            repair: read(log, REPAIR)?,
             blocks: read(log, BLOCKS)?.unwrap_or_default(),
             assertion: read(log, PLAN)?,
         })
     }
+}
+
+/// Returns a higher session. It changes rarely, because its mark has a second copy.
+pub(crate) fn session_ceiling(session: Session) -> Session {
+    Session((session.0 + 1).next_multiple_of(1024))
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Bytes {
@@ -82,6 +99,13 @@ pub(crate) fn read<T: DeserializeOwned>(
     log: &dyn LogStore,
     key: &'static str,
 ) -> Result<Option<T>, StorageError> {
-    let bytes = log.mark(key)?.filter(|bytes| !bytes.is_empty());
-    bytes.map(|bytes| encoding::decode(&bytes, key)).transpose()
+    decode(log.mark(key)?.as_ref(), key)
+}
+
+/// Decodes the value of a mark, as [`read`] does.
+pub(crate) fn decode<T: DeserializeOwned>(
+    value: Option<&Bytes>,
+    key: &'static str,
+) -> Result<Option<T>, StorageError> {
+    value.filter(|bytes| !bytes.is_empty()).map(|bytes| encoding::decode(bytes, key)).transpose()
 }

@@ -356,6 +356,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
                 PromiseLimit::Until(end) => Some(millis(end.millis_since(now))),
                 PromiseLimit::Over => Some(Duration::ZERO),
             },
+            repair: published.member.repair(),
             leader: context.leader(),
             term: metrics.current_term,
             first_log_index: metrics.purged.map_or(0, |id| id.index + 1),
@@ -372,10 +373,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.lifecycle.restart.notified().await;
     }
 
-    /// Waits until the member has failed because the process had no file descriptor left. Its disk
-    /// is intact, so it serves again once the process has started again.
-    pub async fn lacks_descriptors(&self) {
-        self.context.lifecycle.lacked_descriptors.notified().await;
+    /// Waits until the member has failed because the process had no file descriptor left, or a file
+    /// is damaged. It serves again once the process has started again.
+    pub async fn failed_until_restart(&self) {
+        self.context.lifecycle.start_helps.notified().await;
     }
 
     /// Returns the consequences that a partner-down assertion would have now.

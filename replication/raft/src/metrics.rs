@@ -7,7 +7,7 @@ use crate::limits;
 use crate::published::Published;
 use openraft::AsyncRuntime;
 use replication_ledger::{MemberId, Merged, Timestamp};
-use replication_member::{Mode, PromiseLimit};
+use replication_member::{Mode, PromiseLimit, Repair};
 use std::time::Duration;
 
 /// Names and help texts of every metric that this crate emits, for the exporter's registry.
@@ -56,6 +56,11 @@ pub const METRICS: &[(&str, &str)] = &[
         "Journal records of this member that came into the log, by what came of them",
     ),
     (
+        "leasehold_store_repair",
+        "1 for the state of the repair of damaged files, 0 for the other: `rebuilding` from the \
+         other members, or `keeping_back` addresses that lost leases may have",
+    ),
+    (
         "leasehold_disk_oldest_write_seconds",
         "For how long the oldest write has been waiting for the disk; above 1 s the member is silent",
     ),
@@ -87,6 +92,11 @@ pub(crate) fn show<RT: AsyncRuntime>(
     metrics::gauge!("leasehold_raft_applied_index").set(applied_index as f64);
     metrics::gauge!("leasehold_raft_settled_index").set(published.member.settled_index() as f64);
     metrics::gauge!("leasehold_journal_unmerged_records").set(published.disk.journal_len as f64);
+    let is_unproven = published.member.repair().map(Repair::is_unproven);
+    for (state, when) in [("rebuilding", true), ("keeping_back", false)] {
+        let value = f64::from(u8::from(is_unproven == Some(when)));
+        metrics::gauge!("leasehold_store_repair", "state" => state).set(value);
+    }
     let disk_waits = published.disk.oldest_write_millis as f64 / 1000.0;
     metrics::gauge!("leasehold_disk_oldest_write_seconds").set(disk_waits);
     let remaining = match standing.limit {

@@ -53,10 +53,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
     }
 
-    /// True if this member sends no reports: its disk has failed, or its ledger differs from that
-    /// of all others. The others then take over its clients, as if it were down.
+    /// True if this member sends no reports: its disk has failed, its ledger differs from that of
+    /// all others, or it does not know what its log lacks. The others then take over its clients, as
+    /// if it were down.
     pub(crate) fn is_silenced(&self) -> bool {
         matches!(self.published().standing.phase, Phase::Failed | Phase::Differing)
+            || self.identity.guard.is_unknown()
     }
 
     /// True if this member makes no more promises, or none before its process starts again. It then
@@ -94,17 +96,22 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Ok(Ok(_)) => tracing::warn!(event = "peer_report_of_another", %member),
             Ok(Err(malformed)) => tracing::warn!(event = "peer_report_malformed", %malformed),
             Err(error) if error.is_refused() => self.notify(Event::PeerDown(member)),
-            Err(TransportError::Refused(refusal)) => match refusal {
-                HandshakeRefusal::NotMember => self.replaced(ReplacedReason::Removed),
-                HandshakeRefusal::Replaced => self.replaced(ReplacedReason::NewerEpoch),
-                HandshakeRefusal::OlderDisk => self.replaced(ReplacedReason::OlderDisk),
-                _ => tracing::trace!(event = "peer_report_refused", %refusal),
-            },
+            Err(TransportError::Refused(refusal)) => self.refused_by_peer(refusal),
             // The member is there but refuses reports. A new connection begins with a hello, and
             // its answer states the reason.
             Err(TransportError::Peer { .. }) => lane.give_up(),
             // No warning is needed: without reports, the member counts as out of contact.
             Err(error) => tracing::trace!(event = "peer_report_failed", %error),
+        }
+    }
+
+    /// Ends this member's part in the cluster if the refusal of its hello says so.
+    pub(crate) fn refused_by_peer(&self, refusal: HandshakeRefusal) {
+        match refusal {
+            HandshakeRefusal::NotMember => self.replaced(ReplacedReason::Removed),
+            HandshakeRefusal::Replaced => self.replaced(ReplacedReason::NewerEpoch),
+            HandshakeRefusal::OlderDisk => self.replaced(ReplacedReason::OlderDisk),
+            _ => tracing::trace!(event = "peer_report_refused", %refusal),
         }
     }
 

@@ -18,7 +18,7 @@ use crate::peers::transport::{Connection, Frame, Hello, Lane, Listener, kind, re
 use crate::proposals::encoded_proposal::{self, ReceivedProposal};
 use bytes::{Buf, Bytes};
 use futures_util::{StreamExt, stream};
-use openraft::raft::AppendEntriesRequest;
+use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use openraft::{AsyncRuntime, Instant};
 use replication_ledger::{LedgerView, MemberId, Version};
 use std::collections::{BTreeMap, VecDeque};
@@ -39,7 +39,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     async fn serve_connection(self: Arc<Self>, mut connection: Connection) {
-        if self.is_out() {
+        // [AV-F2]
+        if self.is_out() || self.identity.guard.is_unknown() {
             return;
         }
         let welcomed = RT::timeout(
@@ -178,13 +179,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             kind::QUESTION => self.answer_question(body).await,
             kind::VOTE => {
                 let request = messages::decode_vote_request(body).map_err(text)?;
-                check_sender(&request.vote, sender, self.term()).map_err(text)?;
+                self.check_candidate(&request, sender)?;
                 let answer = self.raft.vote(request).await.map_err(text)?;
                 Ok(messages::encode_vote_response(&answer))
             }
             kind::PRE_VOTE => {
                 let request = messages::decode_vote_request(body).map_err(text)?;
-                check_sender(&request.vote, sender, self.term()).map_err(text)?;
+                self.check_candidate(&request, sender)?;
                 let answer = self.raft.pre_vote(request).await.map_err(text)?;
                 Ok(messages::encode_vote_response(&answer))
             }
@@ -202,6 +203,18 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             }
             kind::OPERATE => self.perform_for_peer(sender, body).await,
             _ => Err("unknown request".to_owned()),
+        }
+    }
+
+    fn check_candidate(
+        &self,
+        request: &VoteRequest<Types<RT>>,
+        sender: MemberId,
+    ) -> Result<(), String> {
+        check_sender(&request.vote, sender, self.term()).map_err(text)?;
+        match self.identity.guard.admits(request.last_log_id) {
+            true => Ok(()),
+            false => Err("the candidate may lack entries that this member has lost".to_owned()),
         }
     }
 

@@ -3,7 +3,9 @@
 pub mod encoding;
 pub(crate) mod layout;
 mod records;
+pub(crate) mod rocksdb_log;
 pub(crate) mod schema;
+pub(crate) mod side_files;
 mod stored;
 mod tagged;
 pub mod v5;

@@ -47,6 +47,9 @@ pub(crate) mod log {
     use bytes::Bytes;
     use rocksdb::{ColumnFamilyDescriptor, DBCompressionType, Options};
 
+    /// Its folder in the data directory.
+    pub(crate) const DIRECTORY: &str = "log";
+
     /// Column family: index (u64) → entry.
     pub(crate) const ENTRIES: &str = "entries";
     /// Column family: number (u64) → journal record.
@@ -62,6 +65,8 @@ pub(crate) mod log {
     pub(crate) const PURGED: &[u8] = b"purged";
     /// Key in [`MARKS`]: the bounds of the journal, as [`journal_value`] encodes them.
     pub(crate) const JOURNAL_MARK: &[u8] = b"journal";
+
+    const MARK_PREFIX: &[u8] = b"mark/";
 
     /// Purged entries and old journal records are deleted in blocks of at least this many.
     pub(crate) const PURGE_BLOCK_ENTRIES: u64 = 1024;
@@ -88,7 +93,12 @@ pub(crate) mod log {
 
     /// Returns the key of a caller's mark. Its prefix keeps it apart from the fixed keys.
     pub(crate) fn mark_key(key: &str) -> Vec<u8> {
-        [b"mark/", key.as_bytes()].concat()
+        [MARK_PREFIX, key.as_bytes()].concat()
+    }
+
+    /// The inverse of [`mark_key`]. Returns `None` for a fixed key.
+    pub(crate) fn mark_name(key: &[u8]) -> Option<&str> {
+        std::str::from_utf8(key.strip_prefix(MARK_PREFIX)?).ok()
     }
 
     /// Encodes the last purged index (u64) and the caller's note.
@@ -131,6 +141,8 @@ pub(crate) mod log {
         // Never recycle files. Old entries would follow the last record, and after a crash RocksDB
         // would accept a record that a client has forged in one of its options.
         options.set_recycle_log_file_num(0);
+        // Otherwise a missing file is noticed only if it is the newest.
+        options.set_track_and_verify_wals_in_manifest(true);
         // A file can be deleted only when the marks in it are flushed, too.
         options.set_atomic_flush(true);
         options

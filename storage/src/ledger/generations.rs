@@ -77,7 +77,7 @@ pub(crate) struct Generations {
     unusable: Vec<u64>,
     /// The one that `ledger-current` names, if it can be read.
     named: Option<u64>,
-    is_new: bool,
+    pub(crate) is_new: bool,
 }
 
 impl Generations {

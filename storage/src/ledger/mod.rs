@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod committed_entry;
+pub(crate) mod examination;
 mod generations;
 pub(crate) mod host_revisions;
 pub(crate) mod image;

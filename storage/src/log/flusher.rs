@@ -2,6 +2,7 @@
 //! reports them in order.
 
 use crate::StorageError;
+use crate::log::side_files::SideFiles;
 use crate::log::state::{DurableIndex, State};
 use crate::log::store::{DurableListener, OnDurable};
 use crate::metrics;
@@ -13,6 +14,7 @@ use std::time::Instant;
 /// State that the store and its flusher share.
 pub(crate) struct Shared {
     pub(crate) db: DB,
+    pub(crate) side_files: Option<SideFiles>,
     pub(crate) state: RwLock<State>,
     pub(crate) queue: Mutex<Queue>,
     pub(crate) wake: Condvar,
@@ -49,7 +51,11 @@ pub(crate) struct QueuedOperation {
 
 pub(crate) fn sync(shared: &Shared) -> Result<(), StorageError> {
     let started = Instant::now();
+    let due = shared.side_files.as_ref().map(|files| (files, files.before_sync(&shared.db)));
     shared.db.flush_wal(true).map_err(|source| StorageError::write("log", "sync", source))?;
+    if let Some((files, due)) = due {
+        files.after_sync(&shared.db, due)?;
+    }
     shared.syncs_total.fetch_add(1, Ordering::Relaxed);
     metrics::log_synced(started.elapsed());
     Ok(())

@@ -47,7 +47,7 @@ pub(crate) fn mark(db: &DB, directory: &Path) -> Result<Version, StorageError> {
 }
 
 /// Returns the version for which the log is marked, or `None` if it is new.
-fn marked_version(db: &DB, directory: &Path) -> Result<Option<Version>, StorageError> {
+pub(crate) fn marked_version(db: &DB, directory: &Path) -> Result<Option<Version>, StorageError> {
     let found = db.get_cf(column_family(db, schema::MARKS), schema::FORMAT);
     let found = found.map_err(|source| StorageError::read("log", "format", source))?;
     found.map(|found| layout::version_of(found, "log", directory)).transpose()

@@ -20,6 +20,7 @@
 
 use crate::StorageError;
 use crate::format::schema::log as schema;
+use crate::log::state::State;
 use crate::log::store::{JournalBounds, JournalWrite, OnDurable, RocksLogStore, column_family};
 use bytes::Bytes;
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
@@ -54,7 +55,7 @@ impl JournalState {
         first.checked_sub(1).ok_or(StorageError::JournalGap { number: *first })
     }
 
-    fn bounds(&self) -> JournalBounds {
+    pub(crate) fn bounds(&self) -> JournalBounds {
         let first = (self.forgotten < self.last_used).then_some(self.forgotten + 1);
         JournalBounds { first, last_used: self.last_used }
     }
@@ -99,7 +100,7 @@ impl RocksLogStore {
         }
         self.write("journal append", batch)?;
         state.journal.last_used = last_used;
-        self.enqueue(state.bounds.last, on_durable);
+        self.enqueue_journal(&state, on_durable);
         Ok(())
     }
 
@@ -145,7 +146,7 @@ impl RocksLogStore {
         batch.put_cf(self.column_family(schema::MARKS), schema::JOURNAL_MARK, journal.mark());
         self.write("journal forget", batch)?;
         state.journal = journal;
-        self.enqueue(state.bounds.last, Box::new(|_| ()));
+        self.enqueue_journal(&state, Box::new(|_| ()));
         Ok(())
     }
 
@@ -170,8 +171,15 @@ impl RocksLogStore {
         batch.put_cf(self.column_family(schema::MARKS), schema::JOURNAL_MARK, journal.mark());
         self.write("journal replace", batch)?;
         state.journal = journal;
-        self.enqueue(state.bounds.last, on_durable);
+        self.enqueue_journal(&state, on_durable);
         Ok(())
+    }
+
+    fn enqueue_journal(&self, state: &State, on_durable: OnDurable) {
+        if let Some(files) = &self.shared.side_files {
+            files.note_journal(state.journal.bounds().first.is_some());
+        }
+        self.enqueue(state.bounds.last, on_durable);
     }
 
     pub(crate) fn records_bounds(&self) -> JournalBounds {

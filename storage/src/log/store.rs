@@ -18,6 +18,7 @@ use crate::format::layout;
 use crate::format::schema::log as schema;
 use crate::log::flusher::{QueuedOperation, Shared, flush_until_stopped, sync};
 use crate::log::format;
+use crate::log::side_files::SideFiles;
 use crate::log::state::{DurableIndex, State, complete, read_entries};
 use bytes::Bytes;
 use parking_lot::{Condvar, Mutex, RwLock};
@@ -185,6 +186,29 @@ impl RocksLogStore {
     /// # Errors
     /// If the directory cannot be opened, is in use by another process, or has another format.
     pub fn open(directory: &Path) -> Result<RocksLogStore, StorageError> {
+        RocksLogStore::open_with(directory, |_, _| Ok(None))
+    }
+
+    /// Opens the log of a data directory, and keeps the files with which the next start finds its
+    /// damage. They have a second copy of the marks with these keys. Examine the log first:
+    /// opening it drops all writes after a damaged one.
+    ///
+    /// # Errors
+    /// Those of [`RocksLogStore::open`].
+    pub fn open_in(
+        data_dir: &Path,
+        kept_marks: &'static [&'static str],
+    ) -> Result<RocksLogStore, StorageError> {
+        RocksLogStore::open_with(&data_dir.join(schema::DIRECTORY), |db, state| {
+            let has_journal = state.journal.bounds().first.is_some();
+            SideFiles::open(data_dir, db, has_journal, kept_marks).map(Some)
+        })
+    }
+
+    fn open_with(
+        directory: &Path,
+        side_files: impl FnOnce(&DB, &State) -> Result<Option<SideFiles>, StorageError>,
+    ) -> Result<RocksLogStore, StorageError> {
         let open_error =
             |source| StorageError::Open { database: "log", path: directory.to_owned(), source };
         std::fs::create_dir_all(directory).map_err(|source| open_error(Arc::new(source)))?;
@@ -198,6 +222,7 @@ impl RocksLogStore {
         let marked_version = AtomicU8::new(format::mark(&db, directory)?.0);
         let state = State::load(&db)?;
         let shared = Arc::new(Shared {
+            side_files: side_files(&db, &state)?,
             db,
             durable: DurableIndex::default(),
             state: RwLock::new(state),
@@ -406,6 +431,9 @@ impl LogStore for RocksLogStore {
         on_durable: Option<OnDurable>,
     ) -> Result<(), StorageError> {
         let state = self.shared.state.write();
+        if let Some(files) = &self.shared.side_files {
+            files.note_mark(key, &value);
+        }
         self.unwritten_marks.lock().insert(schema::mark_key(key), value);
         if let Some(on_durable) = on_durable {
             self.write("mark", WriteBatch::default())?;

@@ -126,6 +126,10 @@ fn describe() {
         "Free space on the disk of the data directory."
     );
     gauge(
+        "leasehold_damaged_folders",
+        "Folders in `damaged` of the data directory. Each has the files that one repair set aside.",
+    );
+    gauge(
         "leasehold_hook_failed_requests",
         "Requests of webhooks that failed one after the other, by the host of the URL; 0 as soon as \
          one is taken.",
@@ -185,11 +189,13 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
     pools.show(usage(backend));
 }
 
-/// Shows the free space on the disk of the data directory. If the disk hangs, this call waits.
-pub(crate) fn show_free_space(data_dir: &Path) {
+/// Shows the free space on the disk of the data directory, and the damaged files in it. If the disk
+/// hangs, this call waits.
+pub(crate) fn show_disk(data_dir: &Path) {
     let free = statvfs(data_dir.as_os_str().as_bytes())
         .map_or(f64::NAN, |disk| disk.f_bavail as f64 * disk.f_frsize as f64);
     gauge!("leasehold_disk_free_bytes").set(free);
+    gauge!("leasehold_damaged_folders").set(storage::repairs_kept(data_dir) as f64);
 }
 
 fn one_if(holds: bool) -> f64 {

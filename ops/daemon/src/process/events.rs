@@ -404,9 +404,40 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "disk_failed",
         "The disk refused a write or a sync. The member serves no client until its process starts \
-         again. Check the disk and its free space. If the process had no file descriptor left, it \
-         starts again by itself.",
+         again. Check the disk and its free space. If the process had no file descriptor left, or \
+         a file is damaged, it starts again by itself.",
     ),
+    (
+        "store_damaged",
+        "The start found a damaged database. Its files are in the folder `set_aside`, and the member \
+         rebuilds it by itself. Check the disk, and delete that folder when you no longer need it.",
+    ),
+    (
+        "store_damage_kept",
+        "The lease database of a single server is damaged, and nothing could replace it. The server \
+         starts if it can still read its leases. Make a backup at once, and restore it.",
+    ),
+    (
+        "rebuild_waits",
+        "The member has replaced damaged files, and serves no client until these members have \
+         answered. Start them. If they are gone for good, declare partner-down.",
+    ),
+    (
+        "journal_lost",
+        "The damaged log may have had leases that this server gave without a quorum, and that no \
+         other disk has. Their clients get no answer to a renewal, and then ask for a new address.",
+    ),
+    (
+        "addresses_kept_back",
+        "Until the lost leases have ended, in so many seconds, this server gives no address to a new \
+         client, and no server reuses an address.",
+    ),
+    (
+        "leases_lost",
+        "The log was damaged, and no other member could complete it. Leases and changes after \
+         `complete_until` (seconds since 1970) may be lost. New clients wait for the longest lease time.",
+    ),
+    ("store_repaired", "The member has rebuilt its damaged files, and keeps no addresses back."),
     (
         "new_epoch_prepared",
         "After `cluster partner-down` the member has prepared the new epoch and begins it.",

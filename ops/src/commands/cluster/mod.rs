@@ -362,6 +362,14 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         if cluster.legacy_output {
             println!("output     legacy; `leasehold cluster legacy-output off` ends it");
         }
+        if cluster.rebuilding {
+            println!(
+                "repair     files were damaged; it serves once all other voters have answered"
+            );
+        }
+        if let Some(until) = cluster.keeps_back_until.map(backup::date) {
+            println!("repair     leases were lost; their addresses are kept back until {until}");
+        }
         if cluster.conflicts > 0 {
             println!("conflicts  {}; `leasehold lease conflicts` lists them", cluster.conflicts);
         }

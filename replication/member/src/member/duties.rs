@@ -17,9 +17,21 @@ impl Member {
     // [AV-Q4] Entries up to the settled index are committed, and durable on this member's disk. The
     // index does not grow while the member does not serve with a quorum, or has a journal.
     pub(super) fn settle(&mut self, facts: &Facts<'_>) {
+        // [AV-F3] A journal that was lost counts like one that is not merged.
+        if self.repair.is_some() {
+            return;
+        }
         if self.phase == Phase::Serving && facts.disk.journal_len == 0 {
             let settled = facts.raft.committed_index.min(facts.disk.durable_index);
             self.settled_index = self.settled_index.max(settled);
+        }
+    }
+
+    pub(super) fn follow_repair(&mut self, globals: &Globals, actions: &mut Vec<Action>) {
+        let Some(repair) = self.repair.filter(|_| self.phase == Phase::Serving) else { return };
+        self.repair = repair.while_serving(globals);
+        if self.repair != Some(repair) {
+            actions.push(Action::StoreRepair(self.repair));
         }
     }
 

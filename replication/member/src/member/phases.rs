@@ -40,6 +40,8 @@ impl Member {
                 let epoch = self.assertion.as_ref().map_or(0, |assertion| assertion.epoch);
                 (globals.epoch >= epoch).then_some(Phase::Waiting)
             }
+            // [AV-F2]
+            Phase::Waiting if self.lacks_entries => None,
             Phase::Waiting | Phase::Isolated => {
                 let may_isolate = self.may_isolate(facts, globals);
                 // A member that may not serve without a quorum is silent already. It returns at
@@ -110,6 +112,8 @@ impl Member {
         let mclt_seconds = globals.settings.mclt_seconds;
         self.role == Role::Server
             && has_waited
+            // [AV-F2]
+            && !self.is_unproven()
             // `limit` counts voter sets from the end of the log, which Raft may not show yet. The
             // member must have a vote in both.
             && facts.raft.is_voter(self.me)
@@ -151,7 +155,13 @@ impl Member {
         }
     }
 
-    pub(super) fn enter(&mut self, next: Phase, facts: &Facts<'_>, actions: &mut Vec<Action>) {
+    pub(super) fn enter(
+        &mut self,
+        next: Phase,
+        facts: &Facts<'_>,
+        globals: &Globals,
+        actions: &mut Vec<Action>,
+    ) {
         let now = facts.boot;
         let before = std::mem::replace(&mut self.phase, next);
         self.number += 1;
@@ -177,7 +187,9 @@ impl Member {
             Phase::Isolated => actions.push(Action::OpenJournal(self.number)),
             Phase::Asking => {
                 let returned = Command::ContactRestored { member: self.me, session: self.session };
-                self.way_back = Some(self.propose(vec![returned], actions));
+                let mut commands = vec![returned];
+                commands.extend(self.repair.iter().flat_map(|it| it.with_return(self.me, globals)));
+                self.way_back = Some(self.propose(commands, actions));
             }
             Phase::Serving => {
                 actions.push(Action::Returned(self.session));

@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 
 /// Mark: the id of the last committed entry, up to which a restart applies the log again [AV-Q1].
 /// It is not synced.
-const COMMITTED: &str = "committed";
+pub(crate) const COMMITTED: &str = "committed";
 
 /// Largest size of the entries in one AppendEntries message, in bytes. A single larger entry is
 /// sent alone.

@@ -15,7 +15,7 @@ use crate::disk_worker::DiskWorker;
 use crate::driver::{self, Driver, ModeListener, OfferedCheck};
 use crate::error::ReplicationError;
 use crate::lifecycle::Lifecycle;
-use crate::marks::{self, StoredMarks};
+use crate::marks::{self, StoredMarks, Voters};
 use crate::peers::identity::Identity;
 use crate::peers::network::Peers;
 use crate::peers::rpc::Introduce;
@@ -26,11 +26,12 @@ use crate::proposals::journal::{IsolatedPromises, read_journal};
 use crate::proposals::sending::Sending;
 use crate::published::{Publication, Published};
 use crate::recovery::new_epoch;
+use crate::repair::guard::Completeness;
 use openraft::{AsyncRuntime, Raft};
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{LedgerView, MemberId, Role, merged_sequence};
 use replication_member::{
-    Blocks, DiskFacts, Facts, Journal, JournalGate, Member, PromiseTime, RaftFacts, Start,
+    Blocks, DiskFacts, Facts, Journal, JournalGate, Member, PromiseTime, RaftFacts, Repair, Start,
 };
 use std::collections::VecDeque;
 use std::net::Ipv4Addr;
@@ -102,10 +103,17 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         let peers = Peers::new(transport, Arc::clone(&identity) as Arc<dyn Introduce>);
         // A partner-down that was asserted before the restart changes the log and the ledger. So
         // this step comes before anything else reads them.
+        let voters: Option<Voters> = marks::read(&*log, marks::VOTERS)?;
+        if voters.as_ref().is_some_and(Voters::is_empty) {
+            new_epoch::assert_if_unproven(&*log, &identity, &*entropy).await?;
+        }
         new_epoch::work_off(&log, &*ledger, &identity, &own).await?;
         identity.start_in(ledger.view().globals().version);
         let found = StoredMarks::read(&*log)?;
         identity.set_session(found.session);
+        if found.repair.is_some_and(Repair::is_unproven) {
+            identity.guard.set(Completeness::Unknown);
+        }
         let member = Member::start(Start {
             me,
             role: options.role,
@@ -119,6 +127,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             log_end: log.bounds().last.unwrap_or(0),
             assertion: found.assertion,
             replaced: found.replaced,
+            repair: found.repair,
             newest: *encoding::readable().end(),
         });
         let lifecycle: Arc<Lifecycle> = Arc::default();
@@ -162,7 +171,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         .map_err(stopped)?;
         let raft = Raft::new(
             me.0,
-            Arc::new(raft_config()?),
+            Arc::new(openraft::Config {
+                enable_elect: identity.guard.is_whole(),
+                ..raft_config()?
+            }),
             peers.clone(),
             LogAdapter::new(Arc::clone(&log), Arc::clone(&tail)),
             state_machine,
@@ -241,6 +253,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         drop(RT::spawn(Arc::clone(&context).tell_address()));
         drop(RT::spawn(Arc::clone(&context).serve_requests_of_driver(to_do)));
         drop(RT::spawn(Arc::clone(&context).flush_images()));
+        drop(RT::spawn(Arc::clone(&context).rebuild_log(voters)));
         Ok(MemberHandle { context, change_listeners, mode_listeners, offered })
     }
 }

@@ -6,6 +6,7 @@ use crate::error::{HandshakeRefusal, ReplicationError};
 use crate::peers::rpc::Introduce;
 use crate::peers::transport::{Hello, Lane, Lineage, ShownCertificate};
 use crate::proposals::version::VersionInForce;
+use crate::repair::guard::LogGuard;
 use crate::secrets::ClusterKey;
 use bytes::Bytes;
 use parking_lot::RwLock;
@@ -44,6 +45,8 @@ pub(crate) struct Identity {
     cluster_key: RwLock<Option<ClusterKey>>,
     /// The version in which this member writes.
     pub(crate) version: Arc<VersionInForce>,
+    /// Says whether its log may lack entries that it has confirmed.
+    pub(crate) guard: LogGuard,
     /// The newest session that is on its disk.
     session: AtomicU64,
     others: RwLock<BTreeMap<MemberId, KnownMember>>,
@@ -110,6 +113,7 @@ impl Identity {
             lineage,
             cluster_key,
             version,
+            guard: LogGuard::default(),
             session,
             others,
             hears_leader,
@@ -225,7 +229,7 @@ impl Identity {
 
     /// Returns the index up to which this member's disk has every entry, in the log or in the
     /// image.
-    fn durable_index(&self) -> u64 {
+    pub(crate) fn durable_index(&self) -> u64 {
         let purged = self.log.bounds().purged.map_or(0, |(index, _)| index);
         self.log.durable_index().unwrap_or(0).max(purged)
     }
@@ -319,7 +323,8 @@ impl Introduce for Identity {
             target,
             role: self.role,
             session: Session(self.session.load(Ordering::Acquire)),
-            durable_index: self.durable_index(),
+            // [AV-F2] A member that knows of its loss limits itself, and must not be refused for it.
+            durable_index: if self.guard.is_whole() { self.durable_index() } else { u64::MAX },
         }
     }
 
@@ -374,7 +379,7 @@ fn read_cluster_key(bytes: Bytes) -> Result<ClusterKey, ReplicationError> {
     Ok(reader.finish(ClusterKey::from_octets(octets))?)
 }
 
-fn read_lineage(bytes: Bytes) -> Result<(Lineage, Origin), ReplicationError> {
+pub(crate) fn read_lineage(bytes: Bytes) -> Result<(Lineage, Origin), ReplicationError> {
     let mut reader = Reader::new("lineage", bytes);
     let lineage = Lineage::read(&mut reader)?;
     let origin = if reader.bool()? { Origin::Founded } else { Origin::Joined };

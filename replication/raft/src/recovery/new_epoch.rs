@@ -28,6 +28,7 @@
 //! be reached may still run. Then the partner-down is false, and the promises of that member show
 //! as conflicts when it returns (`hand_over.rs`).
 
+use crate::clock::Entropy;
 use crate::consensus::codec;
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{
@@ -36,7 +37,7 @@ use crate::consensus::types::{
 use crate::context::{Context, stopped};
 use crate::error::ReplicationError;
 use crate::limits;
-use crate::marks::{self, FORMER, FormerMembers, HAND_OVER, INTENT, PLAN, REPLACED};
+use crate::marks::{self, FORMER, FormerMembers, HAND_OVER, INTENT, PLAN, REPAIR, REPLACED};
 use crate::peers::identity::{Identity, Origin, put_durably};
 use crate::peers::report_bytes::encode_report;
 use crate::peers::rpc::{Introduce, LaneClient};
@@ -50,7 +51,7 @@ use replication_ledger::{
     PartnerDown, ReferenceTable, Refusal, Version, VpnAddress, VpnRange, lease_seconds_max,
     merged_sequence,
 };
-use replication_member::{NoCase, PartnerDownCase, partner_down_case, plan_assertion};
+use replication_member::{NoCase, PartnerDownCase, Repair, partner_down_case, plan_assertion};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use storage::encoding::{CommittedBatch, Plain, TooNew};
@@ -191,6 +192,35 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 }
 
+/// Asserts a lossy partner-down for the only voter, if its log was replaced: no other disk has what
+/// it has lost.
+// [AV-F4]
+pub(crate) async fn assert_if_unproven(
+    log: &dyn LogStore,
+    identity: &Identity,
+    entropy: &dyn Entropy,
+) -> Result<(), ReplicationError> {
+    let is_asserted = log.mark(INTENT)?.is_some_and(|bytes| !bytes.is_empty());
+    if is_asserted || !is_unproven(log)? {
+        return Ok(());
+    }
+    let asserted = AssertedPartnerDown {
+        epoch: identity.lineage().ok_or(ReplicationError::NotInitialized)?.epoch + 1,
+        draw: entropy.draw().map_err(stopped)?,
+        // `apply` takes the longest lease of the configuration.
+        lossy: Some(LossyRecovery { lease_seconds_max: 0, authority_over: false }),
+        unknown: Vec::new(),
+        barred: Vec::new(),
+        // The only voter commits each entry that is on its disk.
+        committed_index: log.bounds().last.unwrap_or(0),
+    };
+    put_durably(log, INTENT, asserted.encode(Version::FIRST).map_err(stopped)?.into()).await
+}
+
+fn is_unproven(log: &dyn LogStore) -> Result<bool, StorageError> {
+    Ok(marks::read(log, REPAIR)?.is_some_and(Repair::is_unproven))
+}
+
 /// Carries out a partner-down that was asserted before a restart. Returns the first command of the
 /// new epoch if it must still be applied.
 ///
@@ -224,6 +254,11 @@ pub(crate) async fn work_off<S: StateMachineStore>(
     let old = identity.lineage().ok_or(ReplicationError::NotInitialized)?;
     let lineage = Lineage { cluster: old.cluster, epoch: intent.epoch, draw: intent.draw };
     identity.adopt(lineage, Origin::Founded).await?;
+    if is_unproven(&**log)? {
+        let complete_until = ledger.view().globals().log_time.wall.seconds();
+        tracing::error!(event = "leases_lost", complete_until);
+        put_durably(&**log, REPAIR, Bytes::new()).await?;
+    }
     put_durably(&**log, INTENT, Bytes::new()).await?;
     tracing::warn!(event = "new_epoch_prepared", epoch = intent.epoch);
     Ok(Some(plan))
@@ -301,9 +336,10 @@ fn make_plan<S: StateMachineStore>(
         intent.lossy,
     );
     let mut plan = planned.map_err(|refusal| ReplicationError::Refused { refusal })?;
-    if applied > intent.committed_index {
+    if applied > intent.committed_index || is_unproven(log)? {
         // An earlier attempt has applied the end of the log and ended before its plan was stored.
-        // The changes by that end are not known any more, so everything is set aside.
+        // The changes by that end are not known any more, so everything is set aside. [AV-F4] The
+        // same holds if that end was lost.
         let view = ledger.view();
         let owned = view.globals().ownership.iter();
         let owned = owned.filter(|(_, ownership)| *ownership == Ownership::Owned(me));

@@ -1,5 +1,6 @@
 //! Members over a simulated network, under virtual time, on a runtime whose order a seed draws.
 
+mod damage;
 mod forwarding;
 mod isolation;
 mod openraft_simulation;

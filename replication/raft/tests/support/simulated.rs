@@ -8,7 +8,9 @@ use openraft::AsyncRuntime;
 use openraft_rt_sim::{SimInstant, SimRuntime};
 use replication_ledger::Role;
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
-use replication_raft::{Clock, Entropy, MemberHandle, MemberResources, MemoryLedger};
+use replication_raft::{
+    Clock, Entropy, KEPT_MARKS, MemberHandle, MemberResources, MemoryLedger, mark_as_unproven,
+};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -116,6 +118,21 @@ impl Machine {
         self.ledger = self.ledger.crash().expect("the image is readable");
         // openraft may report that its disk failed. That is expected after a power failure.
         drop(self.member.abandon().await);
+        self.member =
+            start(self.id, self.role, &self.network, &self.entropy, &self.log, &self.ledger).await;
+    }
+
+    /// Restarts the member after the worst damage: only the second copy of its marks is left.
+    pub async fn lose_stores(&mut self) {
+        let kept = |key: &&str| Some(((*key).to_owned(), self.log.mark(key).expect("read")?));
+        let mut marks = KEPT_MARKS.iter().filter_map(kept).collect();
+        mark_as_unproven(&mut marks, self.log.journal_bounds().first.is_some()).expect("marked");
+        drop(self.member.abandon().await);
+        (self.log, self.ledger) = (spinning(MemoryLogStore::manual), MemoryLedger::default());
+        for (key, value) in marks {
+            self.log.put_mark(&key, value, None).expect("written");
+        }
+        self.log.sync();
         self.member =
             start(self.id, self.role, &self.network, &self.entropy, &self.log, &self.ledger).await;
     }

@@ -2,11 +2,12 @@
 
 use super::MigrationError;
 use super::bytes::backup::Record;
+use super::bytes::decode;
 use super::bytes::raft::{self, Entry, Lineage, LogId};
 use super::bytes::records::{Head, JournalRecord};
-use super::bytes::{decode, rocksdb_log};
 use super::choice::Stopped;
 use super::replay::Ledger;
+use crate::format::rocksdb_log;
 use replication_ledger::MemberId;
 use rocksdb::{ColumnFamily, DB, IteratorMode, Options};
 use std::fs::{self, File, TryLockError};
@@ -167,7 +168,11 @@ struct Database {
 impl Database {
     fn open(path: PathBuf, families: &[&str]) -> Result<Database> {
         check_log_files(&path, families.contains(&JOURNAL))?;
-        match DB::open_cf_for_read_only(&Options::default(), &path, families, false) {
+        let mut options = Options::default();
+        // The directory may have a later format, whose manifest tracks write-ahead logs. RocksDB
+        // crashes if it opens that read-only without this option.
+        options.set_track_and_verify_wals_in_manifest(true);
+        match DB::open_cf_for_read_only(&options, &path, families, false) {
             Ok(db) => Ok(Database { db, path }),
             Err(error) => Err(MigrationError::unreadable(&path, error)),
         }

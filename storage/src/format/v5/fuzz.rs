@@ -3,8 +3,8 @@
 use super::Migration;
 use super::bytes::raft::Entry;
 use super::bytes::records::Head;
-use super::bytes::rocksdb_log;
 use super::replay::Ledger;
+use crate::format::rocksdb_log;
 
 /// Reads the octets as a log entry, as a backup, and as a file of RocksDB. Returns true if they are
 /// one of the first two.

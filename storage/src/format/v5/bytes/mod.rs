@@ -8,7 +8,6 @@ pub(super) mod backup;
 mod frozen;
 pub(super) mod raft;
 pub(super) mod records;
-pub(super) mod rocksdb_log;
 pub(super) mod settings;
 
 pub(super) use frozen::Frozen;

@@ -5,7 +5,7 @@ use crate::tls::certificates::PortCertificate;
 use ops_api::certificates::Certificate;
 use ops_api::cluster::{Cluster, Drain, Member, Removed};
 use replication_ledger::{Globals, MemberId, Octets, Settings, Timestamp};
-use replication_member::{DrainProgress, Mode};
+use replication_member::{DrainProgress, Mode, Repair};
 use replication_raft::{CLUSTER_AUTHORITY, ClusterStatus, MemberStatus};
 
 /// Converts the status of the cluster. `free` returns the number of free addresses of a member.
@@ -56,6 +56,11 @@ pub(crate) fn from_status(
             .isolated_service_left
             .filter(|_| status.mode == Mode::Isolated)
             .map(|left| left.as_secs()),
+        rebuilding: status.repair.is_some_and(Repair::is_unproven),
+        keeps_back_until: match status.repair {
+            Some(Repair::KeepsBack { until }) => Some(globals.log_time.to_wall(until).seconds()),
+            _ => None,
+        },
         leader: status.leader.map(|id| id.0),
         term: status.term,
         last_log_index: status.last_log_index,

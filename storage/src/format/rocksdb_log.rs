@@ -22,14 +22,23 @@ struct Fragment {
 
 /// Returns the offset of the first damaged or truncated fragment. `number` is in the file's name. A
 /// file that was cut between two records looks whole.
-pub(in crate::format::v5) fn first_damage(file: &[u8], number: u32) -> Option<usize> {
-    let is_zero = |bytes: &[u8]| bytes.iter().all(|byte| *byte == 0);
-    let (mut at, mut ends_record, mut may_be_recycled) = (0, true, true);
+pub(crate) fn first_damage(file: &[u8], number: u32) -> Option<usize> {
+    let (at, last) = intact_part(file, number);
+    let (ends_record, may_be_recycled) =
+        last.map_or((true, true), |last| (last.ends_record, last.is_numbered));
+    let rest = &file[at..];
+    let is_whole = ends_record && (is_zero(rest) || may_be_recycled && is_of_older(rest, number));
+    (!is_whole).then_some(at)
+}
+
+/// Returns the length of the intact fragments with which a file begins, and the last of them.
+fn intact_part(file: &[u8], number: u32) -> (usize, Option<Fragment>) {
+    let (mut at, mut last) = (0, None);
     while at < file.len() {
         let block = &file[at..file.len().min((at / BLOCK_LEN + 1) * BLOCK_LEN)];
         if let Some(fragment) = fragment(block, number) {
-            (ends_record, may_be_recycled) = (fragment.ends_record, fragment.is_numbered);
             at += fragment.len;
+            last = Some(fragment);
         } else if block.len() < NUMBERED_HEADER_LEN && is_zero(block) {
             // The padding at the end of a block.
             at += block.len();
@@ -37,9 +46,26 @@ pub(in crate::format::v5) fn first_damage(file: &[u8], number: u32) -> Option<us
             break;
         }
     }
+    (at, last)
+}
+
+fn is_zero(bytes: &[u8]) -> bool {
+    bytes.iter().all(|byte| *byte == 0)
+}
+
+/// Returns the offset of a damaged fragment that an intact one follows. A crash leaves none: it
+/// tears only the last write. The file must not be recycled.
+pub(crate) fn damage_before_the_end(file: &[u8]) -> Option<usize> {
+    let (at, _) = intact_part(file, 0);
     let rest = &file[at..];
-    let is_whole = ends_record && (is_zero(rest) || may_be_recycled && is_of_older(rest, number));
-    (!is_whole).then_some(at)
+    // Clients choose a part of each record, so a torn one may seem to contain a fragment.
+    if let Some(&[_, _, _, _, l0, l1, 1..=4]) = rest.first_chunk::<HEADER_LEN>() {
+        let len = HEADER_LEN + usize::from(u16::from_le_bytes([l0, l1]));
+        if len > rest.len() && at % BLOCK_LEN + len <= BLOCK_LEN {
+            return None;
+        }
+    }
+    (1..rest.len()).any(|skipped| fragment(&rest[skipped..], 0).is_some()).then_some(at)
 }
 
 /// True if these bytes are left from the file's earlier use: they have no fragment with its number.
@@ -111,6 +137,30 @@ mod tests {
         let own = [&[5][..], &(number + 1).to_le_bytes(), b"new"].concat();
         let own = [&checksum(&own)[..], &[3, 0], &own].concat();
         assert_eq!(first_damage(&[&own[..], &old[own.len()..]].concat(), number + 1), None);
+    }
+
+    fn whole(data: &[u8]) -> Vec<u8> {
+        let typed = [&[1], data].concat();
+        [&checksum(&typed)[..], &(data.len() as u16).to_le_bytes(), &typed].concat()
+    }
+
+    // proves [AV-F1]
+    #[test]
+    fn only_the_last_record_may_be_torn() {
+        let forged = [&whole(b"forged")[..], b"rest of the option"].concat();
+        let records = [whole(b"first"), whole(b"second"), whole(&forged)];
+        let (file, last) = (records.concat(), records[0].len() + records[1].len());
+        for len in 0..=file.len() {
+            assert_eq!(damage_before_the_end(&file[..len]), None, "cut at {len}");
+        }
+        let zeroed = [&file[..last + 3], &[0; 4096]].concat();
+        assert_eq!(damage_before_the_end(&zeroed), None);
+        let long = [&file[..], &whole(&[7; 600])].concat();
+        for position in 0..last {
+            let mut changed = long.clone();
+            changed[position] ^= 2;
+            assert!(damage_before_the_end(&changed).is_some(), "byte {position}");
+        }
     }
 
     #[test]

@@ -1,0 +1,49 @@
+//! The limits that Raft must keep on a member whose log may lack what it once confirmed.
+
+use crate::consensus::types::LogId;
+use parking_lot::RwLock;
+
+/// The knowledge that a member has about the completeness of its own log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Completeness {
+    /// The log has every entry and vote that the member has confirmed.
+    #[default]
+    Whole,
+    /// The other voters have not all said yet what they have. The member answers none of them.
+    Unknown,
+    /// A log that is at least this new has every entry that was committed before the damage.
+    Below(Option<LogId>),
+}
+
+/// The [`Completeness`] of this member's log, for all its tasks.
+#[derive(Default)]
+pub(crate) struct LogGuard(RwLock<Completeness>);
+
+impl LogGuard {
+    pub(crate) fn get(&self) -> Completeness {
+        *self.0.read()
+    }
+
+    pub(crate) fn set(&self, completeness: Completeness) {
+        *self.0.write() = completeness;
+    }
+
+    pub(crate) fn is_whole(&self) -> bool {
+        self.get() == Completeness::Whole
+    }
+
+    pub(crate) fn is_unknown(&self) -> bool {
+        self.get() == Completeness::Unknown
+    }
+
+    /// True if a candidate whose log ends with this entry may get the member's vote. The member
+    /// itself may be that candidate.
+    // [AV-F2]
+    pub(crate) fn admits(&self, last_of_candidate: Option<LogId>) -> bool {
+        match self.get() {
+            Completeness::Whole => true,
+            Completeness::Unknown => false,
+            Completeness::Below(needed) => last_of_candidate >= needed,
+        }
+    }
+}
