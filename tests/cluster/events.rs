@@ -35,28 +35,37 @@ fn listen(member: &MemberProcess, after: &str, wanted: usize) -> Result<Vec<Valu
     bail!("{}: the stream ended after {} events", member.name, events.len())
 }
 
+/// Returns the headers and the body of a request.
+fn read_request(
+    reader: &mut BufReader<std::net::TcpStream>,
+) -> Result<(BTreeMap<String, String>, Vec<u8>)> {
+    reader.get_ref().set_read_timeout(Some(Duration::from_secs(5)))?;
+    let mut headers = BTreeMap::new();
+    for line in reader.by_ref().lines() {
+        let line = line?;
+        if line.is_empty() {
+            break;
+        }
+        let (name, value) = line.split_once(' ').context("a header")?;
+        headers.insert(name.trim_end_matches(':').to_lowercase(), value.to_owned());
+    }
+    let len = headers.get("content-length").context("a length")?.parse()?;
+    let mut body = vec![0; len];
+    reader.read_exact(&mut body)?;
+    Ok((headers, body))
+}
+
 /// Receives the requests of a webhook. The first one gets an error.
 fn take(socket: &TcpListener, taken: &Sender<Value>) -> Result<()> {
     let mut status = "503 Service Unavailable";
     loop {
         let (stream, _) = socket.accept()?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
         let mut reader = BufReader::new(stream);
-        let mut headers = BTreeMap::new();
-        for line in reader.by_ref().lines() {
-            let line = line?;
-            if line.is_empty() {
-                break;
-            }
-            let (name, value) = line.split_once(' ').context("a header")?;
-            headers.insert(name.trim_end_matches(':').to_lowercase(), value.to_owned());
-        }
-        let len = headers.get("content-length").context("a length")?.parse()?;
-        let mut body = vec![0; len];
-        reader.read_exact(&mut body)?;
+        // A leader may be killed in the middle of its request.
+        let Ok((headers, body)) = read_request(&mut reader) else { continue };
         let is_signed = headers.get("webhook-signature").is_some_and(|s| s.starts_with("v1,"));
         ensure!(is_signed && headers.contains_key("webhook-id"), "{headers:?}");
-        write!(reader.get_mut(), "HTTP/1.1 {status}\r\ncontent-length: 0\r\n\r\n")?;
+        drop(write!(reader.get_mut(), "HTTP/1.1 {status}\r\ncontent-length: 0\r\n\r\n"));
         if status.starts_with("200") {
             taken.send(serde_json::from_slice(&body)?)?;
         }

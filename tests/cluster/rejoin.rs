@@ -146,6 +146,8 @@ fn a_removed_member_rejoins_although_it_is_killed_half_way() -> Result<()> {
 fn set_back(cluster: &mut Cluster) -> Result<Ipv4Addr> {
     let (data, older) = (cluster.members[1].data_dir(), cluster.folder().join("older"));
     let address = Client::new(1).obtain(&cluster.relay(1, 1)?)?.yiaddr;
+    // The copy must have the member's authority, which it stores once a second.
+    wait::hold(std::time::Duration::from_secs(3));
     cluster.members[1].stop()?;
     copy(&data, &older)?;
     cluster.members[1].start()?;
