@@ -73,6 +73,7 @@ build: compilers
 	$(CARGO) build --release --locked --workspace --bins --example guard
 
 demo: compilers
+	@[ "$$(id -u)" != 0 ] || tests/install-packages.sh demo
 	$(CARGO) build --release --locked --workspace --bin leasehold --bin leasehold-relay --example guard
 	$(CARGO_TARGET_DIR)/release/leasehold demo $(DEMO_OPTIONS)
 

@@ -2,9 +2,10 @@
 # install-packages.sh: installs, from Debian's own packages, what the build and the tests need
 # and this machine lacks. No service of any of them is started.
 #
-# Usage: install-packages.sh [build] [peers] [console] [monitoring] [profiles] [shellcheck] [python] [node]
+# Usage: install-packages.sh [build] [demo] [peers] [console] [monitoring] [profiles] [shellcheck] [python] [node]
 #        (none named: build and peers)
 #   build  what compiling the workspace needs beside the Rust toolchain (RocksDB: clang, libclang)
+#   demo   the network tools with which root gets an access concentrator in `leasehold demo`
 #   monitoring  Prometheus, for the suite of the alerts
 #   peers  what the network-namespace suite and the bench run: DHCP clients, relays and servers
 #          that we did not write, a dissector, and the network tools
@@ -25,6 +26,7 @@ wanted=()
 for group in "$@"; do
   case $group in
     build) wanted+=("${BUILD[@]}") ;;
+    demo) wanted+=(iproute2 nftables) ;;
     peers) wanted+=("${PEERS[@]}") ;;
     console) wanted+=("${CONSOLE[@]}") ;;
     profiles) wanted+=(llvm-19) ;;

@@ -143,6 +143,7 @@ impl DemoConcentrator {
         let program = std::env::current_exe().context("the path of this program is unknown")?;
         let program = program.with_file_name("leasehold-relay");
         ensure!(program.exists(), "there is no {}", program.display());
+        output(Command::new("nft").arg("--version"), "nft").context("install Debian's nftables")?;
         ensure_unused(UPLINK_NETWORK)?;
         let (device, subscribers) = (Namespace::new()?, Namespace::new()?);
         let (middle, end) = (device.0.id(), subscribers.0.id());
