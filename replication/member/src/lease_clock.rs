@@ -117,9 +117,10 @@ impl LeaseClock {
     pub fn follow(&mut self, index: u64, time: LogTime, now: BootTime) {
         self.leads = false;
         if index > self.followed {
-            self.followed = index;
+            // A clock that has followed no entry shows the wall clock, which says nothing here.
+            let is_first = std::mem::replace(&mut self.followed, index) == 0;
             let of_entry = offset(time.at.0, now);
-            self.lease_offset = match index > self.replayed {
+            self.lease_offset = match index > self.replayed || is_first {
                 true => of_entry,
                 false => {
                     let at_storing = offset(time.at.0, self.restored_at);
@@ -263,6 +264,17 @@ mod tests {
         let mut rebooted = started(2, 50, WALL + 86_400_000, Some(stored));
         rebooted.begin(BootTime(60), Timestamp(WALL + 86_400_010));
         assert_eq!(lease(&rebooted, 60), WALL + 10);
+    }
+
+    // proves [AV-T1]
+    #[test]
+    fn a_clock_that_was_stored_before_its_first_entry_counts_for_nothing() {
+        let stored =
+            started(1, 500, WALL + 10_000, None).to_store(BootTime(500), LogTime::default());
+        // The entry was made 300 ms later, and had not been applied when the process ended.
+        let mut clock = LeaseClock::start(1, BootTime(900), Timestamp(WALL), Some(stored), 7);
+        clock.follow(7, LogTime::of(Timestamp(WALL)), BootTime(900));
+        assert_eq!(lease(&clock, 900), WALL);
     }
 
     // proves [AV-T3]
