@@ -416,6 +416,7 @@ impl Node {
             matched: matched.unwrap_or_default(),
             is_writing_loss: leading.is_some() && !losses.is_empty(),
             losses,
+            uncommitted_bytes: 0,
             unknown_commands: self.proposals.unknown_commands_len(),
             oldest_promise_millis: self.proposals.oldest_promise_millis(self.boot(now)),
         }

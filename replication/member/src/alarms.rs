@@ -1,4 +1,4 @@
-//! Alarms about other members: one is committed as lost, or its wall clock is wrong.
+//! Alarms about other members: one is committed as lost, is too far away, or its wall clock is wrong.
 
 use crate::event::LogEvent;
 use crate::facts::Facts;
@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 pub(crate) struct Alarms {
     lost: BTreeSet<MemberId>,
     skewed: BTreeSet<MemberId>,
+    distant: BTreeSet<MemberId>,
 }
 
 impl Alarms {
@@ -37,6 +38,14 @@ impl Alarms {
         }
         let apart = facts.wall.millis_since(Timestamp(0)) - facts.boot.0;
         for (member, state) in peers.iter() {
+            let round_trip = state.round_trips.usual_millis();
+            let is_far =
+                state.round_trips.is_settled() && round_trip > limits::ROUND_TRIP_WARNING_MILLIS;
+            if is_far && self.distant.insert(member) {
+                news.push(LogEvent::FarAway(member, round_trip));
+            } else if round_trip < limits::ROUND_TRIP_WARNING_MILLIS / 2 {
+                self.distant.remove(&member);
+            }
             let skew = state.clock_skew_millis(apart);
             if skew.abs() > limits::CLOCK_SKEW_MILLIS {
                 if self.skewed.insert(member) {

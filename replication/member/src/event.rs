@@ -111,6 +111,8 @@ pub enum LogEvent {
     /// The wall clock of this member is ahead of the own one by so many milliseconds, or behind if
     /// negative.
     ClockSkewed(MemberId, i64),
+    /// The usual round trip to this member is too long: so many milliseconds.
+    FarAway(MemberId, i64),
     /// The wall clock of this member is close to the own one again: so many milliseconds ahead.
     ClockAgrees(MemberId, i64),
     /// The state of this member differs from the own one at this log index.

@@ -54,6 +54,8 @@ pub struct RaftFacts {
     pub losses: BTreeSet<MemberId>,
     /// This member is writing an entry with a loss or a removal, and has not applied it yet.
     pub is_writing_loss: bool,
+    /// The size of the largest entry that this leader has written and not committed, in bytes.
+    pub uncommitted_bytes: usize,
     /// Number of this member's own commands whose outcome is unknown.
     pub unknown_commands: usize,
     /// How long the oldest promise to a client has been waiting for its outcome, in milliseconds.

@@ -19,6 +19,7 @@ mod alarms;
 mod authority;
 mod balance;
 mod blocks;
+mod distance;
 mod drain;
 mod event;
 mod facts;
@@ -55,6 +56,7 @@ pub use balance::{
     DrainLeft, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees, plan_grants,
 };
 pub use blocks::{BlockMarks, Blocks};
+pub use distance::{RoundTrips, transfer_millis};
 pub use drain::DrainProgress;
 pub use event::{Action, Event, LogEvent, ReplacedReason, Ticket};
 pub use facts::{DiskFacts, Facts, RaftFacts};

@@ -1,5 +1,5 @@
 //! All delays and upper limits of a member's state machine. Times are in milliseconds of the boot
-//! clock.
+//! clock. Those that depend on the network are for a LAN, and grow with the distance (`distance.rs`).
 
 /// A member without contact to a quorum for this long treats the quorum as lost.
 pub const ISOLATION_DELAY_MILLIS: i64 = 1_000;
@@ -10,6 +10,15 @@ pub const UNHEARD_AFTER_MILLIS: i64 = 400;
 pub const TURN_INTERVAL_MILLIS: i64 = 50;
 /// A standing expires this long after its publication. Its member then counts as silent.
 pub const STANDING_VALID_MILLIS: i64 = 1_000;
+
+/// The most patience with a distant member: four round trips of 300 ms.
+pub const PATIENCE_MILLIS_MAX: i64 = 1_200;
+/// Operators get a warning if the usual round trip to a member is longer.
+pub const ROUND_TRIP_WARNING_MILLIS: i64 = 250;
+/// A message of up to this many bytes gets no time for its transfer.
+pub const SHORT_MESSAGE_BYTES: usize = 16 << 10;
+/// The slowest link on which a large message still arrives: 64 kbit/s.
+pub const BYTES_PER_MILLI_MIN: usize = 8;
 
 /// The leader writes an entry when the log time is older than this, so an idle log moves several
 /// times within [`LOG_STANDSTILL_MILLIS`].

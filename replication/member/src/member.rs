@@ -120,6 +120,9 @@ pub struct Member {
     /// A request to Raft is pending, and when the next one may be sent.
     is_request_pending: bool,
     request_at: BootTime,
+    /// The newest revision of the configuration, and until when a large entry may be on its way.
+    revision: u64,
+    transfer_until: BootTime,
 
     /// The turn in which the gate to the journal closed last.
     closed_turn: u64,
@@ -171,6 +174,8 @@ impl Member {
             drains_at: boot,
             is_request_pending: false,
             request_at: boot,
+            revision: 0,
+            transfer_until: boot,
             closed_turn: 0,
             merged_at: None,
             disk_slow_at: None,
@@ -202,6 +207,7 @@ impl Member {
         self.follow_repair(globals, &mut actions);
         self.settle(facts);
         self.keep_house(facts, ledger, &mut actions);
+        self.watch_transfers(facts, globals);
         self.ask_raft(facts, globals, &mut actions);
         self.forget_journal(facts, globals, &mut actions);
         self.store_clocks(facts, globals, &mut actions);
@@ -312,6 +318,8 @@ impl Member {
     fn watch_quorum(&mut self, facts: &Facts<'_>, globals: &Globals) {
         let now = facts.boot;
         self.peers.retain(&facts.raft.members);
+        let voters = facts.raft.voters.iter().flatten().copied();
+        self.quorum.patience_millis = self.peers.patience_millis(voters);
         if facts.raft.leads {
             let same_term = |leading: &Leading| leading.term == facts.raft.term;
             let leading = self.leading.take().filter(same_term);

@@ -24,6 +24,7 @@
 
 use crate::ack_permit::GatedOutcome;
 use crate::authority::BootTime;
+use crate::distance::transfer_millis;
 use crate::limits;
 use replication_ledger::{Outcome, Session};
 use std::collections::{BTreeMap, VecDeque};
@@ -276,7 +277,10 @@ impl<C: Content, W> Proposals<C, W> {
             if now.millis_since(pending.proposed_at) < limits::RESEND_MILLIS {
                 break;
             }
-            let is_old = |at| now.millis_since(at) >= limits::RESEND_MILLIS;
+            // [AV-N2] A copy of a large configuration would only wait behind the first one.
+            let bytes = if pending.is_promise { 0 } else { pending.content.bytes_len() };
+            let is_old =
+                |at| now.millis_since(at) >= limits::RESEND_MILLIS + transfer_millis(bytes);
             if pending.sent_at.is_some_and(is_old) {
                 pending.sent_at = Some(now);
                 self.unsent.push_back(*sequence);

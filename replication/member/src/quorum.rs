@@ -23,6 +23,9 @@ pub(crate) struct Quorum {
     /// The moment since which the log has moved without a long gap.
     steady_since: BootTime,
     failure: Option<Failure>,
+    /// The patience with the most distant voter. News of a quorum take two exchanges: that of the
+    /// leader with the voters, and that of this member with the leader.
+    pub(crate) patience_millis: i64,
 }
 
 /// The newest failure of a quorum that was in contact.
@@ -42,6 +45,7 @@ impl Quorum {
             applied: (0, now),
             steady_since: now,
             failure: None,
+            patience_millis: 0,
         }
     }
 
@@ -69,7 +73,7 @@ impl Quorum {
     pub(crate) fn observe(&mut self, applied_index: u64, now: BootTime) {
         let (index, at) = self.applied;
         if applied_index != index {
-            if now.millis_since(at) > limits::STEADY_GAP_MILLIS {
+            if now.millis_since(at) > limits::STEADY_GAP_MILLIS + self.patience_millis {
                 self.steady_since = now;
             }
             self.applied = (applied_index, now);
@@ -86,7 +90,8 @@ impl Quorum {
 
     /// True if a leader had a quorum less than 1 s ago.
     pub(crate) fn is_in_contact(&self, now: BootTime) -> bool {
-        self.contact_at.is_some_and(|at| now.millis_since(at) < limits::ISOLATION_DELAY_MILLIS)
+        let delay = limits::ISOLATION_DELAY_MILLIS + 2 * self.patience_millis;
+        self.contact_at.is_some_and(|at| now.millis_since(at) < delay)
     }
 
     /// Milliseconds since the last contact with a quorum, or since the member's start or last pause
@@ -100,7 +105,7 @@ impl Quorum {
     // ms.
     pub(crate) fn works(&self, now: BootTime) -> bool {
         let moved_at = self.applied.1.max(self.contact_since);
-        now.millis_since(moved_at) < limits::LOG_STANDSTILL_MILLIS
+        now.millis_since(moved_at) < limits::LOG_STANDSTILL_MILLIS + 2 * self.patience_millis
     }
 
     /// Notes that the quorum was in contact, but committed nothing, or not this member's return.
@@ -120,7 +125,8 @@ impl Quorum {
     // the member would change its mode again and again, and refuse clients each time.
     pub(crate) fn is_trusted(&self, now: BootTime) -> bool {
         let Some(failure) = self.failure else { return true };
-        let is_moving = now.millis_since(self.applied.1) <= limits::STEADY_GAP_MILLIS;
+        let is_moving =
+            now.millis_since(self.applied.1) <= limits::STEADY_GAP_MILLIS + self.patience_millis;
         let needed = doubled(limits::STEADY_MILLIS, failure.count, limits::STEADY_MILLIS_MAX);
         is_moving && self.applied.1 > failure.at && now.millis_since(self.steady_since) >= needed
     }
@@ -128,7 +134,7 @@ impl Quorum {
     /// The timeout of a return, in milliseconds.
     pub(crate) fn return_millis(&self) -> i64 {
         let count = self.failure.map_or(1, |failure| failure.count);
-        doubled(limits::RETURN_MILLIS, count, limits::RETURN_MILLIS_MAX)
+        doubled(limits::RETURN_MILLIS, count, limits::RETURN_MILLIS_MAX) + 2 * self.patience_millis
     }
 }
 

@@ -2,6 +2,7 @@
 //! that follows from them.
 
 use crate::authority::{BootTime, SendTime};
+use crate::distance::RoundTrips;
 use crate::limits;
 use crate::mode::{Mode, SilentReason};
 use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version};
@@ -51,7 +52,9 @@ pub struct PeerState {
     /// When that report arrived.
     pub received_at: BootTime,
     /// Duration of the newest exchange of reports, in milliseconds.
-    pub round_trip_millis: i64,
+    round_trip_millis: i64,
+    /// The durations of the newest exchanges that this member began.
+    pub round_trips: RoundTrips,
     /// The highest settled index that it has ever reported. A new process begins with 0, but its
     /// disk still has the entries.
     pub settled_index_max: u64,
@@ -67,6 +70,11 @@ impl PeerState {
     /// True if its disk finishes writes.
     pub fn has_quick_disk(&self) -> bool {
         self.disk_slow_since.is_none()
+    }
+
+    /// The time without a report after which it is out of contact.
+    fn contact_millis(&self) -> i64 {
+        limits::ISOLATION_DELAY_MILLIS + self.round_trips.patience_millis()
     }
 
     /// Its wall clock minus this member's at the same moment, in milliseconds, as far as that is
@@ -119,6 +127,7 @@ impl Peers {
                 .map_or(0, |known| known.settled_index_max)
                 .max(report.settled_index),
             answered_at: known.and_then(|known| known.answered_at),
+            round_trips: known.map_or(RoundTrips::default(), |known| known.round_trips),
             round_trip_millis: match written_after {
                 Some(at) => now.millis_since(at).max(0),
                 None => known.map_or(0, |known| known.round_trip_millis),
@@ -139,6 +148,7 @@ impl Peers {
     pub(crate) fn answered(&mut self, member: MemberId, now: BootTime) {
         if let Some(state) = self.states.get_mut(&member) {
             state.answered_at = Some(now);
+            state.round_trips.add(state.round_trip_millis);
         }
     }
 
@@ -184,6 +194,12 @@ impl Peers {
         self.states.get(&member)
     }
 
+    /// The longest patience with one of these members, in milliseconds.
+    pub fn patience_millis(&self, members: impl IntoIterator<Item = MemberId>) -> i64 {
+        let states = members.into_iter().filter_map(|member| self.state(member));
+        states.map(|state| state.round_trips.patience_millis()).max().unwrap_or(0)
+    }
+
     /// All members that have reported.
     pub fn iter(&self) -> impl Iterator<Item = (MemberId, &PeerState)> {
         self.states.iter().map(|(member, state)| (*member, state))
@@ -191,18 +207,15 @@ impl Peers {
 
     /// The state of a member that reported less than 1 s ago.
     pub fn in_contact(&self, member: MemberId, now: BootTime) -> Option<&PeerState> {
-        let is_fresh = |state: &&PeerState| {
-            now.millis_since(state.received_at) < limits::ISOLATION_DELAY_MILLIS
-        };
+        let is_fresh =
+            |state: &&PeerState| now.millis_since(state.received_at) < state.contact_millis();
         self.state(member).filter(is_fresh)
     }
 
     /// Members that answered a report of this one less than 1 s ago, ascending.
     pub fn reached(&self, now: BootTime) -> Vec<MemberId> {
         let has_answered = |state: &PeerState| {
-            state
-                .answered_at
-                .is_some_and(|at| now.millis_since(at) < limits::ISOLATION_DELAY_MILLIS)
+            state.answered_at.is_some_and(|at| now.millis_since(at) < state.contact_millis())
         };
         self.iter().filter(|(_, state)| has_answered(state)).map(|(member, _)| member).collect()
     }
@@ -236,7 +249,7 @@ impl Peers {
             return longer(since, limits::CONTACT_LOST_MILLIS);
         };
         let after = |from: Option<BootTime>, millis| from.is_some_and(|from| longer(from, millis));
-        longer(state.received_at, limits::CONTACT_LOST_MILLIS)
+        longer(state.received_at, limits::CONTACT_LOST_MILLIS + state.round_trips.patience_millis())
             || after(state.disk_slow_since, limits::CONTACT_LOST_MILLIS)
             || after(state.not_serving_since, limits::NOT_SERVING_MILLIS)
     }

@@ -75,7 +75,7 @@ pub struct MemberStatus {
     pub lag_entries: u64,
     /// Its wall clock minus this member's, in milliseconds.
     pub clock_skew_millis: i64,
-    /// How long its last answer took.
+    /// How long its answers usually take.
     pub round_trip: Duration,
     /// Time since its last report, if there was one.
     pub heard_ago: Option<Duration>,

@@ -4,6 +4,7 @@ use crate::clock::{Clocks, Entropy};
 use crate::consensus::RaftHandle;
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{MemberAddress, Metrics};
+use crate::elections::Heard;
 use crate::error::{ProposeError, ReplicationError};
 use crate::lifecycle::Lifecycle;
 use crate::member_handle::Questions;
@@ -22,6 +23,7 @@ use replication_member::{BootTime, Event, Proposer};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
+use std::time::Duration;
 use storage::LogStore;
 use tokio::sync::{mpsc, oneshot};
 
@@ -51,6 +53,8 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) last_refusal: Mutex<Option<(Option<u64>, &'static str, BootTime)>>,
     /// The releases of other members, each with the run of the process that has named it.
     pub(crate) releases: Mutex<BTreeMap<MemberId, (u128, String)>>,
+    /// The last sign of life of another leader.
+    pub(crate) heard: Mutex<Option<Heard<RT>>>,
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
@@ -102,6 +106,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// True for this member, and for a member that reported within the isolation delay of 1 s.
     pub(crate) fn is_in_contact(&self, member: MemberId) -> bool {
         self.published().is_in_contact(member, self.me(), &self.clocks)
+    }
+
+    /// The time by which an answer of these members may be later than on a LAN.
+    pub(crate) fn patience_with(&self, members: impl IntoIterator<Item = u64>) -> Duration {
+        let members = members.into_iter().map(MemberId);
+        let millis = self.publication.load().member.peers().patience_millis(members);
+        Duration::from_millis(millis.unsigned_abs())
     }
 
     /// The other members with their addresses.

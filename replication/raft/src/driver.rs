@@ -214,6 +214,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             matched: matched.map(|(id, index)| (MemberId(*id), index)).collect::<BTreeMap<_, _>>(),
             losses: if serves { Default::default() } else { self.tail.losses() },
             is_writing_loss: self.builder.is_writing_loss(),
+            uncommitted_bytes: self.builder.uncommitted_bytes(),
             unknown_commands: self.proposals.unknown_commands_len(),
             oldest_promise_millis: self.proposals.oldest_promise_millis(),
         }
@@ -405,6 +406,9 @@ fn log_event(event: LogEvent) {
         LogEvent::ClockSkewed(member, millis) => {
             let seconds = millis / 1000;
             tracing::warn!(event = "clock_skewed", member = member.0, seconds);
+        }
+        LogEvent::FarAway(member, millis) => {
+            tracing::warn!(event = "peer_far_away", member = member.0, millis);
         }
         LogEvent::ClockAgrees(member, millis) => {
             let seconds = millis / 1000;

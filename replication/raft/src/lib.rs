@@ -28,6 +28,7 @@ mod consensus;
 mod context;
 mod disk_worker;
 mod driver;
+mod elections;
 mod error;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;

@@ -1,5 +1,6 @@
 //! Every limit and interval of this crate, by name. Those of the phases of a member are in
-//! `replication_member::limits`.
+//! `replication_member::limits`. Timeouts for other members are those of a LAN, and grow with the
+//! distance ([`replication_member::RoundTrips`]).
 
 use std::time::Duration;
 
@@ -15,6 +16,8 @@ pub const ELECTION_TIMEOUT_MIN_MS: u64 = 150;
 /// Longest random delay before a follower starts an election, in milliseconds. For the same time
 /// after a heartbeat, a follower votes for no other member.
 pub const ELECTION_TIMEOUT_MAX_MS: u64 = 300;
+/// The only voter repeats an election after this time. Nothing but its disk can delay one.
+pub const OWN_ELECTION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Largest number of commands in one log entry. A single larger proposal gets its own entry.
 pub const ENTRY_COMMANDS_MAX: usize = 512;
@@ -75,7 +78,7 @@ pub const APPENDS_IN_FLIGHT_MAX: usize = 8;
 pub const CONNECTION_QUEUE_FRAMES: usize = 256;
 /// Interval between two log messages about the same refusal of the same member, in milliseconds.
 pub const REFUSAL_LOG_MILLIS: i64 = 60_000;
-/// Timeout for a new connection to another member, with its TLS handshake and both hellos.
+/// Timeout for a new connection to another member with its TLS handshake, and again for the hellos.
 pub const CONNECT_DEADLINE: Duration = Duration::from_millis(700);
 /// Timeout for a follower's confirmation of entries. After it, the leader opens a new connection.
 /// It is long enough for a slow disk.

@@ -338,7 +338,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
                 settled_index: report.map_or(0, |report| report.settled_index),
                 lag_entries: last_log_index.saturating_sub(applied_index),
                 clock_skew_millis: state.map_or(0, |state| state.clock_skew_millis(apart)),
-                round_trip: state.map_or(Duration::ZERO, |state| millis(state.round_trip_millis)),
+                round_trip: state
+                    .map_or(Duration::ZERO, |state| millis(state.round_trips.usual_millis())),
                 heard_ago: state.map(|state| millis(now.millis_since(state.received_at))),
                 // Without contact, the member may run another program by now.
                 newest: report.filter(|_| in_contact).map(|report| report.newest),

@@ -115,7 +115,7 @@ pub(crate) fn show<RT: AsyncRuntime>(
         metrics::gauge!("leasehold_peer_lag_entries", "peer" => label.clone())
             .set(lag_entries as f64);
         metrics::gauge!("leasehold_peer_round_trip_seconds", "peer" => label.clone())
-            .set(state.round_trip_millis as f64 / 1000.0);
+            .set(state.round_trips.usual_millis() as f64 / 1000.0);
         metrics::gauge!("leasehold_peer_clock_skew_seconds", "peer" => label)
             .set(state.clock_skew_millis(apart) as f64 / 1000.0);
     }

@@ -44,6 +44,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 }
                 let (this, waiting) = (Arc::clone(&self), Arc::clone(&waiting));
                 let peer = self.peers.peer(member.0, &node.address);
+                peer.set_patience(self.patience_with([member.0]));
                 drop(RT::spawn(async move {
                     this.exchange_reports(member, &peer).await;
                     waiting.lock().remove(&member);

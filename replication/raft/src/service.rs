@@ -172,6 +172,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 let request = request.map_err(text)?;
                 check_sender(&request.vote, sender, self.term()).map_err(text)?;
                 check_entries(&request).map_err(text)?;
+                self.heard_leader(sender, &request.vote);
                 let answer = self.raft.append_entries(request).await;
                 Ok(messages::encode_append_response(&answer.map_err(text)?))
             }
@@ -180,13 +181,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             kind::VOTE => {
                 let request = messages::decode_vote_request(body).map_err(text)?;
                 self.check_candidate(&request, sender)?;
-                let answer = self.raft.vote(request).await.map_err(text)?;
+                let answer = self.answer_vote(request).await.map_err(text)?;
                 Ok(messages::encode_vote_response(&answer))
             }
             kind::PRE_VOTE => {
                 let request = messages::decode_vote_request(body).map_err(text)?;
                 self.check_candidate(&request, sender)?;
-                let answer = self.raft.pre_vote(request).await.map_err(text)?;
+                let answer = self.answer_pre_vote(request).await.map_err(text)?;
                 Ok(messages::encode_vote_response(&answer))
             }
             kind::TRANSFER => {
@@ -267,6 +268,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 Ok(request) => request,
                 Err(error) => return tracing::warn!(event = "peer_entries_malformed", %error),
             };
+            self.heard_leader(sender, &request.vote);
             if let Some(before) = current.take_if(|entries| entries.id != id) {
                 before.end().await;
             }

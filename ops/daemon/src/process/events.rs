@@ -215,6 +215,11 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     ("clock_skew_ended", "The clock of a member is near this one's again, after clock_skewed."),
     (
+        "peer_far_away",
+        "The usual round trip to `member` is `millis`, and a cluster is made for at most 200 ms. If \
+         the member is near, its link or its processor is overloaded.",
+    ),
+    (
         "peer_refused",
         "A connection to the peer port was refused; `reason` has the cause. This is normal while a \
          member of another cluster or lineage runs. Otherwise it is a wrong address.",

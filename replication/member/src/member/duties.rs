@@ -3,6 +3,7 @@
 use super::Member;
 use crate::authority::VotingPosition;
 use crate::balance::plan_disowns;
+use crate::distance::transfer_millis;
 use crate::drain::plan_cancelled;
 use crate::event::{Action, LogEvent};
 use crate::facts::Facts;
@@ -144,6 +145,21 @@ impl Member {
         }
     }
 
+    /// Notes for how long a large entry may be on its way to some member. The log stands still there
+    /// meanwhile, and another leader would send it again from the beginning.
+    // [AV-N2]
+    pub(super) fn watch_transfers(&mut self, facts: &Facts<'_>, globals: &Globals) {
+        let settings = &globals.settings;
+        let is_new = std::mem::replace(&mut self.revision, settings.revision) != settings.revision;
+        let bytes =
+            facts.raft.uncommitted_bytes.max(if is_new { settings.source.len() } else { 0 });
+        // An ordinary entry has no such time.
+        if bytes > limits::PROPOSAL_MESSAGE_BYTES_MAX {
+            let until = facts.boot.plus_millis(transfer_millis(bytes));
+            self.transfer_until = self.transfer_until.max(until);
+        }
+    }
+
     /// Returns the member that should take over the lead; `None` if this one should keep it.
     pub(super) fn plan_hand_over(&self, facts: &Facts<'_>, globals: &Globals) -> Option<MemberId> {
         let heir = best_heir(self.me, facts, &self.peers, globals)?;
@@ -160,7 +176,8 @@ impl Member {
         // commit it as lost.
         let is_away = self.role == Role::Server
             && self.phase != Phase::Serving
-            && facts.boot.millis_since(since) >= limits::NOT_SERVING_MILLIS;
+            && facts.boot.millis_since(since.max(self.transfer_until))
+                >= limits::NOT_SERVING_MILLIS;
         let is_drained = globals.draining.contains(&self.me) && !globals.draining.contains(&heir);
         let gives_up = (self.phase == Phase::Stalled || is_away) && others_are_quorum;
         // Only servers have the keys for DNS updates. A witness leads until a server can.

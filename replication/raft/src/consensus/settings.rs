@@ -4,22 +4,23 @@
 use crate::error::ReplicationError;
 use crate::limits;
 use openraft::SnapshotPolicy;
+use replication_member::limits::PATIENCE_MILLIS_MAX;
 
 /// Returns the settings with which openraft runs.
 pub(crate) fn raft_config() -> Result<openraft::Config, ReplicationError> {
+    let answer_millis = 2 * limits::HEARTBEAT_INTERVAL_MS + PATIENCE_MILLIS_MAX.unsigned_abs();
     let config = openraft::Config {
         cluster_name: "leasehold".to_owned(),
-        heartbeat_interval: limits::HEARTBEAT_INTERVAL_MS,
-        election_timeout_min: limits::ELECTION_TIMEOUT_MIN_MS,
-        election_timeout_max: limits::ELECTION_TIMEOUT_MAX_MS,
-        enable_pre_vote: Some(true),
+        // `elections.rs` has the timers. These numbers only limit how long openraft waits for an
+        // answer, so they fit the most distant member.
+        enable_tick: false,
+        heartbeat_interval: answer_millis,
+        election_timeout_min: answer_millis + 1,
+        election_timeout_max: 2 * answer_millis,
         // By default, openraft lets a restarted leader go on as the leader. That is unsafe here.
         // Followers may have committed an entry that the leader's disk lost in a power failure. The
         // leader would then write another entry with the same term and index.
         enable_leader_restore: Some(false),
-        // A leader that has lost its quorum pauses its heartbeats again and again, so that the
-        // others can elect a new one.
-        quorum_loss_probe_interval: Some(limits::ELECTION_TIMEOUT_MAX_MS * 2),
         // A member whose disk was set back must not stop the leader's process. It is refused at its
         // hello (AV-R1).
         allow_log_reversion: Some(true),

@@ -171,10 +171,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         .map_err(stopped)?;
         let raft = Raft::new(
             me.0,
-            Arc::new(openraft::Config {
-                enable_elect: identity.guard.is_whole(),
-                ..raft_config()?
-            }),
+            Arc::new(raft_config()?),
             peers.clone(),
             LogAdapter::new(Arc::clone(&log), Arc::clone(&tail)),
             state_machine,
@@ -223,6 +220,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             shown_at: None,
         };
         driver::start(driver, has_threads.then(|| lifecycle.thread_begins())).map_err(stopped)?;
+        let seed = entropy.draw().map_err(stopped)?;
         let context = Arc::new(Context {
             identity,
             own,
@@ -244,8 +242,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             tokens: Mutex::default(),
             last_refusal: Mutex::default(),
             releases: Mutex::default(),
+            heard: Mutex::default(),
         });
         drop(RT::spawn(Arc::clone(&context).serve(listener)));
+        drop(RT::spawn(Arc::clone(&context).keep_a_leader(seed)));
         drop(RT::spawn(Arc::clone(&sending).send_proposals()));
         drop(RT::spawn(sending.write_entries()));
         drop(RT::spawn(Arc::clone(&context).report_to_peers()));

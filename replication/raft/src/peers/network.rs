@@ -131,6 +131,11 @@ impl<RT: AsyncRuntime> Peers<RT> {
 }
 
 impl<RT: AsyncRuntime> Peer<RT> {
+    /// See [`LaneClient::set_patience`].
+    pub(crate) fn set_patience(&self, patience: Duration) {
+        self.lanes.iter().for_each(|(_, client)| client.set_patience(patience));
+    }
+
     pub(crate) fn lane(&self, lane: Lane) -> &LaneClient<RT> {
         let found = self.lanes.iter().find(|(own, _)| *own == lane);
         // `lanes` has every lane between members. Only the join lane is missing, and uses the
@@ -172,9 +177,8 @@ impl<RT: AsyncRuntime> Network<RT> {
         kind: u8,
         action: RPCTypes,
         body: Bytes,
-        option: &RPCOption,
+        deadline: Duration,
     ) -> Result<Bytes, RpcError<RT>> {
-        let deadline = option.hard_ttl();
         let answer = self.peer.lane(Lane::Control).call(kind, body, deadline).await;
         answer.map_err(|error| self.rpc_error(action, deadline, &error))
     }
@@ -244,10 +248,12 @@ impl<RT: AsyncRuntime> RaftNetworkV2<Types<RT>> for Network<RT> {
     async fn append_entries(
         &mut self,
         rpc: AppendEntriesRequest<Types<RT>>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types<RT>>, RpcError<RT>> {
         let body = codec::encode(|writer| messages::write_append(writer, &rpc));
-        let answer = self.control(kind::APPEND, RPCTypes::AppendEntries, body, &option).await?;
+        // The next heartbeat waits for this one. A follower with a slow disk must get it all the same.
+        let deadline = Duration::from_millis(limits::HEARTBEAT_INTERVAL_MS);
+        let answer = self.control(kind::APPEND, RPCTypes::AppendEntries, body, deadline).await?;
         let answer = messages::decode_append_response::<RT>(answer).and_then(|answer| {
             match &answer {
                 AppendEntriesResponse::HigherVote(vote) => check_term(vote, term_of(&rpc.vote))?,
@@ -298,7 +304,7 @@ impl<RT: AsyncRuntime> RaftNetworkV2<Types<RT>> for Network<RT> {
         option: RPCOption,
     ) -> Result<VoteResponse<Types<RT>>, RpcError<RT>> {
         let body = messages::encode_vote_request(&rpc);
-        let answer = self.control(kind::VOTE, RPCTypes::Vote, body, &option).await?;
+        let answer = self.control(kind::VOTE, RPCTypes::Vote, body, option.hard_ttl()).await?;
         vote_response(&rpc, answer)
     }
 
@@ -308,7 +314,7 @@ impl<RT: AsyncRuntime> RaftNetworkV2<Types<RT>> for Network<RT> {
         option: RPCOption,
     ) -> Result<VoteResponse<Types<RT>>, RpcError<RT>> {
         let body = messages::encode_vote_request(&rpc);
-        let answer = self.control(kind::PRE_VOTE, RPCTypes::Vote, body, &option).await?;
+        let answer = self.control(kind::PRE_VOTE, RPCTypes::Vote, body, option.hard_ttl()).await?;
         vote_response(&rpc, answer)
     }
 
@@ -332,7 +338,8 @@ impl<RT: AsyncRuntime> RaftNetworkV2<Types<RT>> for Network<RT> {
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<Types<RT>>, RpcError<RT>> {
         let body = messages::encode_transfer(&request);
-        let answer = self.control(kind::TRANSFER, RPCTypes::TransferLeader, body, &option).await?;
+        let answer =
+            self.control(kind::TRANSFER, RPCTypes::TransferLeader, body, option.hard_ttl()).await?;
         messages::decode_transfer_response::<RT>(answer)
             .map_err(|error| RPCError::Network(NetworkError::new(&error)))
     }
@@ -387,7 +394,7 @@ where
             let confirmation = async {
                 match self.in_flight.front_mut() {
                     Some((sent_at, pending)) => {
-                        let until = *sent_at + limits::APPEND_DEADLINE;
+                        let until = *sent_at + limits::APPEND_DEADLINE + pending.patience;
                         RT::timeout_at(until, pending.wait()).await
                     }
                     None => std::future::pending().await,

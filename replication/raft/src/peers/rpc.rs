@@ -4,6 +4,8 @@
 //! requests, and returns each answer to the caller of its request. A request fails if its answer
 //! does not come in time. If the peer has then been silent for more than 1 s, the connection is
 //! closed, and the next request opens a new one.
+//!
+//! Each of these times grows with the distance of the peer, and with the bytes that are under way.
 
 use crate::error::{HandshakeRefusal, Malformed, TransportError};
 use crate::limits;
@@ -14,6 +16,8 @@ use bytes::Bytes;
 use openraft::{AsyncRuntime, Instant};
 use parking_lot::Mutex;
 use replication_ledger::{MemberId, Version};
+use replication_member::limits::PATIENCE_MILLIS_MAX;
+use replication_member::transfer_millis;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -53,7 +57,14 @@ struct Inner<RT: AsyncRuntime> {
     introduce: Arc<dyn Introduce>,
     lane: Lane,
     expected: Expected,
+    patience_millis: AtomicU64,
     state: Mutex<State<RT>>,
+}
+
+impl<RT: AsyncRuntime> Inner<RT> {
+    fn patience(&self) -> Duration {
+        Duration::from_millis(self.patience_millis.load(Ordering::Relaxed))
+    }
 }
 
 type ConnectionWaiter<RT> = oneshot::Sender<Result<Arc<Channel<RT>>, TransportError>>;
@@ -74,15 +85,28 @@ struct Channel<RT: AsyncRuntime> {
 
 struct Answers<RT: AsyncRuntime> {
     waiting: BTreeMap<u64, oneshot::Sender<Frame>>,
+    /// The bytes of all requests whose callers wait.
+    waiting_bytes: usize,
     closed: bool,
     received_at: RT::Instant,
+}
+
+impl<RT: AsyncRuntime> Answers<RT> {
+    /// The time that the waiting requests may need on a slow link.
+    // [AV-N2]
+    fn transfer_time(&self) -> Duration {
+        Duration::from_millis(transfer_millis(self.waiting_bytes).unsigned_abs())
+    }
 }
 
 /// The answer to a request that was sent. It may never come.
 pub(crate) struct Pending<RT: AsyncRuntime> {
     channel: Arc<Channel<RT>>,
     sequence: u64,
+    bytes: usize,
     answer: oneshot::Receiver<Frame>,
+    /// The time by which the answer may be later than that to a short request on a LAN.
+    pub(crate) patience: Duration,
 }
 
 impl<RT: AsyncRuntime> LaneClient<RT> {
@@ -95,7 +119,18 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
     ) -> LaneClient<RT> {
         let state = State { address: address.to_owned(), channel: None, waiters: None };
         let state = Mutex::new(state);
-        LaneClient { inner: Arc::new(Inner { transport, introduce, lane, expected, state }) }
+        // The distance to a member of another lineage is never measured.
+        let patience = if lane == Lane::Join { PATIENCE_MILLIS_MAX.unsigned_abs() } else { 0 };
+        let patience_millis = AtomicU64::new(patience);
+        let inner = Inner { transport, introduce, lane, expected, patience_millis, state };
+        LaneClient { inner: Arc::new(inner) }
+    }
+
+    /// Sets the time that is added to each timeout, because the peer is far away.
+    // [AV-N1]
+    pub(crate) fn set_patience(&self, patience: Duration) {
+        let millis = u64::try_from(patience.as_millis()).unwrap_or(u64::MAX);
+        self.inner.patience_millis.store(millis, Ordering::Relaxed);
     }
 
     /// Sets the address of the peer. If it has changed, the connection to the old one is closed.
@@ -117,11 +152,16 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
         body: Bytes,
         deadline: Duration,
     ) -> Result<Bytes, TransportError> {
-        let answered = async {
-            let pending = self.send(kind, body).await?;
-            pending.answer().await
-        };
-        match RT::timeout(deadline, answered).await {
+        let until = RT::Instant::now() + deadline;
+        let answered =
+            match RT::timeout_at(until + self.inner.patience(), self.send(kind, body)).await {
+                Ok(pending) => {
+                    let pending = pending?;
+                    RT::timeout_at(until + pending.patience, pending.answer()).await
+                }
+                Err(late) => Err(late),
+            };
+        match answered {
             Ok(answer) => answer,
             Err(_) => {
                 self.give_up_if_silent();
@@ -136,14 +176,17 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
         let channel = self.channel().await?;
         let sequence = channel.next_sequence.fetch_add(1, Ordering::Relaxed);
         let (sender, answer) = oneshot::channel();
-        {
+        let bytes = body.len();
+        let patience = {
             let mut answers = channel.answers.lock();
             if answers.closed {
                 return Err(TransportError::Closed);
             }
             answers.waiting.insert(sequence, sender);
-        }
-        let pending = Pending { channel: Arc::clone(&channel), sequence, answer };
+            answers.waiting_bytes += bytes;
+            self.inner.patience() + answers.transfer_time()
+        };
+        let pending = Pending { channel: Arc::clone(&channel), sequence, bytes, answer, patience };
         let frame = Frame { kind, version: self.inner.introduce.version(), sequence, body };
         channel.outgoing.send(frame).await.map_err(|_| TransportError::Closed)?;
         Ok(pending)
@@ -168,7 +211,9 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
     fn give_up_if_silent(&self) {
         let mut state = self.inner.state.lock();
         let silent = state.channel.as_ref().is_some_and(|channel| {
-            channel.answers.lock().received_at.elapsed() > limits::TCP_USER_TIMEOUT
+            let answers = channel.answers.lock();
+            answers.received_at.elapsed() > limits::TCP_USER_TIMEOUT + 2 * self.inner.patience()
+                && answers.transfer_time().is_zero()
         });
         if silent && let Some(channel) = state.channel.take() {
             channel.close();
@@ -199,24 +244,23 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
 }
 
 async fn connect<RT: AsyncRuntime>(inner: Arc<Inner<RT>>, address: String) {
+    let deadline = limits::CONNECT_DEADLINE + inner.patience();
     let connecting = async {
-        let mut connection = inner.transport.connect(&address, inner.expected).await?;
+        let connecting = RT::timeout(deadline, inner.transport.connect(&address, inner.expected));
+        let mut connection = connecting.await.map_err(|_| TransportError::Timeout)??;
         let target = match inner.expected {
             Expected::Member(member) => Some(member),
             Expected::Key(_) | Expected::Cluster(_) => None,
         };
         let hello = inner.introduce.hello(inner.lane, target);
-        let theirs = greet(&mut connection, &hello).await?;
+        let greeting = RT::timeout(deadline, greet(&mut connection, &hello));
+        let theirs = greeting.await.map_err(|_| TransportError::Timeout)??;
         let checked = inner.introduce.check(&theirs, target, connection.certificate.as_ref());
         checked.map_err(TransportError::Unwelcome)?;
         connection.trust(inner.lane);
         Ok(connection)
     };
-    let connected = match RT::timeout(limits::CONNECT_DEADLINE, connecting).await {
-        Ok(connected) => connected,
-        Err(_) => Err(TransportError::Timeout),
-    };
-    let connected: Result<Arc<Channel<RT>>, TransportError> = connected.map(Channel::start);
+    let connected: Result<Arc<Channel<RT>>, TransportError> = connecting.await.map(Channel::start);
     let waiters = {
         let mut state = inner.state.lock();
         state.channel = connected.as_ref().ok().cloned();
@@ -231,8 +275,12 @@ async fn connect<RT: AsyncRuntime>(inner: Arc<Inner<RT>>, address: String) {
 impl<RT: AsyncRuntime> Channel<RT> {
     fn start(connection: Connection) -> Arc<Channel<RT>> {
         let Connection { outgoing, incoming, .. } = connection;
-        let answers =
-            Answers { waiting: BTreeMap::new(), closed: false, received_at: RT::Instant::now() };
+        let answers = Answers {
+            waiting: BTreeMap::new(),
+            waiting_bytes: 0,
+            closed: false,
+            received_at: RT::Instant::now(),
+        };
         let channel = Arc::new(Channel {
             outgoing,
             next_sequence: AtomicU64::new(1),
@@ -293,6 +341,8 @@ impl<RT: AsyncRuntime> Pending<RT> {
 
 impl<RT: AsyncRuntime> Drop for Pending<RT> {
     fn drop(&mut self) {
-        self.channel.answers.lock().waiting.remove(&self.sequence);
+        let mut answers = self.channel.answers.lock();
+        answers.waiting.remove(&self.sequence);
+        answers.waiting_bytes -= self.bytes;
     }
 }

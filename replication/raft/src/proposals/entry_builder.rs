@@ -31,6 +31,8 @@ struct State {
     in_flight: usize,
     /// Number of these entries that are not yet committed.
     uncommitted: usize,
+    /// The size of the largest entry since there was last no uncommitted one.
+    largest_bytes: usize,
     /// Number of these entries that mark a member as lost or removed.
     losses_in_flight: usize,
 }
@@ -83,6 +85,8 @@ impl EntryBuilder {
         }
         state.waiting_commands -= commands;
         state.in_flight += 1;
+        state.largest_bytes =
+            if state.uncommitted == 0 { bytes } else { state.largest_bytes.max(bytes) };
         state.uncommitted += 1;
         // This is counted before the entry gets its time. From that time on, no member's contact
         // may be confirmed.
@@ -111,6 +115,12 @@ impl EntryBuilder {
             state.losses_in_flight -= usize::from(has_loss);
         }
         self.ready.notify_one();
+    }
+
+    /// The size of the largest entry that may still wait for its commit.
+    pub(crate) fn uncommitted_bytes(&self) -> usize {
+        let state = self.state.lock();
+        if state.uncommitted == 0 { 0 } else { state.largest_bytes }
     }
 
     /// True while an entry that marks a member as lost or removed is being written.

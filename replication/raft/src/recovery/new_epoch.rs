@@ -179,6 +179,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let (transport, target) = (self.peers.transport(), Expected::Member(member));
             let lane: LaneClient<RT> =
                 LaneClient::new(transport, introduce, Lane::Control, target, &node.address);
+            lane.set_patience(self.patience_with([member.0]));
             let report = encode_report(&self.report(member));
             let answered = match lane.call(kind::PING, report, limits::LAST_CALL_TIMEOUT).await {
                 Ok(_) => true,

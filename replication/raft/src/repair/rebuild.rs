@@ -81,8 +81,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 }
                 _ => {}
             }
-            let may_lead = self.own_state().await.is_some_and(|own| guard.admits(own.last));
-            self.raft.runtime_config().elect(may_lead);
+            let may_lead = self.may_lead().await;
             let applied = self.metrics().last_applied;
             let is_durable = applied.is_some_and(|id| self.identity.durable_index() >= id.index);
             if may_lead && is_durable && guard.admits(applied) {
@@ -128,6 +127,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         VoteRequest::new(Vote::new(0, self.me().0), None)
     }
 
+    /// True if this member's own log may be that of a leader.
+    // [AV-F2]
+    pub(crate) async fn may_lead(&self) -> bool {
+        self.own_state().await.is_some_and(|own| self.identity.guard.admits(own.last))
+    }
+
     /// Returns `None` if openraft has stopped.
     async fn own_state(&self) -> Option<Known> {
         self.raft.pre_vote(self.question()).await.ok().map(|answer| Known::of(&answer))
@@ -139,7 +144,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if own.term >= term {
             return true;
         }
-        let answer = self.raft.vote(VoteRequest::new(vote_for_nobody(term), own.last)).await;
+        let answer = self.answer_vote(VoteRequest::new(vote_for_nobody(term), own.last)).await;
         answer.is_ok_and(|answer| answer.vote_granted)
     }
 

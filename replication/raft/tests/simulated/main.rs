@@ -1,6 +1,7 @@
 //! Members over a simulated network, under virtual time, on a runtime whose order a seed draws.
 
 mod damage;
+mod distance;
 mod forwarding;
 mod isolation;
 mod openraft_simulation;

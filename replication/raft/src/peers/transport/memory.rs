@@ -1,6 +1,6 @@
 //! A network in memory, for simulation.
 //!
-//! Frames arrive after the time that [`MemoryNetwork::set_latency`] sets. Two members can be cut
+//! Frames arrive after the time that [`MemoryNetwork::set_latency`] sets, or that of a [`Link`]. Two members can be cut
 //! off from each other, in one direction or in both. Frames that are sent then are lost, and the
 //! connection breaks 1 s later, as with TCP.
 
@@ -12,6 +12,7 @@ use openraft::base::BoxFuture;
 use openraft::{AsyncRuntime, Instant};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::hash::{DefaultHasher, Hasher};
 use std::io;
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -32,12 +33,49 @@ struct State {
     /// Pairs of sender and receiver: the first cannot open a connection to the second.
     blocked: BTreeSet<(String, String)>,
     latency: Duration,
+    /// The links of distant members, by their addresses.
+    links: BTreeMap<String, Link>,
+    /// The number of frames on these links.
+    frames: u64,
+}
+
+/// The link between one member and all others. Each connection has the whole bandwidth.
+#[derive(Clone, Copy, Debug)]
+pub struct Link {
+    /// The time of a short frame, one way.
+    pub latency: Duration,
+    /// The bandwidth.
+    pub bytes_per_second: u32,
+    /// One of so many frames is lost. It arrives after a timeout of TCP, and holds up later ones.
+    pub loses_one_of: u64,
+}
+
+impl State {
+    /// Returns the time for which a frame occupies its connection, and that of its flight.
+    fn times_of(&mut self, (from, to): (&str, &str), frame: &Frame) -> (Duration, Duration) {
+        let Some(link) = self.links.get(from).or(self.links.get(to)) else {
+            return (Duration::ZERO, self.latency);
+        };
+        self.frames += 1;
+        let mut hasher = DefaultHasher::new();
+        hasher.write_u64(self.frames);
+        let is_lost = hasher.finish().is_multiple_of(link.loses_one_of);
+        let repeated =
+            if is_lost { 2 * link.latency + Duration::from_millis(200) } else { Duration::ZERO };
+        let sending = Duration::from_secs(frame.body.len() as u64) / link.bytes_per_second;
+        (sending, link.latency + repeated)
+    }
 }
 
 impl MemoryNetwork {
     /// Sets the time that every frame needs.
     pub fn set_latency(&self, latency: Duration) {
         self.state.lock().latency = latency;
+    }
+
+    /// Moves the member at this address away from all others.
+    pub fn set_link(&self, address: &str, link: Link) {
+        self.state.lock().links.insert(address.to_owned(), link);
     }
 
     /// Drops all frames from one address to the other. The opposite direction stays as it is.
@@ -104,6 +142,14 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
                 RT::sleep(limits::CONNECT_DEADLINE).await;
                 return Err(refused(io::ErrorKind::TimedOut));
             }
+            let link = {
+                let links = &network.state.lock().links;
+                links.get(&from).or(links.get(&to)).copied()
+            };
+            if let Some(link) = link {
+                // The handshakes of TCP and TLS.
+                RT::sleep(4 * link.latency).await;
+            }
             let listener = network.state.lock().listeners.get(&to).cloned();
             let listener = listener.ok_or_else(|| refused(io::ErrorKind::ConnectionRefused))?;
             let (near_out, far_in) = wire::<RT>(&network, &from, &to);
@@ -152,6 +198,7 @@ async fn carry<RT: AsyncRuntime>(
     arriving: mpsc::Sender<Frame>,
 ) {
     let mut flying: VecDeque<(RT::Instant, Frame)> = VecDeque::new();
+    let mut free_at = RT::Instant::now();
     loop {
         let landing = flying.front().map(|(at, _)| *at);
         let next = async {
@@ -172,8 +219,9 @@ async fn carry<RT: AsyncRuntime>(
                 return;
             }
             Select2::Second(Some(frame)) => {
-                let latency = network.state.lock().latency;
-                flying.push_back((RT::Instant::now() + latency, frame));
+                let (sending, flight) = network.state.lock().times_of((&from, &to), &frame);
+                free_at = free_at.max(RT::Instant::now()) + sending;
+                flying.push_back((free_at + flight, frame));
             }
             Select2::Second(None) => {
                 while let Some((at, frame)) = flying.pop_front() {

@@ -26,7 +26,7 @@ use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use storage::encoding;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -124,9 +124,11 @@ impl Transport for TcpTransport {
             };
             let stream = TcpStream::connect(&address).await.map_err(failed)?;
             tune(&stream).map_err(failed)?;
+            let begun = Instant::now();
             // The name is not sent, and `is_expected` checks the certificate.
             let name = ServerName::IpAddress(std::net::Ipv4Addr::LOCALHOST.into());
             let stream = tls.connector.connect(name, stream).await.map_err(failed)?;
+            allow_for_distance(stream.get_ref().0, begun.elapsed()).map_err(failed)?;
             let chain = stream.get_ref().1.peer_certificates();
             let shown = tls.judge(chain)?;
             if !tls.is_expected(expected, &shown, chain) {
@@ -217,6 +219,16 @@ fn tune(stream: &TcpStream) -> io::Result<()> {
     socket.set_tcp_keepalive(&keepalive)
 }
 
+/// Gives TCP time to repeat a segment or a keepalive several times. The TLS handshake has taken one
+/// round trip.
+// [AV-N1]
+fn allow_for_distance(stream: &TcpStream, handshake: Duration) -> io::Result<()> {
+    /// A handshake that is shorter has spent its time in a processor.
+    const NEAR: Duration = Duration::from_millis(10);
+    let more = (16 * handshake.saturating_sub(NEAR)).min(4 * limits::TCP_USER_TIMEOUT);
+    socket2::SockRef::from(stream).set_tcp_user_timeout(Some(limits::TCP_USER_TIMEOUT + more))
+}
+
 async fn accept(listener: TcpListener, tls: Arc<ArcSwap<Tls>>, sender: mpsc::Sender<Connection>) {
     let strangers = Strangers::default();
     loop {
@@ -261,9 +273,10 @@ async fn secure(
 ) -> Result<(ServerStream, ShownCertificate), TransportError> {
     let broken = |source: io::Error| TransportError::Broken { source: Arc::new(source) };
     tune(&stream).map_err(broken)?;
-    let accepting = tls.acceptor.accept(stream);
+    let (begun, accepting) = (Instant::now(), tls.acceptor.accept(stream));
     let accepted = tokio::time::timeout(limits::CONNECT_DEADLINE, accepting).await;
     let stream = accepted.map_err(|_| TransportError::Timeout)?.map_err(broken)?;
+    allow_for_distance(stream.get_ref().0, begun.elapsed()).map_err(broken)?;
     let shown = tls.judge(stream.get_ref().1.peer_certificates())?;
     Ok((stream, shown))
 }
