@@ -124,6 +124,14 @@ groups:
           summary: "Only one of {{ $labels.instance }} and member {{ $labels.peer }} can connect to the other"
           action: "`leasehold cluster status` says which one cannot. Check `peer.advertise` and the firewall."
           page: docs/operate/monitoring.md#leaseholdonewaycontact
+      - alert: LeaseholdMemberFarAway
+        expr: max by (cluster) (leasehold_peer_round_trip_seconds and leasehold_peer_contact == 1) > 0.25
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The round trip between two members takes {{ $value | humanizeDuration }}"
+          action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
+          page: docs/operate/monitoring.md#leaseholdmemberfaraway
       - alert: LeaseholdClockSkew
         expr: max by (cluster) (abs(leasehold_peer_clock_skew_seconds)) > 5
         for: 1m

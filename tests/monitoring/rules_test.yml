@@ -6,6 +6,27 @@ evaluation_interval: 1m
 group_eval_order: [leasehold-subnets, leasehold, leasehold-forecast, leasehold-relay]
 
 tests:
+  - name: a member that is far away is named, and one that is down is not
+    interval: 15s
+    input_series:
+      - series: leasehold_peer_round_trip_seconds{cluster="far", instance="a", peer="2"}
+        values: 0.3x40
+      - series: leasehold_peer_contact{cluster="far", instance="a", peer="2"}
+        values: 1x40
+      - series: leasehold_peer_round_trip_seconds{cluster="down", instance="b", peer="2"}
+        values: 0.3x40
+      - series: leasehold_peer_contact{cluster="down", instance="b", peer="2"}
+        values: 0x40
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: LeaseholdMemberFarAway
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: far }
+            exp_annotations:
+              summary: The round trip between two members takes 300ms
+              action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
+              page: docs/operate/monitoring.md#leaseholdmemberfaraway
+
   - name: a member that starts again at once disturbs nobody
     interval: 15s
     input_series:

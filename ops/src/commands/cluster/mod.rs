@@ -271,6 +271,9 @@ fn report_joined(api: &AdminClient, cluster: &Cluster) {
     let name = cluster.cluster.as_deref().unwrap_or_default();
     println!("member {} has joined cluster {name}", cluster.member);
     println!("{}", wait_for_vote(api, cluster.member));
+    // The member has joined, whatever the answer is.
+    let members = api.get::<Cluster>(CLUSTER_PATH).unwrap_or_default().members;
+    members.iter().filter_map(far_away).for_each(|text| println!("WARNING: {text}"));
 }
 
 fn remove(arguments: &RemoveArguments) -> Result<()> {
@@ -388,11 +391,24 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         for member in cluster.members.iter().filter(|member| !member.unreached_from.is_empty()) {
             println!("WARNING    {}", unreached(cluster, member));
         }
+        cluster.members.iter().filter_map(far_away).for_each(|text| println!("WARNING    {text}"));
         println!();
     }
     let mut listing = Listing::new(stdout, format);
     listing.page(&cluster.members)?;
     Ok(listing.finish()?)
+}
+
+/// Returns the text about a member in contact whose answers take too long.
+fn far_away(member: &Member) -> Option<String> {
+    let millis = (member.round_trip_seconds.filter(|_| member.contact)? * 1000.0) as i64;
+    (millis > replication_member::limits::ROUND_TRIP_WARNING_MILLIS).then(|| {
+        format!(
+            "the round trip to {} takes {millis} ms, and a cluster is made for at most 200 ms; \
+             if it is near, check its load and the link",
+            member.name
+        )
+    })
 }
 
 /// Returns the text about a member to which others cannot connect.
@@ -515,6 +531,15 @@ mod tests {
         check([Some(5), Some(4)], "; 5 when m2 can read it too");
         check([Some(5), None], "; 5 when m2 can read it too");
         check([Some(5), Some(5)], "");
+    }
+
+    #[test]
+    fn a_member_beyond_the_limit_of_the_round_trip_is_named() {
+        let at = |seconds, contact| {
+            far_away(&Member { round_trip_seconds: Some(seconds), ..member(2, contact) })
+        };
+        assert_eq!([at(0.21, true), at(0.4, false)], [None, None]);
+        assert!(at(0.3, true).is_some_and(|text| text.contains("m2 takes 300 ms")));
     }
 
     #[test]
