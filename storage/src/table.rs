@@ -25,9 +25,10 @@ pub(crate) use self::unsaved_records::Replaces;
 use self::unsaved_records::UnsavedRecords;
 use crate::ledger::key_search::SearchKey;
 use replication_ledger::{
-    Binding, BindingState, ClassNumber, ClientKey, ConfigRevision, Event, Globals, HardwareAddress,
-    Host, HostRevision, HostTable, LedgerTable, LedgerView, Line, LineCounts, LogTime, MemberId,
-    NameEntry, NameTable, Ownership, VpnAddress, VpnNumber, VpnRange,
+    Binding, BindingState, Checksum, ClassNumber, ClientKey, ConfigRevision, Event, Globals,
+    HardwareAddress, Holding, Host, HostRevision, HostTable, LedgerTable, LedgerView, Line,
+    LineCounts, LogTime, MemberId, NameEntry, NameTable, Ownership, VpnAddress, VpnNumber,
+    VpnRange,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, RandomState};
@@ -347,6 +348,15 @@ impl LedgerTable for Table {
 
     fn record_event(&mut self, event: Event) {
         self.unsaved.event_happened(&self.globals, event);
+    }
+
+    fn record_holding(&mut self, holding: Holding) {
+        self.unsaved.holding_added(holding);
+    }
+
+    fn set_checksum(&mut self, checksum: Checksum) {
+        self.unsaved.checksum_changed();
+        self.globals.set_checksum(checksum);
     }
 
     fn set_host(&mut self, name: &str, host: Option<Arc<Host>>) {

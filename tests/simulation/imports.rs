@@ -32,7 +32,7 @@ impl World {
     }
 
     /// Returns true if imports are announced. Otherwise the leader proposes that version.
-    fn raise_version(&mut self) -> bool {
+    pub(crate) fn raise_version(&mut self) -> bool {
         let Some(leader) = self.leader_now() else { return false };
         let is_raised = self.nodes[leader].table.globals().version >= AnnouncedImport::SINCE;
         if !is_raised {

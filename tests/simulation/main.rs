@@ -45,6 +45,7 @@ mod draws;
 mod driver;
 mod failure_stories;
 mod faults;
+mod history;
 mod images;
 mod imports;
 mod long_stories;

@@ -173,6 +173,8 @@ pub(crate) struct Clocks {
     pub(crate) wall_offset: i64,
     /// True if the wall clock was set forward since the last contact.
     pub(crate) was_set_forward: bool,
+    /// True if the wall clock has ever been wrong.
+    pub(crate) was_wrong: bool,
     /// Start of the newest time in which the machine was suspended, paused or stopped.
     pub(crate) asleep_since: i64,
     /// End of that time.
@@ -192,6 +194,7 @@ impl Clocks {
     /// Sets the wall clock. `offset` is its difference from the true time.
     pub(crate) fn set_wall(&mut self, offset: i64) {
         self.was_set_forward |= offset > self.wall_offset + CLOCK_ERROR_MILLIS;
+        self.was_wrong |= offset.abs() > CLOCK_ERROR_MILLIS;
         self.wall_offset = offset;
     }
 }

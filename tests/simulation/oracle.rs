@@ -58,6 +58,8 @@ pub(crate) struct Oracle {
     pub(crate) falsely_asserted: bool,
     /// The newest log index whose state was checked, by lineage.
     front: Vec<usize>,
+    /// Every promise since version 7, while the history must have them all.
+    pub(crate) given: Option<Vec<(VpnAddress, Promise)>>,
     pub(crate) promises: u64,
     /// Promises that were made without a quorum.
     pub(crate) isolated: u64,
@@ -106,6 +108,7 @@ impl Oracle {
     pub(crate) fn promised(&mut self, address: VpnAddress, promise: Promise) -> Result<(), String> {
         let now = promise.acked_at;
         self.promises += 1;
+        self.given.iter_mut().for_each(|given| given.push((address, promise.clone())));
         self.isolated += u64::from(matches!(promise.proof, Proof::Record { .. }));
         let live = &mut self.live[number_of(address)];
         live.retain(|known| known.over > now);
@@ -257,6 +260,7 @@ impl Oracle {
             Proof::Entry { .. } => false,
         };
         self.live.iter_mut().for_each(|live| live.retain(|promise| !is_lost(promise)));
+        self.given.iter_mut().for_each(|given| given.retain(|(_, promise)| !is_lost(promise)));
     }
 
     /// Notes the new numbers of a member's records. They change when it hands them over to another

@@ -418,6 +418,7 @@ impl World {
                 }
             });
         self.check(checked);
+        self.check_history(leader, &voters);
         for client in 0..self.clients.len() {
             (0..VPNS_LEN).for_each(|vpn| self.check_served(client, vpn));
         }

@@ -102,6 +102,7 @@ pub(crate) struct Counts {
     pub(crate) imports: u64,
     pub(crate) repeats: u64,
     pub(crate) converged: u64,
+    pub(crate) histories: u64,
     /// Requests at members in quorum, sole, isolated and silent mode.
     pub(crate) requests: [u64; 4],
     pub(crate) chosen: u64,
@@ -165,6 +166,9 @@ impl World {
             draws,
         };
         world.found();
+        if seed % 2 == 1 {
+            world.begin_history();
+        }
         world
     }
 
@@ -194,6 +198,7 @@ impl World {
             paused_millis: 0,
             wall_offset: self.draws.between(-700, 700),
             was_set_forward: false,
+            was_wrong: false,
             asleep_since: 0,
             asleep_until: 0,
         };
@@ -294,6 +299,7 @@ impl Counts {
         self.imports += other.imports;
         self.repeats += other.repeats;
         self.converged += other.converged;
+        self.histories += other.histories;
         self.chosen += other.chosen;
         for (sum, more) in self.requests.iter_mut().zip(other.requests) {
             *sum += more;

@@ -17,13 +17,15 @@
 use self::record::{inherit, remember, renew, unpromised};
 use crate::cluster::partner_down::{finite_lease_seconds_max, waits_for_unseen};
 use crate::leases::binding::BindingEvent;
+use crate::leases::held_since::Ending;
 use crate::leases::reuse;
 use crate::log::checksum::Mixer;
 use crate::log::command::{Bind, Command, Outcome, Refusal};
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Batch, Binding, BindingState, Checksum, ClientKey, Event, MemberId, MemberRecord, Ownership,
-    Proposal, ReservationKey, Reserved, Role, Session, Settings, Timestamp, VpnAddress, VpnRange,
+    Batch, Binding, BindingState, Checksum, ClientKey, Event, Globals, HeldSince, LogTime,
+    MemberId, MemberRecord, Ownership, Proposal, ReservationKey, Reserved, Role, Session, Settings,
+    Timestamp, VpnAddress, VpnRange,
 };
 
 mod config_preview;
@@ -43,7 +45,7 @@ pub use import::{may_announce_import, may_import};
 /// Applies the log entry at `index`. Returns one list of outcomes for each proposal, with one
 /// outcome for each command.
 pub fn apply(table: &mut impl LedgerTable, index: u64, batch: Batch) -> Vec<Vec<Outcome>> {
-    let time = batch.log_time.not_before(table.globals().log_time);
+    let time = time_of_entry(table.globals(), batch.log_time);
     table.advance(index, time);
     if table.globals().wall_clock.has_stepped(time) {
         table.globals_mut().wall_clock.step(time);
@@ -54,10 +56,19 @@ pub fn apply(table: &mut impl LedgerTable, index: u64, batch: Batch) -> Vec<Vec<
     let outcomes = batch.proposals.into_iter().map(|proposal| applying.proposal(proposal));
     let outcomes = outcomes.collect();
     let checksum = Checksum { index, value: applying.checksum.0 };
-    let globals = table.globals_mut();
-    globals.checksum = checksum;
-    globals.published_checksum = checksum.published(globals.published_checksum);
+    table.set_checksum(checksum);
     outcomes
+}
+
+/// Returns the time of the next entry. If the wall clock has gone on while the log's time stood still,
+/// it is a millisecond later: otherwise the leases of the entry before would get its wall time.
+// [AV-J2]
+fn time_of_entry(globals: &Globals, proposed: LogTime) -> LogTime {
+    let time = proposed.not_before(globals.log_time);
+    let is_ambiguous = globals.version >= HeldSince::SINCE
+        && time.at == globals.log_time.at
+        && globals.wall_clock.has_stepped(time);
+    LogTime { at: time.at.plus_millis(is_ambiguous.into()), ..time }
 }
 
 /// Checks whether `sender` may promise this address to this client, and returns the event for the
@@ -229,7 +240,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             // record costs more.
             let renewed = self.table.amend(address, |binding| {
                 if !continues {
-                    binding.held_since = cltt;
+                    binding.held_since = HeldSince::at(cltt);
                 }
                 renew(binding, event, until, cltt);
                 remember(binding, bind, sender, index);
@@ -254,8 +265,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         Ok(Outcome::Bound { until, cltt })
     }
 
-    fn is_active(&self, address: VpnAddress) -> bool {
-        self.table.binding(address).is_some_and(|binding| binding.state == BindingState::Active)
+    fn has_open_holding(&self, address: VpnAddress) -> bool {
+        self.table.binding(address).is_some_and(Binding::has_open_holding)
     }
 
     /// Ends the promise that the client gave up, but no later one. The command may have waited in a
@@ -275,7 +286,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         if known.changed_index > base_index {
             return Err(Refusal::PromisedSince);
         }
-        let was_active = self.is_active(address);
+        let was_held = self.has_open_holding(address);
         let ended = self.table.amend(address, |binding| {
             if !binding.advance(event, now) {
                 return false;
@@ -289,7 +300,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             };
             true
         });
-        self.ended(address, was_active, ended)
+        self.ended(address, was_held, ended)
     }
 
     /// Ends a promise before its time: for an operator, a new configuration or a partner-down.
@@ -302,7 +313,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             true => finite_lease_seconds_max(self.table.globals()),
             false => 0,
         };
-        let was_active = self.is_active(address);
+        let was_held = self.has_open_holding(address);
         let reset = self.table.amend(address, |binding| {
             let ended = binding.advance(BindingEvent::Reset, now);
             if ended && is_endless(binding) {
@@ -314,14 +325,14 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             ended
         });
-        self.ended(address, was_active, reset)
+        self.ended(address, was_held, reset)
     }
 
-    fn ended(&mut self, address: VpnAddress, was_active: bool, ended: Option<bool>) -> Applied {
+    fn ended(&mut self, address: VpnAddress, was_held: bool, ended: Option<bool>) -> Applied {
         if ended != Some(true) {
             return Err(Refusal::NoSuchBinding);
         }
-        if was_active {
+        if was_held {
             self.lease_ended(address);
         }
         self.end_names(address);
@@ -347,7 +358,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     // [AV-Q6] The log's time decides: no member's clock ends a promise.
     fn expire(&mut self, address: VpnAddress) -> bool {
         let (index, now) = (self.index, self.now);
-        let was_active = self.is_active(address);
+        let was_held = self.has_open_holding(address);
         let expired = self.table.amend(address, |binding| {
             if binding.until > now {
                 return false;
@@ -360,7 +371,8 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             ended
         });
-        self.ended(address, was_active, expired).is_ok()
+        let is_withheld = was_held && expired == Some(true) && self.withhold_end(address);
+        self.ended(address, was_held && !is_withheld, expired).is_ok()
     }
 
     /// Makes an ended binding `Free`, so that another client may get the address.
@@ -372,6 +384,10 @@ impl<T: LedgerTable> Applying<'_, T> {
         let settled = reuse::settled_everywhere(self.table.globals(), binding.end_index);
         if binding.until > now || !settled {
             return false;
+        }
+        if binding.state.is_ended() && binding.has_open_holding() {
+            self.lease_ended(address);
+            self.set_ending(address, Ending::Published);
         }
         let freed = self.table.amend(address, |binding| {
             let freed = binding.advance(BindingEvent::Free, now);

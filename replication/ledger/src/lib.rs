@@ -49,6 +49,7 @@ pub use leases::binding::{
 pub use leases::dns_names::{
     ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameEntry, NameTable, RequestedNames,
 };
+pub use leases::held_since::HeldSince;
 pub use leases::holding::{Holding, WallClock};
 pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
@@ -62,8 +63,8 @@ pub use log::checksum::Checksum;
 pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};
 pub use log::event::{Event, EventId, EventKind, Hook, LeaseEnd};
 pub use log::merge::{
-    CONFLICTS_LEN_MAX, CommittedBinding, Conflict, JournalKind, JournalRecord, Merge, Merged,
-    RunningTime, merged_sequence,
+    CONFLICTS_LEN_MAX, CommittedBinding, Conflict, FirstTransaction, JournalKind, JournalRecord,
+    Merge, Merged, RunningTime, merged_sequence,
 };
 pub use settings::classes::{
     Class, Condition, FAILS, Field, HOLDS, LeaseTimeOverrides, Part, Question, Step, Test,

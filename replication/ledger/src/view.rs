@@ -6,9 +6,9 @@
 //! `storage`. [`contract::check`] compares the answers of both.
 
 use crate::{
-    Binding, ClassNumber, ClientKey, ConfigRevision, Event, Globals, HardwareAddress, Host,
-    HostRevision, HostTable, Line, LineCounts, LogTime, MemberId, NameEntry, NameTable, Timestamp,
-    VpnAddress, VpnNumber, VpnRange,
+    Binding, Checksum, ClassNumber, ClientKey, ConfigRevision, Event, Globals, HardwareAddress,
+    Holding, Host, HostRevision, HostTable, Line, LineCounts, LogTime, MemberId, NameEntry,
+    NameTable, Timestamp, VpnAddress, VpnNumber, VpnRange,
 };
 use std::sync::Arc;
 
@@ -133,6 +133,9 @@ pub trait LedgerTable: LedgerView {
     /// Stores an event. Members keep it, and the holding that has ended with it, for some days.
     fn record_event(&mut self, event: Event);
 
+    /// Adds a holding to the history, without an event.
+    fn record_holding(&mut self, holding: Holding);
+
     /// Stores a host in place of the earlier one with this name, or removes it.
     fn set_host(&mut self, name: &str, host: Option<Arc<Host>>);
 
@@ -145,4 +148,7 @@ pub trait LedgerTable: LedgerView {
 
     /// Sets the index and the time of the newest log entry.
     fn advance(&mut self, index: u64, time: LogTime);
+
+    /// Sets the checksum of the state after the newest log entry.
+    fn set_checksum(&mut self, checksum: Checksum);
 }

@@ -98,6 +98,7 @@ fn record_of(
         vendor_class_identifier: binding.vendor_class_identifier.clone(),
         classes: binding.classes.clone(),
         names: names_of(all, binding),
+        first: None,
     }
 }
 
@@ -131,6 +132,7 @@ mod tests {
             cltt: RunningTime(8),
             since: RunningTime(8),
             off_millis: 0,
+            first: None,
             base_index: 0,
             reservation: None,
             giaddr: bind.giaddr,

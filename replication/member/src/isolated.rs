@@ -289,7 +289,14 @@ impl Isolated {
         kind: JournalKind,
         now: PromiseTime,
     ) -> JournalRecord {
-        JournalRecord {
+        // [AV-J1] The record replaces the one before it, so it repeats what this message lacks. A
+        // renewal by unicast has no option 82.
+        let known = self.binding_in(applied, journal, bind.address);
+        let known = known.filter(|it| it.state == BindingState::Active && it.client == bind.client);
+        let or_known = |new: &Octets, of: fn(&Binding) -> &Octets| {
+            known.filter(|_| new.is_empty()).map_or(new, of).clone()
+        };
+        let record = JournalRecord {
             member: self.me,
             session: self.session,
             sequence: journal.next_sequence(),
@@ -303,13 +310,21 @@ impl Isolated {
             off_millis: now.off_millis,
             base_index: applied.binding(bind.address).map_or(0, |known| known.changed_index),
             reservation: bind.reservation.clone(),
-            giaddr: bind.giaddr,
-            relay_agent_information: bind.relay_agent_information.clone(),
-            host_name: bind.host_name.clone(),
-            vendor_class_identifier: bind.vendor_class_identifier.clone(),
+            giaddr: known
+                .filter(|_| bind.giaddr.is_unspecified())
+                .map_or(bind.giaddr, |it| it.giaddr),
+            relay_agent_information: or_known(&bind.relay_agent_information, |it| {
+                &it.relay_agent_information
+            }),
+            host_name: or_known(&bind.host_name, |it| &it.host_name),
+            vendor_class_identifier: or_known(&bind.vendor_class_identifier, |it| {
+                &it.vendor_class_identifier
+            }),
             classes: bind.classes.clone(),
             names: bind.names.clone(),
-        }
+            first: None,
+        };
+        JournalRecord { first: journal.first_of(&record), ..record }
     }
 
     /// Shows a record in the view from now on. Returns the number of the record that it replaces on

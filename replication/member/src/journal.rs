@@ -6,7 +6,8 @@
 //!
 //! So each address has one record: the newest, with the latest end that was promised to its client
 //! (AV-J1). The disk holds the same record under its number, and replaces the older one in the same
-//! write. In memory, a record is kept as the [`Binding`] that results from it. So packet threads
+//! write. Only if the client has moved to another line, the older one stays on the disk for the
+//! history. In memory, a record is kept as the [`Binding`] that results from it. So packet threads
 //! and leasequeries see the journal and the applied state together
 //! ([`MemberView`](crate::MemberView)).
 //!
@@ -19,15 +20,18 @@
 
 use crate::authority::BootTime;
 use replication_ledger::{
-    Binding, BindingState, ClassNumber, ClientKey, Command, HardwareAddress, JournalKind,
-    JournalRecord, LedgerView, Line, LineCounts, MemberId, Merge, Octets, RunningTime, Timestamp,
-    VpnAddress, VpnNumber, merged_sequence,
+    Binding, BindingState, ClassNumber, ClientKey, Command, FirstTransaction, HardwareAddress,
+    HeldSince, JournalKind, JournalRecord, LedgerView, Line, LineCounts, MemberId, Merge, Octets,
+    RunningTime, Timestamp, VpnAddress, VpnNumber, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// Sub-option Agent Remote ID (RFC 3046 §3.2).
 const AGENT_REMOTE_ID: u8 = 2;
+/// The most records of former holdings that one address keeps. Otherwise a client that changes its
+/// line with each message would fill the disk.
+const FORMER_HOLDINGS_MAX: u8 = 8;
 
 /// The clocks of a member at one moment, as promises need them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,6 +91,15 @@ pub(crate) struct Kept {
     pub(crate) until: RunningTime,
     pub(crate) since: RunningTime,
     pub(crate) off_millis: u64,
+    first: Option<FirstTransaction>,
+    /// The number of older records of the address that stay on the disk.
+    former_holdings: u8,
+}
+
+impl Kept {
+    fn is_continued_by(&self, record: &JournalRecord) -> bool {
+        self.binding.has_holder(&record.client, &record.hardware, &record.relay_agent_information)
+    }
 }
 
 /// A key by which records are found, besides their address.
@@ -194,6 +207,10 @@ impl Journal {
         {
             self.by_key.insert((hash_of(key), address));
         }
+        let former_holdings = before.as_ref().map_or(0, |before| before.former_holdings);
+        let stays = former_holdings < FORMER_HOLDINGS_MAX
+            && before.as_ref().is_some_and(|before| !before.is_continued_by(record));
+        let before = before.filter(|_| !stays);
         let kept = Kept {
             binding,
             sequence: record.sequence,
@@ -201,6 +218,8 @@ impl Journal {
             until: record.until,
             since: record.since,
             off_millis: record.off_millis,
+            first: record.first,
+            former_holdings: former_holdings + u8::from(stays),
         };
         self.records.insert(address, kept);
         self.last_sequence = self.last_sequence.max(record.sequence);
@@ -231,6 +250,14 @@ impl Journal {
         let kept = self.records.get(&address)?;
         let theirs = kept.binding.client == *client && kept.binding.state == BindingState::Active;
         theirs.then_some(kept)
+    }
+
+    /// Returns the first transaction of the holding that a new record belongs to.
+    // [AV-J2] A record that replaces others keeps the time of the first.
+    pub(crate) fn first_of(&self, record: &JournalRecord) -> Option<FirstTransaction> {
+        let before = self.promised_before(record.address, &record.client);
+        let now = FirstTransaction { at: record.cltt, off_millis: record.off_millis };
+        before.filter(|before| before.is_continued_by(record)).map_or(Some(now), |it| it.first)
     }
 
     /// The binding that results from the record of an address, if it is newer than the applied one.
@@ -330,6 +357,7 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
         JournalKind::Decline => (BindingState::Declined, until),
     };
     let cltt = now.lease_of(record.cltt);
+    let first = record.first.map_or(record.since, |first| first.at);
     Binding {
         address: record.address,
         state,
@@ -339,7 +367,16 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
             BindingState::Active => now.lease_of(record.since),
             _ => cltt,
         },
-        held_since: now.lease_of(record.since),
+        held_since: continues
+            .filter(|it| {
+                it.has_open_holding()
+                    && it.has_holder(
+                        &record.client,
+                        &record.hardware,
+                        &record.relay_agent_information,
+                    )
+            })
+            .map_or(HeldSince::at(now.lease_of(first)), |known| known.held_since),
         until,
         // [AV-I6] The CLTT is later than that of the binding before, even if a clock went back.
         // Requestors believe the reply with the latest CLTT.
@@ -378,7 +415,8 @@ pub fn plan_merges(
         let off = now.off_millis.saturating_sub(record.off_millis);
         let left = record.until.millis_since(now.running);
         let is_over = left <= i64::try_from(off).unwrap_or(i64::MAX);
-        let merge = Merge { follows, sent_at: now.running, is_over, record };
+        let merge =
+            Merge { follows, sent_at: now.running, is_over, off_millis: now.off_millis, record };
         follows = merge.record.sequence;
         Command::Merge(Box::new(merge))
     });

@@ -108,7 +108,9 @@ impl Leading {
     ) -> Vec<Command> {
         let globals = ledger.globals();
         let mut commands = self.lost_servers(me, facts, peers, globals);
-        commands.extend(plan_expiry(ledger, limits::HOUSEKEEPING_ADDRESSES_MAX));
+        if !awaits_journal(me, facts, peers, globals) {
+            commands.extend(plan_expiry(ledger, limits::HOUSEKEEPING_ADDRESSES_MAX));
+        }
         commands.extend(plan_frees(ledger, limits::HOUSEKEEPING_ADDRESSES_MAX));
         commands.extend(plan_grants(ledger));
         // A drained leader hands over the lead before its buckets move. Otherwise it would stop
@@ -163,6 +165,15 @@ impl Leading {
         self.settled = (globals.applied_index, now);
         Some(Command::Settle { indexes })
     }
+}
+
+/// True if a server that is not committed as lost may have renewals in its journal. It merges them
+/// soon, or becomes lost.
+// [AV-J3] No lease expires meanwhile.
+fn awaits_journal(me: MemberId, facts: &Facts<'_>, peers: &Peers, globals: &Globals) -> bool {
+    let mut others = globals.servers().filter(|(id, server)| *id != me && server.serves());
+    let commits = |id| peers.in_contact(id, facts.boot).is_some_and(|it| it.report.mode.commits());
+    facts.disk.journal_len > 0 || others.any(|(id, _)| !commits(id))
 }
 
 /// True if the leader's log, committed or not, holds a member as lost or removed, without a later

@@ -40,6 +40,11 @@ impl<'a, V: LedgerView> MemberView<'a, V> {
         MemberView { applied, journal: None }
     }
 
+    /// The bindings from `first` on that differ from the applied ones, ascending by address.
+    pub fn journaled_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+        self.journal.iter().flat_map(move |journal| journal.journaled_from(first))
+    }
+
     /// Journal records of addresses that have no committed binding, ascending by address.
     pub fn new_records(&self) -> impl Iterator<Item = &Binding> + '_ {
         self.journal.iter().flat_map(|journal| journal.new_records())

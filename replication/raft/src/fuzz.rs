@@ -121,7 +121,7 @@ const MESSAGES: &[Recode] = &[
         let merges = request.merges().map_err(|_| Malformed { what: "merge" })?.into_iter();
         let commands: Vec<_> = merges.map(|merge| Command::Merge(Box::new(merge))).collect();
         let HandOverRequest { token, lineage, member, .. } = request;
-        Ok(HandOverRequest::new(token, lineage, member, &commands).encode())
+        Ok(HandOverRequest::new(token, lineage, member, Version::FIRST, &commands).encode())
     },
     |body| Notice::decode(body).map(|notice| notice.encode()),
     |body| decode_id_request(body).map(|(token, present)| encode_id_request(token, present)),

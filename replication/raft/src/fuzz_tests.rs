@@ -89,6 +89,7 @@ fn merge() -> Merge {
         cltt: RunningTime(8),
         since: RunningTime(7),
         off_millis: 6,
+        first: None,
         base_index: 5,
         reservation: None,
         giaddr: [10, 0, 0, 1].into(),
@@ -98,7 +99,7 @@ fn merge() -> Merge {
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };
-    Merge { record, follows: 0, sent_at: RunningTime(10), is_over: false }
+    Merge { record, follows: 0, sent_at: RunningTime(10), is_over: false, off_millis: 0 }
 }
 
 fn notice(writer: &mut codec::Writer) {
@@ -121,7 +122,7 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
     };
     let lineage = hello().lineage.expect("a member has one");
     let merge = Command::Merge(Box::new(merge()));
-    let hand_over = HandOverRequest::new(9, lineage, MemberId(1), &[merge]);
+    let hand_over = HandOverRequest::new(9, lineage, MemberId(1), Version::FIRST, &[merge]);
     let response = AppendEntriesResponse::<Types<TokioRuntime>>::PartialSuccess(last);
     let conflict = Err(StreamAppendError::Conflict(log_id()));
     let granted = VoteResponse::<Types<TokioRuntime>>::new(vote, last, true);

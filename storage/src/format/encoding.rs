@@ -9,8 +9,8 @@ use super::stored::{append_plain, write_option};
 use super::v6;
 use crate::StorageError;
 use replication_ledger::{
-    Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord, LogTime, NameEntry,
-    Proposal, Settings, Version,
+    Batch, Binding, ConfigChange, Event, Globals, Holding, Host, JournalRecord, LogTime, Merge,
+    NameEntry, Proposal, Settings, Version,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -170,7 +170,11 @@ pub fn decode_settings(bytes: &[u8]) -> Result<Settings, StorageError> {
 
 /// Encodes a journal record.
 pub fn encode_journal_record(version: Version, record: &JournalRecord) -> Vec<u8> {
-    encode_in(version, record)
+    let mut writer = Writer { version, bytes: encode_in(version, record) };
+    if let Some(first) = record.first.filter(|_| !v6::is_positional(version)) {
+        first.write(&mut writer).expect("every version after 6 has it");
+    }
+    writer.bytes
 }
 
 /// Decodes a journal record.
@@ -178,7 +182,29 @@ pub fn encode_journal_record(version: Version, record: &JournalRecord) -> Vec<u8
 /// # Errors
 /// See [`decode`].
 pub fn decode_journal_record(bytes: &[u8]) -> Result<JournalRecord, StorageError> {
-    decode(bytes, "journal record")
+    let what = "journal record";
+    let (version, record) = split_version(bytes, what)?;
+    read_whole(version, record, what, |reader| {
+        let record = reader.plain()?;
+        let has_first = !v6::is_positional(version) && !reader.rest.is_empty();
+        Ok(JournalRecord { first: has_first.then(|| Stored::read(reader)).transpose()?, ..record })
+    })
+}
+
+/// Encodes a journal record that a replaced member hands over.
+pub fn encode_merge(version: Version, merge: &Merge) -> Vec<u8> {
+    let mut writer = Writer { version, bytes: vec![version.0] };
+    merge.write(&mut writer).expect("every version has a form for it");
+    writer.bytes
+}
+
+/// Decodes what [`encode_merge`] encoded.
+///
+/// # Errors
+/// See [`decode`].
+pub fn decode_merge(bytes: &[u8]) -> Result<Merge, StorageError> {
+    let (version, merge) = split_version(bytes, "a merge")?;
+    read_whole(version, merge, "a merge", Merge::read)
 }
 
 /// Encodes the DNS names of one address.

@@ -200,3 +200,18 @@ fn tokens_cannot_be_proposed_before_version_7() {
         assert_eq!(refused.map_err(|too_new| too_new.since), Err(Version(7)));
     }
 }
+
+#[test]
+fn the_times_of_a_merge_for_the_history_come_with_version_7() {
+    let (sent_at, off_millis) = (ledger::RunningTime(9), 5);
+    let first = Some(ledger::FirstTransaction { at: ledger::RunningTime(7), off_millis: 3 });
+    let record = ledger::JournalRecord { first, ..journal_record() };
+    let merge = ledger::Merge { record, follows: 1, sent_at, is_over: false, off_millis };
+    let without = ledger::Merge { record: journal_record(), off_millis: 0, ..merge.clone() };
+    for (version, expected) in [(Version(6), without), (Version(7), merge.clone())] {
+        let record = encoding::encode_journal_record(version, &merge.record);
+        assert_eq!(encoding::decode_journal_record(&record).ok().as_ref(), Some(&expected.record));
+        let read = encoding::decode_merge(&encoding::encode_merge(version, &merge));
+        assert_eq!(read.ok(), Some(expected));
+    }
+}

@@ -6,18 +6,20 @@
 
 use super::stored::{Reader, Stored, TooNew, Unreadable, Writer, plain};
 use super::tagged::{Fields, Row, fields, row, variants};
+use super::v6;
 use replication_ledger::{
     ActiveLeasequerySettings, AddressRange, Allocation, AnnouncedImport, Assertion,
     AuthenticationProtocol, Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService,
     BucketMap, Checksum, Class, ClientKey, ClientRules, Command, Condition, ConfigChange, Conflict,
     ContactLoss, DnsKey, DnsKeyAlgorithm, DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId,
-    EventKind, Field, Fingerprint, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease,
-    LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
-    LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
-    NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PoolRules,
-    Prefix, Proposal, Question, ReplacedHost, RequestorSettings, Reservation, ReservationKey, Role,
-    SecretHash, Sending, Session, Settings, Step, Subnet, Test, Timestamp, Token, TokenRole,
-    Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
+    EventKind, Field, Fingerprint, FirstTransaction, Globals, HardwareAddress, Hook, Host,
+    HostChange, ImportedLease, LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect,
+    LeasequeryKind, LeasequerySecret, LeasequerySettings, LogTime, LossyRecovery, MemberId,
+    MemberRecord, Merge, MessageRates, NameRules, Octets, OptionValue, OwnershipMap, PacketRules,
+    Part, PartnerDown, PoolRules, Prefix, Proposal, Question, ReplacedHost, RequestorSettings,
+    Reservation, ReservationKey, Role, RunningTime, SecretHash, Sending, Session, Settings, Step,
+    Subnet, Test, Timestamp, Token, TokenRole, Tokens, VendorClass, Version, Vpn, VpnAddress,
+    VpnNumber, VpnRange, WallClock,
 };
 use std::collections::VecDeque;
 
@@ -29,6 +31,7 @@ fields! {
         since 7: 18 tokens, 19 has_legacy_output, 20 imports;
     }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
+    FirstTransaction { since 7: 1 at, 2 off_millis; }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
     Token { since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds; }
     MemberRecord {
@@ -177,8 +180,8 @@ variants! {
 // These have the same bytes in all versions. Most are written for each lease.
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
-    EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId, Merge,
-    Octets, OwnershipMap, PartnerDown, Prefix, SecretHash, Session, Timestamp, VecDeque<Conflict>,
+    EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,
+    Octets, OwnershipMap, PartnerDown, Prefix, RunningTime, SecretHash, Session, Timestamp, VecDeque<Conflict>,
     Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
 }
 
@@ -202,6 +205,25 @@ impl Stored for Proposal {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
         let (member, session, sequence) = reader.plain()?;
         Ok(Proposal { member, session, sequence, commands: Stored::read(reader)? })
+    }
+}
+
+/// The times for the history follow the form of version 6. That version merges without them.
+impl Stored for Merge {
+    fn write(&self, writer: &mut Writer) -> Result<(), TooNew> {
+        writer.plain(self);
+        match v6::is_positional(writer.version) {
+            true => Ok(()),
+            false => (self.record.first, self.off_millis).write(writer),
+        }
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Unreadable> {
+        let mut merge: Merge = reader.plain()?;
+        if !v6::is_positional(reader.version) {
+            (merge.record.first, merge.off_millis) = Stored::read(reader)?;
+        }
+        Ok(merge)
     }
 }
 

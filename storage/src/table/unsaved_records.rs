@@ -13,8 +13,8 @@
 use super::relay_indexes::{IndexKey, IndexedFields};
 use super::{NONE, Table};
 use replication_ledger::{
-    Binding, BindingKey, ConfigRevision, Event, EventId, Globals, Host, HostRevision, NameEntry,
-    Settings, Version, VpnAddress,
+    Binding, BindingKey, ConfigRevision, Event, EventId, Globals, Holding, Host, HostRevision,
+    NameEntry, Settings, Version, VpnAddress,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,12 +46,16 @@ pub(super) struct UnsavedRecords {
     /// Remote-IDs and Relay-IDs that records have lost.
     former_identifiers: BTreeSet<BindingKey>,
     globals_changed: bool,
+    /// The checksum is in the globals, and changes with every entry.
+    checksum_changed: bool,
     /// Addresses whose DNS names changed.
     names_changed: BTreeSet<VpnAddress>,
     /// Names of hosts that changed.
     hosts_changed: BTreeSet<Box<str>>,
     /// New events.
     events: Vec<(EventId, Event)>,
+    /// New holdings that have no event.
+    holdings: Vec<Holding>,
     /// New revisions of the configuration.
     revisions: Vec<ConfigRevision>,
     /// Changes of hosts, by log index and name.
@@ -88,6 +92,8 @@ pub(crate) struct ImageBeginning {
     pub(crate) hosts: Vec<(Box<str>, Option<Arc<Host>>)>,
     /// Events since the image before.
     pub(crate) events: Vec<(EventId, Event)>,
+    /// Holdings since the image before that have no event.
+    pub(crate) holdings: Vec<Holding>,
     /// New revisions of the configuration, ascending.
     pub(crate) revisions: Vec<ConfigRevision>,
     /// Changes of hosts, by log index and name.
@@ -121,6 +127,14 @@ impl UnsavedRecords {
 
     pub(super) fn globals_changed(&mut self) {
         self.globals_changed = true;
+    }
+
+    pub(super) fn checksum_changed(&mut self) {
+        self.checksum_changed = true;
+    }
+
+    pub(super) fn holding_added(&mut self, holding: Holding) {
+        self.holdings.push(holding);
     }
 
     pub(super) fn revision_added(&mut self, revision: ConfigRevision) {
@@ -172,6 +186,12 @@ impl Table {
         changed.len() + names_changed.len() + hosts_changed.len()
     }
 
+    /// True if more than the log's time and the checksum has changed since the last image began.
+    pub(crate) fn has_news(&self) -> bool {
+        let UnsavedRecords { globals_changed, events, holdings, .. } = &self.unsaved;
+        self.changed_len() > 0 || *globals_changed || !events.is_empty() || !holdings.is_empty()
+    }
+
     /// Begins an image of the present state. [`Table::take_imaged`] must take all its records
     /// before the next image begins.
     pub(crate) fn begin_image(&mut self) -> ImageBeginning {
@@ -200,10 +220,13 @@ impl Table {
             names,
             hosts,
             events,
+            holdings: std::mem::take(&mut unsaved.holdings),
             revisions,
             host_revisions,
         };
-        if std::mem::take(&mut unsaved.globals_changed) {
+        if std::mem::take(&mut unsaved.globals_changed)
+            | std::mem::take(&mut unsaved.checksum_changed)
+        {
             // Settings are large and rarely change. The other globals are small and often change.
             let settings = std::mem::take(&mut globals.settings);
             beginning.globals = Some(crate::format::encoding::encode_globals(globals));

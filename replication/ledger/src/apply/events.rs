@@ -1,22 +1,26 @@
 //! Records when leases begin and end, and what listeners have taken.
 
 use super::Applying;
+use crate::leases::held_since::Ending;
+use crate::leases::reuse;
 use crate::log::command::Bind;
 use crate::view::LedgerTable;
-use crate::{BindingState, Event, EventId, Holding, LeaseEnd, Outcome, VpnAddress};
+use crate::{
+    BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, MemberId, MemberRecord, Outcome,
+    Session, VpnAddress,
+};
 
 impl<T: LedgerTable> Applying<'_, T> {
     /// True if the client keeps the address that it has. The lease of another client of the same
     /// host, or of the same client behind another line, ends.
     pub(super) fn continues(&mut self, bind: &Bind) -> bool {
         let known = self.table.binding(bind.address);
-        let Some(known) = known.filter(|known| known.state == BindingState::Active) else {
+        let Some(known) = known.filter(|known| known.has_open_holding()) else { return false };
+        if known.state != BindingState::Active {
+            self.lease_ended(bind.address);
             return false;
-        };
-        let information = &bind.relay_agent_information;
-        let stays = known.client == bind.client
-            && known.hardware == bind.hardware
-            && (information.is_empty() || *information == known.relay_agent_information);
+        }
+        let stays = known.has_holder(&bind.client, &bind.hardware, &bind.relay_agent_information);
         if !stays {
             let holding = Holding::of(known, self.now, &self.table.globals().wall_clock);
             self.table.record_event(Event::LeaseEnded(holding, LeaseEnd::Moved));
@@ -43,6 +47,26 @@ impl<T: LedgerTable> Applying<'_, T> {
         };
         let holding = Holding::of(binding, end, &self.table.globals().wall_clock);
         self.table.record_event(Event::LeaseEnded(holding, why));
+    }
+
+    /// Keeps an expiry out of the history and the events, if a lost server may be renewing the lease.
+    /// It is published when the address becomes free or is promised again. Returns true if it waits.
+    // [AV-J3] An end that a merge may take back is not published.
+    pub(super) fn withhold_end(&mut self, address: VpnAddress) -> bool {
+        let globals = self.table.globals();
+        let may_renew = |(id, server): (MemberId, &MemberRecord)| {
+            let has_served = server.session != Session(0) && !globals.draining.contains(&id);
+            has_served && server.lost.is_some() && !reuse::authority_over(globals, server)
+        };
+        let waits = globals.version >= HeldSince::SINCE && globals.servers().any(may_renew);
+        if waits {
+            self.set_ending(address, Ending::Withheld);
+        }
+        waits
+    }
+
+    pub(super) fn set_ending(&mut self, address: VpnAddress, ending: Ending) {
+        self.table.amend(address, |it| it.held_since = it.held_since.with_ending(ending));
     }
 
     /// Two leaders may have sent the same events. The later one counts.

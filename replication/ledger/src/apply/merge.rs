@@ -1,13 +1,16 @@
 //! Merges journal records by the table in section 4 of docs/develop/promises.md.
 
+mod holdings;
+
+use self::holdings::Span;
 use super::{Applied, Applying};
 use crate::cluster::partner_down::promised_in_this_epoch;
 use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Binding, BindingState, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, Event, Globals, Holding,
-    JournalKind, JournalRecord, LeaseEnd, Merge, Merged, Octets, Outcome, Ownership, Refusal,
-    Reserved, RunningTime, Timestamp, waits_for_unseen,
+    Binding, BindingState, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, Event, Globals,
+    HeldSince, Holding, JournalKind, JournalRecord, LeaseEnd, Merge, Merged, Octets, Outcome,
+    Ownership, Refusal, Reserved, RunningTime, Timestamp, waits_for_unseen,
 };
 
 /// A journal record with its times converted to the log's time.
@@ -17,6 +20,8 @@ struct Arrived {
     cltt: Timestamp,
     since: Timestamp,
     is_over: bool,
+    /// The times by the wall clock. `None` before [`HeldSince::SINCE`].
+    span: Option<Span>,
 }
 
 /// The relation between a journal record and the committed state of its address.
@@ -32,7 +37,10 @@ enum Meeting {
 }
 
 impl Arrived {
-    fn at(now: Timestamp, merge: Merge) -> Arrived {
+    fn at(globals: &Globals, merge: Merge) -> Arrived {
+        let now = globals.log_time.at;
+        let span =
+            (globals.version >= HeldSince::SINCE).then(|| Span::of(&merge, globals.log_time.wall));
         let Merge { record, sent_at, is_over, .. } = merge;
         let moment = |time: RunningTime| match time {
             RunningTime::NEVER => Timestamp::NEVER,
@@ -40,7 +48,12 @@ impl Arrived {
         };
         let (until, cltt, since) =
             (moment(record.until), moment(record.cltt), moment(record.since));
-        Arrived { record, until, cltt, since, is_over }
+        Arrived { record, until, cltt, since, is_over, span }
+    }
+
+    /// The beginning of a holding that begins with this record.
+    fn held_since(&self) -> HeldSince {
+        self.span.map_or(HeldSince::at(self.since), |span| HeldSince::at_wall(span.begin))
     }
 
     /// True if the record is newer than the committed binding. A binding that the member had
@@ -63,7 +76,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             return Err(Refusal::MergeGap);
         }
         member.merged_sequence = merge.record.sequence;
-        let arrived = Arrived::at(self.now, merge);
+        let arrived = Arrived::at(self.table.globals(), merge);
         let merged = match arrived.record.kind {
             JournalKind::Promise => self.merge_promise(arrived),
             JournalKind::Release | JournalKind::Decline => self.merge_end(arrived),
@@ -78,20 +91,20 @@ impl<T: LedgerTable> Applying<'_, T> {
                 // After a lossy recovery, the survivor's old state may still name another client
                 // here. The lease of that client ends.
                 let address = arrived.record.address;
-                if self.is_active(address) {
+                if self.has_open_holding(address) {
                     self.lease_ended(address);
                 }
                 self.put_merged(arrived, None, BindingEvent::Allocate);
                 Merged::Active
             }
             Meeting::Over => {
-                let event = Event::LeaseEnded(self.unmerged(arrived), LeaseEnd::Expired);
+                let event = Event::LeaseEnded(self.unmerged(&arrived), LeaseEnd::Expired);
                 self.table.record_event(event);
                 Merged::History
             }
             Meeting::Foreign => {
                 self.keep_conflict(&arrived);
-                let event = Event::Conflict(self.unmerged(arrived));
+                let event = Event::Conflict(self.unmerged(&arrived));
                 self.table.record_event(event);
                 Merged::Conflict
             }
@@ -144,7 +157,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                     binding.until = binding.until.max(until);
                     binding.changed_index = index;
                 });
-                return Merged::History;
+                return self.overtaken(&arrived);
             }
             _ => BindingEvent::Renew,
         };
@@ -158,20 +171,9 @@ impl<T: LedgerTable> Applying<'_, T> {
         let running = before.as_ref().filter(|before| before.state == BindingState::Active);
         let since = running.map_or(arrived.since, |before| before.state_since);
         let newer = before.as_ref().is_none_or(|before| arrived.is_newer(before));
-        let same = running.filter(|before| before.client == arrived.record.client);
-        let continues = same.is_some();
-        let held_since = match same {
-            Some(before) => before.held_since,
-            None => {
-                let former = running.map(|before| {
-                    Holding::of(before, arrived.since, &self.table.globals().wall_clock)
-                });
-                if let Some(former) = former {
-                    self.table.record_event(Event::LeaseEnded(former, LeaseEnd::Moved));
-                }
-                arrived.since
-            }
-        };
+        let continued = self.join_holding(&arrived, before.as_ref(), newer);
+        let held_since = continued.unwrap_or(arrived.held_since());
+        let (span, kept_of_holding) = (arrived.span, continued.map(|_| kept));
         if newer {
             let names = std::mem::take(&mut arrived.record.names);
             self.request_names(arrived.record.address, &arrived.record.client, names);
@@ -184,18 +186,22 @@ impl<T: LedgerTable> Applying<'_, T> {
         };
         binding.advance(event, self.now);
         binding.state_since = since.min(self.now);
-        binding.held_since = held_since.min(self.now);
+        binding.held_since = held_since.not_after(self.now);
         binding.until = until;
         binding.changed_index = self.index;
         let address = binding.address;
         self.table.put(binding);
-        if !continues {
+        if continued.is_none() {
             self.began(address);
+        }
+        if let Some(span) = span {
+            self.publish_past_end(address, span, kept_of_holding);
         }
     }
 
     /// Makes a binding of the record, still in state `Free`.
     fn binding_of(&self, arrived: Arrived) -> Binding {
+        let held_since = arrived.held_since();
         let Arrived { record, until, cltt, since, .. } = arrived;
         Binding {
             address: record.address,
@@ -203,7 +209,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             client: record.client,
             hardware: record.hardware,
             state_since: since,
-            held_since: since,
+            held_since,
             until,
             cltt,
             end_index: 0,
@@ -224,50 +230,56 @@ impl<T: LedgerTable> Applying<'_, T> {
         let record = &arrived.record;
         let known = self.table.binding(record.address);
         if known.map_or(0, |binding| binding.changed_index) != record.base_index {
-            return Merged::History;
+            return self.overtaken(&arrived);
         }
-        let event = match record.kind {
-            JournalKind::Decline => BindingEvent::Decline,
-            _ => BindingEvent::Release,
-        };
-        let (address, until) = (record.address, arrived.until);
-        let mut binding = match known {
-            Some(binding) if binding.state == BindingState::Active => {
-                if binding.client != record.client {
-                    return Merged::History;
-                }
-                updated(binding.clone(), arrived)
+        let before = match known {
+            Some(binding)
+                if binding.state == BindingState::Active && binding.client == record.client =>
+            {
+                Some(binding.clone())
             }
-            Some(binding) if binding.state != BindingState::Free => return Merged::History,
+            Some(binding) if binding.state != BindingState::Free => {
+                return self.overtaken(&arrived);
+            }
+            _ if matches!(self.meeting(&arrived), Meeting::Free) => None,
+            _ => return self.overtaken(&arrived),
+        };
+        let (event, why) = match record.kind {
+            JournalKind::Decline => (BindingEvent::Decline, LeaseEnd::Declined),
+            _ => (BindingEvent::Release, LeaseEnd::Released),
+        };
+        let (address, until, span) = (record.address, arrived.until, arrived.span);
+        let continued = match span {
+            Some(_) => self.join_holding(&arrived, before.as_ref(), true),
+            None => before.as_ref().map(|before| before.held_since),
+        };
+        let held_since = continued.unwrap_or(arrived.held_since());
+        let mut binding = match before {
+            Some(before) => updated(before, arrived),
             // The client got and gave up the address during one isolation. The binding is stored as
             // ended, and becomes free in two steps like every other.
-            _ if matches!(self.meeting(&arrived), Meeting::Free) => {
+            None => {
                 let mut binding = self.binding_of(arrived);
                 binding.advance(BindingEvent::Allocate, self.now);
                 binding
             }
-            _ => return Merged::History,
         };
         binding.advance(event, self.now);
+        binding.held_since = held_since;
         binding.until = until;
         binding.end_index = self.index;
         binding.changed_index = self.index;
-        let why = match event {
-            BindingEvent::Decline => LeaseEnd::Declined,
-            _ => LeaseEnd::Released,
-        };
-        let holding = Holding::of(&binding, binding.cltt, &self.table.globals().wall_clock);
+        let mut holding = Holding::of(&binding, binding.cltt, &self.table.globals().wall_clock);
+        if let Some(span) = span {
+            holding.end = span.end.max(holding.begin);
+            if continued.is_none() {
+                self.table.record_event(Event::LeaseBegan(holding.clone()));
+            }
+        }
         self.table.record_event(Event::LeaseEnded(holding, why));
         self.table.put(binding);
         self.end_names(address);
         Merged::Ended
-    }
-
-    /// Returns the holding of the record's client. By now, another client has the address.
-    fn unmerged(&self, arrived: Arrived) -> Holding {
-        let until = arrived.until;
-        let binding = self.binding_of(arrived);
-        Holding::of(&binding, until, &self.table.globals().wall_clock)
     }
 
     fn keep_conflict(&mut self, arrived: &Arrived) {

@@ -2,7 +2,7 @@
 
 use crate::leases::binding::BindingEvent;
 use crate::log::command::Bind;
-use crate::{Binding, BindingState, MemberId, Octets, Timestamp};
+use crate::{Binding, BindingState, HeldSince, MemberId, Octets, Timestamp};
 
 /// Makes a record for the client of `bind`, still without a promise.
 pub(super) fn unpromised(bind: Bind, promised_by: MemberId, index: u64, at: Timestamp) -> Binding {
@@ -12,7 +12,7 @@ pub(super) fn unpromised(bind: Bind, promised_by: MemberId, index: u64, at: Time
         client: bind.client,
         hardware: bind.hardware,
         state_since: at,
-        held_since: at,
+        held_since: HeldSince::at(at),
         until: at,
         cltt: at,
         end_index: 0,

@@ -126,6 +126,12 @@ pub struct Globals {
 }
 
 impl Globals {
+    /// Sets the checksum after the newest entry, and publishes it if that is due.
+    pub fn set_checksum(&mut self, checksum: Checksum) {
+        self.checksum = checksum;
+        self.published_checksum = checksum.published(self.published_checksum);
+    }
+
     /// The servers in contact, ascending.
     pub fn serving(&self) -> Vec<MemberId> {
         self.members.iter().filter(|(_, m)| m.serves()).map(|(id, _)| *id).collect()

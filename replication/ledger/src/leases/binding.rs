@@ -1,6 +1,9 @@
 //! The record of one address, and the table of its state transitions.
 
-use crate::{ClientKey, HardwareAddress, LimitedClasses, MemberId, Octets, Timestamp, VpnAddress};
+use crate::leases::held_since::Ending;
+use crate::{
+    ClientKey, HardwareAddress, HeldSince, LimitedClasses, MemberId, Octets, Timestamp, VpnAddress,
+};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::net::Ipv4Addr;
@@ -72,8 +75,8 @@ pub struct Binding {
     pub hardware: HardwareAddress,
     /// When `state` was entered (start-time-of-state, RFC 6926 §6.2.4).
     pub state_since: Timestamp,
-    /// Since when the client has or had the address behind this relay agent, by the log's time.
-    pub held_since: Timestamp,
+    /// Since when the client has or had the address behind this relay agent.
+    pub held_since: HeldSince,
     /// The end of the promise, or of the quarantine of a declined address.
     pub until: Timestamp,
     /// Client-last-transaction-time (RFC 4388 §6.1), by the log's time.
@@ -103,6 +106,29 @@ impl Binding {
     /// sub-option is missing or truncated.
     pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
         relay_sub_option(&self.relay_agent_information, code)
+    }
+
+    /// True if the binding has a holding that is not in the history yet.
+    pub fn has_open_holding(&self) -> bool {
+        match self.held_since.ending() {
+            Ending::WithBinding => self.state == BindingState::Active,
+            Ending::Withheld => true,
+            Ending::Published => false,
+        }
+    }
+
+    /// True if a message of this client is part of the binding's holding. A message without option
+    /// 82 counts for the line that is known.
+    pub fn has_holder(
+        &self,
+        client: &ClientKey,
+        hardware: &HardwareAddress,
+        relay_agent_information: &[u8],
+    ) -> bool {
+        self.client == *client
+            && self.hardware == *hardware
+            && (relay_agent_information.is_empty()
+                || *relay_agent_information == self.relay_agent_information[..])
     }
 
     /// Moves to the state that [`TRANSITIONS`] has for this event. Returns false if there is none.

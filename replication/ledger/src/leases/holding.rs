@@ -42,7 +42,7 @@ impl Holding {
     pub fn of(binding: &Binding, end: Timestamp, clock: &WallClock) -> Holding {
         Holding {
             address: binding.address,
-            begin: clock.wall_of(binding.held_since),
+            begin: binding.held_since.wall(clock),
             end: clock.wall_of(end),
             client: binding.client.clone(),
             hardware: binding.hardware,

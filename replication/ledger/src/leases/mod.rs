@@ -3,6 +3,7 @@
 pub(crate) mod announced_import;
 pub(crate) mod binding;
 pub(crate) mod dns_names;
+pub(crate) mod held_since;
 pub(crate) mod holding;
 pub(crate) mod limited_classes;
 pub(crate) mod line;

@@ -4,7 +4,7 @@
 //! members must apply each of them exactly once, even after crashes. No promise may be dropped
 //! without a trace.
 //!
-//! A [`JournalRecord`] is the newest promise, release or decline of one address by one member.
+//! A [`JournalRecord`] is the newest promise, release or decline of one holding by one member.
 //! Records have ascending numbers. Each is sent as a [`Merge`], which also contains the number that
 //! was sent before it. `apply` accepts a merge if the number before it is merged and its own is
 //! not. So a late copy can neither be merged twice nor skip a record.
@@ -114,6 +114,18 @@ pub struct JournalRecord {
     pub classes: LimitedClasses,
     /// The names that DNS should have after the merge.
     pub names: RequestedNames,
+    /// The first transaction of this holding that the journal has had. Version 6 does not store it.
+    #[serde(skip)]
+    pub first: Option<FirstTransaction>,
+}
+
+/// The moment at which a journal got its first record of a holding.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct FirstTransaction {
+    /// The running time.
+    pub at: RunningTime,
+    /// [`JournalRecord::off_millis`] at that moment.
+    pub off_millis: u64,
 }
 
 /// A journal record as it is sent into the log.
@@ -130,6 +142,9 @@ pub struct Merge {
     /// then causes no conflict with another client. If no other client has the address, its own
     /// client keeps it.
     pub is_over: bool,
+    /// [`JournalRecord::off_millis`] when the record was sent. Version 6 does not store it.
+    #[serde(skip)]
+    pub off_millis: u64,
 }
 
 /// The result of a merge.

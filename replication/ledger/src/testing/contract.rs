@@ -195,7 +195,7 @@ impl Draws {
             client,
             hardware,
             state_since: Timestamp(step),
-            held_since: Timestamp(step),
+            held_since: crate::HeldSince::at(Timestamp(step)),
             until: Timestamp(self.below(2000) as u64),
             cltt: Timestamp(step),
             end_index: if state.is_ended() { step } else { 0 },

@@ -96,7 +96,7 @@ pub fn events_follow_leases(table: &ReferenceTable) -> Result<(), Violation> {
         }
     }
     let leases = table.bindings_from(VpnAddress::FIRST);
-    let leases = leases.filter(|binding| binding.state == BindingState::Active);
+    let leases = leases.filter(|binding| binding.has_open_holding());
     let leases: BTreeMap<VpnAddress, &ClientKey> =
         leases.map(|binding| (binding.address, &binding.client)).collect();
     let differs = |(address, client): &(&VpnAddress, &&ClientKey)| {

@@ -3,9 +3,10 @@
 
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Binding, BindingKey, BindingState, ClassNumber, ClientKey, ConfigRevision, Event, EventId,
-    Globals, HardwareAddress, Host, HostRevision, HostTable, Line, LineCounts, LogTime, MemberId,
-    NameEntry, NameTable, Ownership, PastUnreadable, PastView, VpnAddress, VpnNumber, VpnRange,
+    Binding, BindingKey, BindingState, Checksum, ClassNumber, ClientKey, ConfigRevision, Event,
+    EventId, Globals, HardwareAddress, Holding, Host, HostRevision, HostTable, Line, LineCounts,
+    LogTime, MemberId, NameEntry, NameTable, Ownership, PastUnreadable, PastView, VpnAddress,
+    VpnNumber, VpnRange,
 };
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,8 @@ pub struct ReferenceTable {
     hosts: HostTable,
     /// Every event.
     pub events: Vec<(EventId, Event)>,
+    /// The holdings that are in the history without an event.
+    pub holdings: Vec<Holding>,
     /// Remote-IDs and Relay-IDs that a record has or ever had.
     remembered: BTreeSet<BindingKey>,
     /// The history of the configuration, by number.
@@ -154,6 +157,14 @@ impl LedgerTable for ReferenceTable {
     fn record_event(&mut self, event: Event) {
         let before = self.events.last().map(|(id, _)| *id);
         self.events.push((EventId::next(before, &self.globals), event));
+    }
+
+    fn record_holding(&mut self, holding: Holding) {
+        self.holdings.push(holding);
+    }
+
+    fn set_checksum(&mut self, checksum: Checksum) {
+        self.globals.set_checksum(checksum);
     }
 
     fn set_host(&mut self, name: &str, host: Option<Arc<Host>>) {

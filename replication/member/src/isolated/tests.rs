@@ -431,3 +431,36 @@ fn promises_of_the_journal_count_for_their_classes() {
     member.table.amend(ip(1), |binding| binding.classes = Default::default());
     check(&member, 0);
 }
+
+// [AV-J1] [AV-J2]
+#[test]
+fn a_record_keeps_the_line_and_the_beginning_of_those_that_it_replaces() {
+    let mut member = IsolatedMember::new(&[], Vec::new());
+    let first = member.promise(&bind(3, 3), 10);
+    let by_unicast = Bind { relay_agent_information: Octets::default(), ..bind(3, 3) };
+    let renewal = member.promise(&by_unicast, 20);
+    let release =
+        member.isolated.end(&member.table, &member.journal, ip(3), &client(3), None, at(30));
+    assert_eq!(first.first.map(|first| first.at), Some(at(10).running));
+    for later in [renewal, release.expect("it has the address")] {
+        assert_eq!(later.relay_agent_information, first.relay_agent_information);
+        assert_eq!(later.first, first.first);
+    }
+}
+
+// [AV-J1]
+#[test]
+fn the_records_of_some_former_lines_stay() {
+    let mut member = IsolatedMember::new(&[], Vec::new());
+    let mut replaces_another = |line: u8| {
+        let bind = Bind { relay_agent_information: vec![1, 1, line].into(), ..bind(3, 3) };
+        let IsolatedMember { table, journal, isolated } = &mut member;
+        let now = at(line.into());
+        let promise = isolated.promise(&*table, journal, &bind, now, PromiseLimit::Open);
+        let record = promise.expect("it may be promised").record;
+        assert_eq!(record.first.map(|first| first.at), Some(now.running));
+        isolated.record(&*table, journal, &record, now).is_some()
+    };
+    let replaced: Vec<u8> = (1..=11).filter(|line| replaces_another(*line)).collect();
+    assert_eq!(replaced, [10, 11]);
+}

@@ -32,6 +32,10 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
         self.journal.shown(self.applied, self.me, address)
     }
 
+    pub(crate) fn journaled_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+        self.journal.addresses_from(first).filter_map(|address| self.journaled(address))
+    }
+
     /// Journal records of addresses that have no committed binding, ascending by address.
     pub(crate) fn new_records(&self) -> impl Iterator<Item = &Binding> + '_ {
         self.journal.new_addresses().filter_map(|address| self.journaled(address))

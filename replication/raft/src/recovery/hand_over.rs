@@ -42,7 +42,7 @@ use crate::proposals::journal::read_journal;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::{
-    Command, JournalRecord, LedgerView, MemberId, Merge, Merged, Outcome, merged_sequence,
+    Command, JournalRecord, LedgerView, MemberId, Merge, Merged, Outcome, Version, merged_sequence,
 };
 use replication_member::{
     Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over, limits as member_limits,
@@ -81,7 +81,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let lane: LaneClient<RT> =
             LaneClient::new(transport, introduce, Lane::Join, expected, address);
         let ask = async |commands: &[Command]| {
-            let request = HandOverRequest::new(token.secret, lineage, self.me(), commands);
+            let version = self.identity.version.get();
+            let request = HandOverRequest::new(token.secret, lineage, self.me(), version, commands);
             let answer =
                 lane.call(kind::RETURN, request.encode(), limits::LEADER_REQUEST_TIMEOUT).await;
             let unreachable =
@@ -245,10 +246,11 @@ impl HandOverRequest {
         token: u128,
         lineage: Lineage,
         member: MemberId,
+        version: Version,
         commands: &[Command],
     ) -> HandOverRequest {
         let merges = commands.iter().filter_map(|command| match command {
-            Command::Merge(merge) => Some(encoding::encode(&**merge).into()),
+            Command::Merge(merge) => Some(encoding::encode_merge(version, merge).into()),
             _ => None,
         });
         HandOverRequest { token, lineage, member, encoded_merges: merges.collect() }
@@ -273,6 +275,6 @@ impl HandOverRequest {
 
     pub(crate) fn merges(&self) -> Result<Vec<Merge>, StorageError> {
         let merges = self.encoded_merges.iter();
-        merges.map(|bytes| encoding::decode(bytes, "a merge")).collect()
+        merges.map(|bytes| encoding::decode_merge(bytes)).collect()
     }
 }

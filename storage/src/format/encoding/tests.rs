@@ -142,6 +142,7 @@ pub(crate) fn journal_record() -> JournalRecord {
         cltt: RunningTime(1_000),
         since: RunningTime(500),
         off_millis: 70_000,
+        first: None,
         base_index: 17,
         reservation: Some(ReservationKey::Hardware(hardware)),
         giaddr: Ipv4Addr::new(10, 0, 0, 254),

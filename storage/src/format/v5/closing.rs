@@ -53,9 +53,10 @@ impl Ledger {
     pub(super) fn stop_time(&mut self) -> Timestamp {
         let stop = self.stamp.earliest;
         for binding in self.bindings.values_mut() {
-            for time in [&mut binding.cltt, &mut binding.state_since, &mut binding.held_since] {
+            for time in [&mut binding.cltt, &mut binding.state_since] {
                 *time = stop.min(*time);
             }
+            binding.held_since = binding.held_since.not_after(stop);
         }
         stop
     }

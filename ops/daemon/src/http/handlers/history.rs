@@ -180,8 +180,13 @@ fn present(backend: &RunningMember, key: &HistoryKey) -> Result<Vec<Holding>, Ap
                 addresses.filter_map(|address| view.binding(*address)).collect()
             }
         };
-        let running = bindings.into_iter().filter(|b| b.state == BindingState::Active);
+        let held = bindings.into_iter().filter(|binding| binding.has_open_holding());
+        // The expiry of a lease that a lost server may be renewing is not in the history yet.
+        let end = |it: &Binding| match it.state {
+            BindingState::Active => Timestamp::NEVER,
+            _ => it.until,
+        };
         let clock = &view.globals().wall_clock;
-        running.map(|binding| Holding::of(binding, Timestamp::NEVER, clock)).collect()
+        held.map(|binding| Holding::of(binding, end(binding), clock)).collect()
     }))
 }

@@ -7,6 +7,8 @@ use crate::{
 };
 use std::net::Ipv4Addr;
 
+mod holdings;
+
 const A: MemberId = MemberId(1);
 const B: MemberId = MemberId(2);
 const NOW: u64 = 1_000_000;
@@ -42,13 +44,16 @@ struct Cluster {
     table: ReferenceTable,
     index: u64,
     now: u64,
+    /// The seconds by which the wall clock is ahead of the log's time.
+    ahead: u64,
 }
 
 impl Cluster {
     /// A cluster in which A owns .1 to .4 and B owns .5 to .8. Client 42 has a reservation for .9,
     /// and client 1 has .1 for an hour.
     fn new() -> Cluster {
-        let mut cluster = Cluster { table: ReferenceTable::default(), index: 0, now: NOW };
+        let mut cluster =
+            Cluster { table: ReferenceTable::default(), index: 0, now: NOW, ahead: 0 };
         for member in [A, B] {
             let (name, role) = (format!("member-{member}"), Role::Server);
             cluster.commit(
@@ -67,7 +72,8 @@ impl Cluster {
         self.index += 1;
         let proposal =
             Proposal { member, session: Session(1), sequence: self.index, commands: vec![command] };
-        let log_time = LogTime::of(Timestamp::from_seconds(self.now));
+        let [at, wall] = [self.now, self.now + self.ahead].map(Timestamp::from_seconds);
+        let log_time = LogTime { at, wall };
         let batch = Batch { log_time, proposals: vec![proposal] };
         apply(&mut self.table, self.index, batch).remove(0).remove(0)
     }
@@ -101,7 +107,7 @@ impl Cluster {
     fn sent(&self, record: JournalRecord) -> Command {
         let (follows, sent_at) = (record.sequence - 1, ran(self.now - NOW));
         let is_over = record.until <= sent_at;
-        Command::Merge(Box::new(Merge { record, follows, sent_at, is_over }))
+        Command::Merge(Box::new(Merge { record, follows, sent_at, is_over, off_millis: 0 }))
     }
 
     fn next(&self, member: MemberId) -> u64 {
@@ -158,6 +164,7 @@ fn promise(
         vendor_class_identifier: Octets::default(),
         classes: Default::default(),
         names: requested_names(number),
+        first: None,
     }
 }
 

@@ -72,7 +72,7 @@ mod tests {
             let binding = Binding {
                 state,
                 state_since: Timestamp::from_seconds(100),
-                held_since: Timestamp::from_seconds(100),
+                held_since: replication_ledger::HeldSince::at(Timestamp::from_seconds(100)),
                 until: Timestamp::from_seconds(until),
                 promised_by: MemberId(1),
                 ..contract::sample()

@@ -181,7 +181,7 @@ frozen_structs! {
         host_name: Octets,
         vendor_class_identifier: Octets,
         classes: LimitedClasses,
-    } with { held_since: Timestamp(0) };
+    } with { held_since: Default::default() };
     Bind {
         address: VpnAddress,
         client: ClientKey,

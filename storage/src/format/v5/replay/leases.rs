@@ -3,8 +3,8 @@
 use super::Ledger;
 use replication_ledger::BindingState::{Active, Declined, Expired, Free, Reset};
 use replication_ledger::{
-    Bind, Binding, BindingKey, BindingState, ClientKey, MemberId, Ownership, ReservationKey,
-    VpnAddress,
+    Bind, Binding, BindingKey, BindingState, ClientKey, HeldSince, MemberId, Ownership,
+    ReservationKey, VpnAddress,
 };
 
 impl Ledger {
@@ -19,7 +19,7 @@ impl Ledger {
             client: bind.client.clone(),
             hardware: bind.hardware,
             state_since: now,
-            held_since: now,
+            held_since: HeldSince::at(now),
             until: now.plus_seconds(bind.lease_seconds),
             cltt: now,
             end_index: 0,

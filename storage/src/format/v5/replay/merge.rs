@@ -6,7 +6,7 @@ use crate::format::v5::bytes::Frozen;
 use crate::format::v5::bytes::records::{JournalKind, JournalRecord};
 use replication_ledger::BindingState::{Active, Declined, Released};
 use replication_ledger::{
-    Binding, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, Ownership, RequestedNames,
+    Binding, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, HeldSince, Ownership, RequestedNames,
     ReservationKey, Session,
 };
 use std::collections::BTreeSet;
@@ -59,7 +59,7 @@ impl Ledger {
             client: record.client,
             hardware: record.hardware.today(),
             state_since: self.stamp.latest,
-            held_since: record.cltt,
+            held_since: HeldSince::at(record.cltt),
             until: record.until,
             cltt: record.cltt,
             end_index: 0,

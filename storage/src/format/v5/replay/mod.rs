@@ -18,7 +18,7 @@ use super::bytes::raft::{Content, Entry, LogId};
 use super::bytes::records::{self, Command, Head, Stamp};
 use super::bytes::settings::Settings;
 use replication_ledger::{
-    Binding, BindingKey, BindingState, Globals, MemberId, NameEntry, Session, VpnAddress,
+    Binding, BindingKey, BindingState, Globals, HeldSince, MemberId, NameEntry, Session, VpnAddress,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -70,7 +70,7 @@ impl Ledger {
             Record::Binding(binding) => {
                 let mut binding = binding.today();
                 // Format 5 did not keep when an ended lease began.
-                binding.held_since = binding.state_since.min(binding.cltt);
+                binding.held_since = HeldSince::at(binding.state_since.min(binding.cltt));
                 self.bindings.insert(binding.address, binding);
             }
             Record::Identifier(key) => _ = self.identifiers.insert(key),

@@ -1,0 +1,158 @@
+//! The history and the events after a merge. Times are seconds of the wall clock since the start.
+
+use super::*;
+use crate::{Event, FirstTransaction, HeldSince, Holding, LeaseEnd};
+
+impl Cluster {
+    /// Client 1 has .1 until second 3,603. B is lost from second 3,000 on.
+    fn without_b() -> Cluster {
+        let mut cluster = Cluster::new();
+        cluster.commit(A, Command::RaiseVersion { version: HeldSince::SINCE });
+        cluster.now = NOW + 3000;
+        cluster.commit(A, Command::ContactLost { member: B });
+        cluster.table.events.clear();
+        cluster
+    }
+
+    fn expire_at(&mut self, seconds: u64, address: u8) {
+        self.now = NOW + seconds;
+        let outcome = self.commit(A, Command::Expire { addresses: vec![ip(address)] });
+        assert_eq!(outcome, Outcome::Done { count: 1 });
+    }
+
+    fn free_with_b(&mut self, address: u8) {
+        self.commit(B, Command::ContactRestored { member: B, session: Session(1) });
+        self.commit(A, Command::Settle { indexes: vec![(A, self.index), (B, self.index)] });
+        let outcome = self.commit(A, Command::Free { addresses: vec![ip(address)] });
+        assert_eq!(outcome, Outcome::Done { count: 1 });
+    }
+
+    /// Merges a record of B, which has run for `ran_seconds` and was off for `off_seconds`.
+    fn merge_after(&mut self, record: JournalRecord, ran_seconds: u64, off_seconds: u64) {
+        let (follows, sent_at, off_millis) =
+            (record.sequence - 1, ran(ran_seconds), off_seconds * 1000);
+        let merge = Merge { record, follows, sent_at, is_over: false, off_millis };
+        self.commit(B, Command::Merge(Box::new(merge)));
+    }
+
+    fn lease_events(&self) -> Vec<(Option<LeaseEnd>, u64, u64)> {
+        let events = self.table.events.iter().filter_map(|(_, event)| match event {
+            Event::LeaseBegan(holding) => Some((None, holding)),
+            Event::LeaseEnded(holding, why) => Some((Some(*why), holding)),
+            _ => None,
+        });
+        events.map(|(why, holding)| (why, times(holding).0, times(holding).1)).collect()
+    }
+}
+
+fn times(holding: &Holding) -> (u64, u64) {
+    (holding.begin.seconds() - NOW, holding.end.seconds() - NOW)
+}
+
+/// A record of B for a client whose transactions were from `first` to `last`.
+fn journaled(
+    cluster: &Cluster,
+    address: u8,
+    (first, last): (u64, u64),
+    until: u64,
+) -> JournalRecord {
+    JournalRecord {
+        cltt: ran(last),
+        first: Some(FirstTransaction { at: ran(first), off_millis: 0 }),
+        relay_agent_information: Octets::default(),
+        ..promise(cluster, B, address, address, until)
+    }
+}
+
+fn released(record: JournalRecord) -> JournalRecord {
+    JournalRecord { kind: JournalKind::Release, until: record.cltt, ..record }
+}
+
+// proves [AV-J3]
+#[test]
+fn a_lease_that_a_lost_server_has_renewed_never_ends() {
+    let mut cluster = Cluster::without_b();
+    let record = journaled(&cluster, 1, (3100, 3500), 6000);
+    cluster.expire_at(3700, 1);
+    assert_eq!(cluster.merge(record), Merged::Active);
+    assert_eq!(cluster.lease_events(), []);
+    cluster.commit(B, Command::ContactRestored { member: B, session: Session(1) });
+    cluster.expire_at(6100, 1);
+    assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Expired), 0, 6000)]);
+}
+
+// proves [AV-J3]
+#[test]
+fn an_expiry_that_has_waited_is_published_once() {
+    let expired = (Some(LeaseEnd::Expired), 0, 3603);
+    let mut cluster = Cluster::without_b();
+    cluster.expire_at(3700, 1);
+    assert_eq!(cluster.lease_events(), []);
+    cluster.free_with_b(1);
+    assert_eq!(cluster.lease_events(), [expired]);
+    cluster.bind(A, 1, 2);
+    assert_eq!(cluster.lease_events(), [expired, (None, 3700, 7303)]);
+
+    let mut cluster = Cluster::without_b();
+    cluster.expire_at(3700, 1);
+    cluster.bind(A, 1, 1);
+    assert_eq!(cluster.lease_events(), [expired, (None, 3700, 7303)]);
+}
+
+// proves [AV-J2]
+#[test]
+fn a_release_that_comes_after_the_expiry_ends_the_holding() {
+    let mut cluster = Cluster::without_b();
+    let record = released(journaled(&cluster, 1, (3100, 3900), 0));
+    cluster.expire_at(3700, 1);
+    cluster.now = NOW + 4000;
+    assert_eq!(cluster.merge(record), Merged::History);
+    cluster.free_with_b(1);
+    assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Released), 0, 3900)]);
+}
+
+// proves [AV-J2]
+#[test]
+fn renewals_between_two_committed_holdings_are_in_the_history() {
+    for is_released in [false, true] {
+        let mut cluster = Cluster::without_b();
+        let record = journaled(&cluster, 1, (3100, 3900), 6000);
+        cluster.expire_at(3700, 1);
+        cluster.now = NOW + 4000;
+        cluster.bind(A, 1, 1);
+        cluster.table.events.clear();
+        cluster.merge(if is_released { released(record) } else { record });
+        let end = if is_released { 3900 } else { 4000 };
+        assert_eq!(cluster.table.holdings.iter().map(times).collect::<Vec<_>>(), [(3100, end)]);
+        assert_eq!(cluster.lease_events(), [], "the lease goes on");
+    }
+}
+
+// proves [AV-J2]
+#[test]
+fn times_are_true_although_the_log_stood_still_and_the_member_was_off() {
+    let mut cluster = Cluster::without_b();
+    // B is off for a day, from second 3,500 on. The log's time stands still from second 3,000 on.
+    cluster.ahead = 500 + 86_400;
+    let running =
+        JournalRecord { off_millis: 86_400_000, ..journaled(&cluster, 5, (3100, 3500), 3600) };
+    cluster.merge_after(running, 3500, 86_400);
+    cluster.merge_after(released(journaled(&cluster, 6, (3200, 3300), 0)), 3500, 86_400);
+    cluster.merge_after(journaled(&cluster, 7, (3200, 3300), 3400), 3500, 86_400);
+    cluster.commit(B, Command::ContactRestored { member: B, session: Session(1) });
+    cluster.expire_at(3101, 7);
+    cluster.expire_at(3101, 5);
+    let (released, expired) = (Some(LeaseEnd::Released), Some(LeaseEnd::Expired));
+    let ends = cluster.lease_events().into_iter().filter(|(why, ..)| why.is_some());
+    let expected = [(released, 3200, 3300), (expired, 3200, 3400), (expired, 3100, 90_000)];
+    assert_eq!(ends.collect::<Vec<_>>(), expected);
+}
+
+#[test]
+fn a_move_to_another_line_during_an_isolation_begins_another_holding() {
+    let mut cluster = Cluster::without_b();
+    let record = journaled(&cluster, 1, (3100, 3200), 6000);
+    cluster.now = NOW + 3300;
+    cluster.merge(JournalRecord { relay_agent_information: vec![1, 1, 9].into(), ..record });
+    assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Moved), 0, 3100), (None, 3100, 6000)]);
+}

@@ -1,0 +1,68 @@
+//! The beginning of a binding's [`Holding`](crate::Holding), and whether its end is published.
+
+use crate::{Timestamp, Version, WallClock};
+use serde::{Deserialize, Serialize};
+
+/// A moment, and two facts in the highest bits of its number. So a binding has the same size and
+/// the same form in all versions. Before [`HeldSince::SINCE`], none of these bits is set.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldSince(u64);
+
+const IS_WALL: u64 = 1 << 61;
+const WITHHELD: u64 = 1 << 62;
+const PUBLISHED: u64 = 1 << 63;
+const MILLIS: u64 = IS_WALL - 1;
+
+/// Whether the end of a holding is in the history and the events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ending {
+    /// It is published when the binding leaves the state `Active`.
+    WithBinding,
+    /// The binding has expired, but a merge may take that back.
+    Withheld,
+    /// It is published, whatever the state of the binding is.
+    Published,
+}
+
+impl HeldSince {
+    /// The version from which merges keep the history whole (AV-J2, AV-J3).
+    pub const SINCE: Version = Version(7);
+
+    /// A moment of the log's time.
+    pub fn at(moment: Timestamp) -> HeldSince {
+        HeldSince(moment.0.min(MILLIS))
+    }
+
+    /// A moment of the wall clock. The log's time may have stood still then.
+    pub(crate) fn at_wall(wall: Timestamp) -> HeldSince {
+        HeldSince(wall.0.min(MILLIS) | IS_WALL)
+    }
+
+    /// The moment by the wall clock.
+    pub fn wall(self, clock: &WallClock) -> Timestamp {
+        let moment = Timestamp(self.0 & MILLIS);
+        if self.0 & IS_WALL == 0 { clock.wall_of(moment) } else { moment }
+    }
+
+    /// Moves a moment of the log's time back to `latest`, if it is later.
+    pub fn not_after(self, latest: Timestamp) -> HeldSince {
+        if self.0 <= MILLIS { HeldSince(self.0.min(latest.0)) } else { self }
+    }
+
+    pub(crate) fn ending(self) -> Ending {
+        match self.0 & (WITHHELD | PUBLISHED) {
+            0 => Ending::WithBinding,
+            WITHHELD => Ending::Withheld,
+            _ => Ending::Published,
+        }
+    }
+
+    pub(crate) fn with_ending(self, ending: Ending) -> HeldSince {
+        let bits = match ending {
+            Ending::WithBinding => 0,
+            Ending::Withheld => WITHHELD,
+            Ending::Published => PUBLISHED,
+        };
+        HeldSince(self.0 & !(WITHHELD | PUBLISHED) | bits)
+    }
+}

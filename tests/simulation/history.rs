@@ -1,0 +1,56 @@
+//! The lease history after a run: every DHCPACK lies in one of its records.
+
+use crate::oracle::{Promise, Proof};
+use crate::world::World;
+use replication_ledger::{Holding, LedgerView, MemberId, ReferenceTable, Timestamp, VpnAddress};
+use std::collections::BTreeSet;
+
+/// The clocks of two members, and the way of a merge into the log, may shift a record by so much.
+const TOLERANCE_MILLIS: i64 = 5_000;
+
+fn holdings(table: &ReferenceTable) -> Vec<Holding> {
+    let ended = table.events.iter().filter_map(|(_, event)| event.ended_holding());
+    let open = table.bindings_from(VpnAddress::FIRST).filter(|it| it.has_open_holding());
+    let open = open.map(|it| Holding::of(it, it.until, &table.globals().wall_clock));
+    ended.chain(&table.holdings).cloned().chain(open).collect()
+}
+
+impl World {
+    /// Puts version 7 in force, and notes all promises from then on.
+    pub(crate) fn begin_history(&mut self) {
+        self.healed = true;
+        self.raise_version();
+        (0..2).for_each(|_| self.quiet_second());
+        self.oracle.given = self.raise_version().then(Vec::new);
+        self.healed = false;
+    }
+
+    /// Checks the history of the leader. Its times are those of wall clocks, so these must have been
+    /// right. After a partner-down, it lacks what only the lost members knew.
+    // proves [AV-J2]
+    pub(crate) fn check_history(&mut self, leader: usize, voters: &BTreeSet<MemberId>) {
+        let is_exact = self.lineages == 0 && self.nodes.iter().all(|node| !node.clocks.was_wrong);
+        let Some(given) = self.oracle.given.take().filter(|_| is_exact) else { return };
+        let holdings = holdings(&self.nodes[leader].table);
+        let is_known = |promise: &Promise| {
+            let node = &self.nodes[promise.promised_by];
+            matches!(promise.proof, Proof::Entry { .. })
+                || !node.destroyed && voters.contains(&node.id)
+        };
+        let lacking =
+            given.iter().filter(|(_, promise)| is_known(promise)).find_map(|(address, promise)| {
+                let millis = |moment: Timestamp| moment.millis_since(Timestamp(0));
+                let own = holdings
+                    .iter()
+                    .filter(|it| it.address == *address && it.client == promise.client);
+                let times: Vec<_> = own.map(|it| (millis(it.begin), millis(it.end))).collect();
+                let has_it = times.iter().any(|(begin, end)| {
+                    *begin <= promise.acked_at + TOLERANCE_MILLIS
+                        && *end >= promise.requested_at - TOLERANCE_MILLIS
+                });
+                (!has_it).then(|| format!("no holding of {address} has {promise:?}: {times:?}"))
+            });
+        self.counts.histories += 1;
+        self.check(lacking.map_or(Ok(()), Err));
+    }
+}
