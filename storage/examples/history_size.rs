@@ -60,7 +60,7 @@ fn main() {
             (id, Event::LeaseEnded(holding, LeaseEnd::Expired))
         });
         let events: Vec<(EventId, Event)> = events.collect();
-        history.add(Version::FIRST, &events).expect("writes");
+        history.add(Version::FIRST, &events, &[]).expect("writes");
     }
     let seconds = started.elapsed().as_secs_f64();
     let octets = size_of(&folder.path().join("history"));

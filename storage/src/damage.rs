@@ -98,6 +98,11 @@ impl Aside {
     }
 }
 
+/// Returns the folder of the repair with this name.
+pub(crate) fn folder(data_dir: &Path, name: &str) -> PathBuf {
+    data_dir.join(DAMAGED).join(name)
+}
+
 /// Returns the number of repairs whose files are still in a data directory.
 pub fn repairs_kept(data_dir: &Path) -> usize {
     fs::read_dir(data_dir.join(DAMAGED)).map_or(0, Iterator::count)

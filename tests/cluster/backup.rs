@@ -8,7 +8,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use tests::check::{ListedLease, Listing};
 use tests::client::Client;
-use tests::cluster::{Cluster, NETWORK};
+use tests::cluster::{Cluster, NETWORK, status};
 use tests::member::MemberProcess;
 use tests::wait;
 
@@ -224,4 +224,56 @@ fn the_program_age_decrypts_a_backup() -> Result<()> {
     let checked = member.succeed(&["cluster", "restore", &plain, "--check"])?;
     ensure!(checked.replace(&plain, &file).lines().next() == written.lines().next(), "{checked}");
     Ok(())
+}
+
+// proves [AV-J4]
+#[test]
+fn the_backup_of_an_isolated_server_has_its_own_leases() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::unformed(3, false)?;
+    for place in [0, 1] {
+        cluster.members[place].start()?;
+    }
+    cluster.members[0].succeed(&["cluster", "init"])?;
+    cluster.join(&cluster.members[1], &cluster.join_token()?)?;
+    cluster.apply(NETWORK)?;
+    cluster.wait_ready()?;
+    let relay = cluster.relay(1, 0)?;
+    let gone = Client::new(1).obtain(&relay)?;
+    cluster.members[1].kill()?;
+    let survivor = &cluster.members[0];
+    wait::until("isolation", wait::TIMEOUT, || {
+        (status(survivor).ok()?["mode"] == "isolated").then_some(())
+    })?;
+    relay.send(&Client::new(1).release(gone.yiaddr, gone.address(54).context("option 54")?))?;
+    let acks: Result<Vec<_>> = (2..=20).map(|client| Client::new(client).obtain(&relay)).collect();
+    let history = format!("/v1/history?ip={}", gone.yiaddr);
+    let history_at = |member: &MemberProcess| -> Result<serde_json::Value> {
+        Ok(serde_json::from_str(&member.get(&history)?.1)?)
+    };
+    let complete_since = history_at(survivor)?["complete_since"].clone();
+    let file = cluster.folder().join("backup").display().to_string();
+    survivor.succeed(&["cluster", "backup", &file, "--no-password"])?;
+    cluster.members[0].kill()?;
+    drop(relay);
+
+    let config = cluster.members[2].config_path().display().to_string();
+    let restore =
+        ["cluster", "restore", &file, "--config", &config, "--renew-known-leases", "--yes"];
+    cluster.members[2].succeed(&restore)?;
+    cluster.members[2].start()?;
+    cluster.wait_ready()?;
+    let relay = cluster.relay(1, 2)?;
+    for (client, ack) in (2..).zip(acks?) {
+        let renewal = Client::new(client).request_extension(ack.yiaddr);
+        ensure!(relay.exchange(&renewal, wait::TIMEOUT)?.yiaddr == ack.yiaddr);
+    }
+    wait::success(|| {
+        let found = history_at(&cluster.members[2])?;
+        ensure!(
+            found["items"][0]["end"].is_u64() && found["complete_since"] == complete_since,
+            "{found}"
+        );
+        Ok(())
+    })
 }

@@ -1,8 +1,9 @@
-//! Each kind of file of a member's log and ledger is damaged in each way, in each shape of cluster
-//! (docs/develop/promises.md, F1 to F4). Without `LEASEHOLD_LONG`, the shapes share the cases.
+//! Each kind of file of a member's databases is damaged in each way, in each shape of cluster
+//! (docs/develop/promises.md, F1 to F5). Without `LEASEHOLD_LONG`, the shapes share the cases.
 
 use std::fs;
-use std::net::Ipv4Addr;
+use std::io::{self, BufRead, BufReader, Write};
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -34,6 +35,7 @@ fn cases() -> Vec<(&'static str, Damage)> {
     // The repair of a log purges it, so that it cannot rebuild the ledger afterwards.
     of("log", &[".log", ".sst", "MANIFEST", "CURRENT"])
         .chain(of("ledger", &[".sst", "MANIFEST", "CURRENT"]))
+        .chain(of("history", &[".log", ".sst", "MANIFEST", "CURRENT"]))
         .collect()
 }
 
@@ -124,6 +126,30 @@ fn repairs_of(member: &MemberProcess) -> usize {
     member.log().matches("store_damaged").count()
 }
 
+fn history_repairs_of(member: &MemberProcess) -> usize {
+    let log = member.log();
+    log.matches("history_damaged").count() + log.matches("history_end_lost").count()
+}
+
+/// Waits until the member has the beginning of each lease, and no gap before it.
+fn has_all_events(member: &MemberProcess, leases: usize) -> Result<()> {
+    wait::success(|| {
+        let mut stream = TcpStream::connect(member.addresses.admin)?;
+        stream.set_read_timeout(Some(TIMEOUT))?;
+        let authorization = member.authorization()?;
+        let request = "GET /v1/events?after=0-0-0&kind=lease_began HTTP/1.1";
+        write!(stream, "{request}\r\nHost: localhost\r\nAuthorization: {authorization}\r\n\r\n")?;
+        let mut lines = BufReader::new(stream).lines();
+        for _ in 0..leases {
+            let is_event =
+                |line: &io::Result<String>| !line.as_ref().is_ok_and(|it| !it.starts_with("data:"));
+            let event = lines.find(is_event).context("the stream ends")??;
+            ensure!(event.contains("lease_began"), "{event}");
+        }
+        Ok(())
+    })
+}
+
 fn heals_itself(servers: u64, witness: bool, share: usize) -> Result<()> {
     let _machine = machine_shared();
     let mut cluster = Cluster::start(servers, witness)?;
@@ -137,16 +163,21 @@ fn heals_itself(servers: u64, witness: bool, share: usize) -> Result<()> {
         let mut case = || {
             clients.add(&cluster, other, 3)?;
             let member = &mut cluster.members[victim];
-            let repairs = repairs_of(member);
-            // After a restart, both databases have table files.
+            let (repairs, history_repairs) = (repairs_of(member), history_repairs_of(member));
+            // After a restart, all databases have table files.
             member.stop()?;
             copy(&folder_of(member, database)?, &older)?;
             member.start()?;
-            ensure!(repairs_of(member) == repairs, "intact files were taken for damaged");
+            let found = (repairs_of(member), history_repairs_of(member));
+            ensure!(found == (repairs, history_repairs), "intact files were taken for damaged");
             all_in_quorum(&cluster)?;
             clients.add(&cluster, victim % servers as usize, 3)?;
 
             let member = &mut cluster.members[victim];
+            if database == "history" {
+                // Events are written some tenths of a second after their leases.
+                has_all_events(member, clients.0.len())?;
+            }
             member.kill()?;
             damage.strike(&folder_of(member, database)?, &older)?;
             member.start()?;
@@ -154,7 +185,12 @@ fn heals_itself(servers: u64, witness: bool, share: usize) -> Result<()> {
             let member = &cluster.members[victim];
             ensure!(clients.missing_at(member)? == [] as [Ipv4Addr; 0]);
             // Any image will do that the log can bring up to date.
-            ensure!(database == "ledger" || repairs_of(member) == repairs + 1, "nothing was said");
+            ensure!(database != "log" || repairs_of(member) == repairs + 1, "nothing was said");
+            if database == "history" {
+                let is_said = || (history_repairs_of(member) > history_repairs).then_some(());
+                wait::until("a word about the damage", TIMEOUT, is_said)?;
+            }
+            has_all_events(member, clients.0.len())?;
             ensure!(status(member)?["keeps_back_until"].is_null(), "it had no journal");
             clients.first_renews(&cluster, victim % servers as usize)
         };
@@ -168,7 +204,7 @@ fn heals_itself(servers: u64, witness: bool, share: usize) -> Result<()> {
     Ok(())
 }
 
-// proves [AV-F1] [AV-F2]
+// proves [AV-F1] [AV-F2] [AV-F5]
 #[test]
 fn a_server_of_a_pair_heals_itself() -> Result<()> {
     heals_itself(2, false, 0)

@@ -1,7 +1,7 @@
 //! Answers the questions of other servers.
 
 use crate::feed::console_records::ConsoleRecords;
-use crate::history_copy;
+use crate::history;
 use crate::http::auth::token_store::TokenStore;
 use crate::http::handlers::console::data as console_data;
 use crate::http::handlers::why;
@@ -24,7 +24,7 @@ pub(crate) fn answer(
             why::answer(&question, running.member.member_id(), recent, running)
         }
         Ok(ServerQuestion::History(question)) => {
-            history_copy::answer(&question, running).unwrap_or_default()
+            history::copy::answer(&question, running).unwrap_or_default()
         }
         Ok(ServerQuestion::Replies) => console_data::answer(records),
         Ok(ServerQuestion::ConsoleUrl) => console_url.into(),

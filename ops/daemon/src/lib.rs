@@ -12,7 +12,7 @@ mod answers;
 pub mod data_directory;
 pub mod error;
 mod feed;
-mod history_copy;
+mod history;
 pub mod http;
 mod measurements;
 pub mod metrics;

@@ -1,6 +1,6 @@
 //! The questions between the servers of a cluster that are not in the log.
 
-use crate::history_copy::HistoryQuestion;
+use crate::history::copy::HistoryQuestion;
 use serde::{Deserialize, Serialize};
 
 /// A question.

@@ -4,14 +4,14 @@ use crate::questions::ServerQuestion;
 use crate::restore;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use replication_ledger::{
-    Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, MemberId, Outcome,
-    Timestamp, VpnAddress,
+    Binding, Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, LogTime,
+    MemberId, Outcome, Timestamp, VpnAddress,
 };
 use replication_member::{MemberView, Mode, PartnerDownCase};
 use replication_raft::{
     ClusterKey, ClusterStatus, HandedOver, ProductionMember, ProposeError, ReplicationError,
 };
-use storage::{BackupOrigin, EventPage, HistoryKey, IndexKey, encoding};
+use storage::{BackupOrigin, EventPage, HistoryKey, IndexKey, Journaled, encoding};
 use tokio::runtime::Handle;
 
 /// A member of a cluster, or of none yet.
@@ -120,8 +120,9 @@ impl RunningMember {
         limit: usize,
     ) -> Result<(Vec<Holding>, Timestamp), ReplicationError> {
         let history = self.member.ledger().store().history()?;
-        let since = history.complete_since()?.unwrap_or_default();
-        Ok((history.find(key, from, limit)?, since))
+        Ok(history.with(|it| {
+            Ok((it.find(key, from, limit)?, it.complete_since()?.unwrap_or_default()))
+        })?)
     }
 
     /// Returns the events after this one, at most `limit`. Most events about single leases are left
@@ -333,7 +334,7 @@ impl RunningMember {
         self.ask_all(&ServerQuestion::ConsoleUrl).await
     }
 
-    /// Returns a backup of the applied ledger, with the keys of the cluster if `has_keys`, and with
+    /// Returns a backup of the ledger and the journal, with the keys of the cluster if `has_keys`, and with
     /// the ended leases if `has_history`. The file is positioned at its start. This may take long,
     /// so tasks that serve callers must not run it themselves.
     ///
@@ -352,7 +353,27 @@ impl RunningMember {
             program: env!("CARGO_PKG_VERSION").to_owned(),
             keys: has_keys.then(|| self.member.backup_keys()).transpose()?,
         };
-        Ok(self.member.ledger().backup(&origin, has_history)?)
+        Ok(self.member.ledger().backup(&origin, &self.journaled(), has_history)?)
+    }
+
+    /// Returns the leases that only this member's journal has.
+    // [AV-J4] A backup has what `lease list` shows.
+    fn journaled(&self) -> Journaled {
+        /// Clients wait while a portion is copied.
+        const PORTION_LEN: usize = 1024;
+        let mut bindings: Vec<Binding> = Vec::new();
+        loop {
+            let last = bindings.last().map(|binding| binding.address);
+            let portion: Vec<Binding> = self.read(|view| {
+                let from_last = view.journaled_from(last.unwrap_or(VpnAddress::FIRST));
+                from_last.filter(|it| Some(it.address) != last).take(PORTION_LEN).cloned().collect()
+            });
+            if portion.is_empty() {
+                let now = LogTime { at: self.lease_time(), wall: self.member.wall_time() };
+                return Journaled { bindings, now };
+            }
+            bindings.extend(portion);
+        }
     }
 
     /// Removes a member from the cluster for ever.

@@ -24,7 +24,7 @@ use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
-use crate::{answers, history_copy, restore};
+use crate::{answers, history, restore};
 use metrics_exporter_prometheus::PrometheusHandle;
 use ops_config::{DhcpConfig, LeasequeryConfig, MemberConfig};
 use replication_ledger::Version;
@@ -162,7 +162,8 @@ pub async fn serve(
         admin_runtime.spawn(keep_metrics(metrics)),
         admin_runtime.spawn(token_keeper::run(callers)),
         admin_runtime.spawn(webhooks::run(running.clone())),
-        admin_runtime.spawn(history_copy::run(running.clone())),
+        admin_runtime.spawn(history::copy::run(running.clone())),
+        admin_runtime.spawn(history::repair::run(running.clone())),
         admin_runtime.spawn(console_records::count(running.clone(), records.clone())),
         admin_runtime.spawn(console_records::follow(running.clone(), records)),
         admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases)),

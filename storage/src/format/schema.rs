@@ -171,8 +171,8 @@ pub(crate) mod ledger {
     /// Column family: `length (2), Relay-ID, address (8)` → nothing. The length keeps a Relay-ID
     /// apart from longer ones that begin with it. All other indexes exist only in memory.
     pub(crate) const BY_RELAY_ID: &str = "by-relay-id";
-    /// Column family: identifier that a binding has lost (see [`identifier_key`]) → nothing. Keys
-    /// are never deleted.
+    /// Column family: identifier that a binding has lost (see [`identifier_key`]) → nothing, or
+    /// the log's time (u64) at which it was found there (see [`crate::ledger::former_identifiers`]).
     pub(crate) const IDENTIFIERS: &str = "identifiers";
     /// Column family: address (see [`crate::ledger::image::address_key`]) → DNS names.
     pub(crate) const NAMES: &str = "names";
@@ -205,7 +205,7 @@ pub(crate) mod ledger {
         prefix
     }
 
-    /// Encodes an identifier that is never deleted: sub-option code of option 82 (1 byte), value.
+    /// Encodes an identifier that outlives its binding: sub-option code of option 82 (1 byte), value.
     /// Returns `None` for other keys.
     pub(crate) fn identifier_key(key: &BindingKey) -> Option<Vec<u8>> {
         match key {

@@ -1,4 +1,4 @@
-//! The bytes of the two files beside the log's database. Each has a version (1 byte), its content,
+//! The bytes of the files beside the databases of the log and of the history. Each has a version (1 byte), its content,
 //! and a CRC-32C of both. Older releases ignore them.
 
 use bytes::{Buf, BufMut, Bytes};
@@ -34,6 +34,31 @@ impl Stamp {
         let mut content = unsealed(bytes)?;
         let (sequence, oldest_wal) = (content.try_get_u64().ok()?, content.try_get_u64().ok()?);
         Some(Stamp { sequence, oldest_wal, has_journal: content != [0] })
+    }
+}
+
+/// The least that the history's database must contain.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct HistoryStamp {
+    /// RocksDB's sequence number of a write that was synced.
+    pub(crate) synced: u64,
+    /// The same for a write that the log does not repeat after a start.
+    pub(crate) needed: u64,
+    /// The number of the manifest, and the length up to which it was synced.
+    pub(crate) manifest: (u64, u64),
+}
+
+impl HistoryStamp {
+    /// Encodes the stamp. The length is always the same.
+    pub(crate) fn encode(self) -> Vec<u8> {
+        let numbers = [self.synced, self.needed, self.manifest.0, self.manifest.1];
+        sealed(|bytes| numbers.into_iter().for_each(|number| bytes.put_u64(number)))
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Option<HistoryStamp> {
+        let mut content = unsealed(bytes)?;
+        let mut next = || content.try_get_u64().ok();
+        Some(HistoryStamp { synced: next()?, needed: next()?, manifest: (next()?, next()?) })
     }
 }
 

@@ -40,7 +40,13 @@ pub(crate) fn about_an_address() -> Vec<Command> {
     let sent_at = RunningTime(9);
     vec![
         Command::Bind(bind),
-        Command::Merge(Box::new(Merge { record, follows: 0, sent_at, is_over: false })),
+        Command::Merge(Box::new(Merge {
+            record,
+            follows: 0,
+            sent_at,
+            is_over: false,
+            off_millis: 0,
+        })),
         Command::RecordDnsResult {
             address,
             serial: 1,
@@ -158,7 +164,7 @@ fn backup_after(entries: Vec<Vec<u8>>) -> Vec<u8> {
     let file = directory.path().join("backup");
     let program = "0.1.0".to_owned();
     let origin = BackupOrigin { cluster: 7, member: 1, taken_at_seconds: 9, program, keys: None };
-    store.write_backup(&file, &origin, true).expect("written");
+    store.write_backup(&file, &origin, &Default::default(), true).expect("written");
     std::fs::read(file).expect("it is there")
 }
 

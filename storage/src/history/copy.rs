@@ -4,7 +4,7 @@
 //! for a minute has it already.
 
 use crate::StorageError;
-use crate::history::{DATABASE, History, MARKS};
+use crate::history::{COMPLETE_SINCE, DATABASE, History, MARKS};
 use replication_ledger::Timestamp;
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
@@ -51,10 +51,10 @@ impl History {
         Ok(records)
     }
 
-    /// All records, for a backup.
+    /// All records, for a backup. The last one says since when they are complete.
     pub(crate) fn records(&self) -> impl Iterator<Item = Result<HistoryRecord, StorageError>> + '_ {
         self.db.iterator(IteratorMode::Start).map_while(|entry| match entry {
-            Ok((key, _)) if key[..] >= MARKS[..] => None,
+            Ok((key, _)) if key[..] > COMPLETE_SINCE[..] => None,
             Ok((key, value)) => Some(Ok((key.into_vec(), value.into_vec()))),
             Err(source) => Some(Err(unreadable(source))),
         })
@@ -82,6 +82,12 @@ impl History {
         self.set_complete_since(since.min(known))?;
         self.db.delete(INCOMPLETE).map_err(unwritten)
     }
+}
+
+/// Returns the moment since which the history of a backup is complete, if this record has it.
+pub(crate) fn complete_since_of((key, value): &HistoryRecord) -> Option<Timestamp> {
+    let octets = value[..].try_into().ok().filter(|_| key[..] == COMPLETE_SINCE[..])?;
+    Some(Timestamp(u64::from_be_bytes(octets)))
 }
 
 fn unreadable(source: rocksdb::Error) -> StorageError {
@@ -116,7 +122,7 @@ mod tests {
             (id, Event::LeaseEnded(holding, LeaseEnd::Expired))
         };
         let events: Vec<(EventId, Event)> = (1..100).map(ended).collect();
-        old.add(Version::FIRST, &events).expect("writes");
+        old.add(Version::FIRST, &events, &[]).expect("writes");
         new.begin_at(Timestamp(9_000_000), EventId::default()).expect("writes");
         assert!(new.is_incomplete().expect("reads"));
         let (mut last, mut pages) = (Vec::new(), 0);

@@ -5,11 +5,13 @@
 //! read them at their own speed, so none of them can slow others. Most events are about single
 //! leases. Listeners that do not want those skip their records without decoding them.
 //!
-//! A member that gets a snapshot lacks the events before it, and old events are deleted. A listener
-//! that asks for them is told that some are missing.
+//! A member that gets a snapshot lacks the events before it until it has copied them, and old events
+//! are deleted. A listener that asks for them is told that some are missing.
 
 use crate::StorageError;
+use crate::damage::scan;
 use crate::format::encoding;
+use crate::history::copy::HistoryRecord;
 use crate::history::{DATABASE, History};
 use crate::ledger::image::column_family;
 use replication_ledger::{Event, EventId, Timestamp, Version};
@@ -35,6 +37,8 @@ pub struct EventPage {
     /// The last event that is missing here after the one that the caller named. `None` if there is
     /// none.
     pub missing: Option<EventId>,
+    /// True if the missing events may still be copied from another member.
+    pub may_come: bool,
     /// The events.
     pub events: Vec<(EventId, Event)>,
     /// The id after which the next page begins.
@@ -107,11 +111,11 @@ impl History {
         leases: bool,
     ) -> Result<EventPage, StorageError> {
         let unreadable = |source| StorageError::read(DATABASE, "an event", source);
-        let missing = self.db.get(MISSING).map_err(unreadable)?;
-        let missing = missing.as_deref().and_then(id_of).unwrap_or_default();
+        let missing = self.last_missing_event()?;
         let last = id.max(missing);
         let missing = Some(missing).filter(|missing| id < *missing);
-        let mut page = EventPage { missing, events: Vec::new(), last };
+        let may_come = missing.is_some() && self.is_incomplete()?;
+        let mut page = EventPage { missing, may_come, events: Vec::new(), last };
         let begin = key_of(page.last);
         let mode = IteratorMode::From(&begin, Direction::Forward);
         let records = self.db.iterator_cf(column_family(&self.db, EVENTS)?, mode);
@@ -157,24 +161,73 @@ impl History {
         match self.db.iterator_cf(family, mode).next().transpose().map_err(unreadable)? {
             Some((key, value)) => {
                 let newest = events_of(&key, &value)?.last().map(|(id, _)| *id);
-                self.miss_events_until(newest.unwrap_or(last))
+                self.delete_events_until(newest.unwrap_or(last))
             }
             None => Ok(()),
         }
     }
 
-    /// Deletes the events up to this one, which is the last of its entry, and remembers that they
-    /// are missing.
-    pub(crate) fn miss_events_until(&self, last: EventId) -> Result<(), StorageError> {
+    /// Deletes the events up to this one, which is the last of its entry.
+    fn delete_events_until(&self, last: EventId) -> Result<(), StorageError> {
         let failed = |source| StorageError::write(DATABASE, "old events", source);
         let family = column_family(&self.db, EVENTS)?;
+        self.miss_events_until(last.max(self.last_missing_event()?))?;
         // The key of its entry is before this.
         let end = octets_of(last);
-        let mut batch = WriteBatch::default();
-        batch.put(MISSING, end);
-        batch.delete_range_cf(family, &[0; 20], &end);
-        self.db.write(batch).map_err(failed)?;
+        self.db.delete_range_cf(family, [0; 20], end).map_err(failed)?;
         self.db.delete_file_in_range_cf(family, [0; 20], end).map_err(failed)
+    }
+
+    /// The newest event that may be missing here. All later ones are there.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn last_missing_event(&self) -> Result<EventId, StorageError> {
+        let missing = self.db.get(MISSING);
+        let missing = missing.map_err(|source| StorageError::read(DATABASE, "an event", source))?;
+        Ok(missing.as_deref().and_then(id_of).unwrap_or_default())
+    }
+
+    /// Sets [`History::last_missing_event`].
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn miss_events_until(&self, last: EventId) -> Result<(), StorageError> {
+        let written = self.db.put(MISSING, octets_of(last));
+        written.map_err(|source| StorageError::write(DATABASE, "a gap", source))
+    }
+
+    /// Returns the records of the entries after `after` and up to `last`, until they have so many
+    /// octets. The id is that after the last of them.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn event_records(
+        &self,
+        (after, last): (EventId, EventId),
+        len_max: usize,
+    ) -> Result<(Vec<HistoryRecord>, EventId), StorageError> {
+        let (mut records, mut len, mut next) = (Vec::new(), 0, after);
+        scan(&self.db, (DATABASE, EVENTS), &octets_of(after), |key, value| {
+            let Some(id) = id_of(key).filter(|id| *id <= last && len < len_max) else {
+                return false;
+            };
+            len += key.len() + value.len();
+            next = EventId::after(id.at, id.index);
+            records.push((key.to_vec(), value.to_vec()));
+            true
+        })?;
+        Ok((records, next))
+    }
+
+    /// Adds what [`History::event_records`] has returned at another member.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn add_event_records(&self, records: Vec<HistoryRecord>) -> Result<(), StorageError> {
+        let (family, mut batch) = (column_family(&self.db, EVENTS)?, WriteBatch::default());
+        records.into_iter().for_each(|(key, value)| batch.put_cf(family, key, value));
+        self.db.write(batch).map_err(|e| StorageError::write(DATABASE, "copied events", e))
     }
 }
 
@@ -197,7 +250,7 @@ mod tests {
         let lease = Holding::of(&contract::sample(), Timestamp(9), &clock);
         let of_lease = |millis| (event(millis, 0).0, Event::LeaseBegan(lease.clone()));
         let all = [of_lease(5), event(6, 0), of_lease(7), of_lease(8)];
-        history.add(Version::FIRST, &all).expect("writes");
+        history.add(Version::FIRST, &all, &[]).expect("writes");
         let page = history.events_after(EventId::default(), 2, false).expect("reads");
         assert_eq!(page.events, all[1..2]);
         let next = history.events_after(page.last, 2, false).expect("reads");
@@ -210,7 +263,7 @@ mod tests {
         let history = History::open(folder.path(), Timestamp(9)).expect("opens");
         let week = KEEP_MILLIS as u64;
         let all = [event(5, 0), event(5, 1), event(7, 0), event(week + 6, 0), event(week + 8, 0)];
-        history.add(Version::FIRST, &all).expect("writes");
+        history.add(Version::FIRST, &all, &[]).expect("writes");
         let check = |after: EventId, has_gap: bool, expected: &[(EventId, Event)]| {
             let page = history.events_after(after, 2, true).expect("reads");
             assert_eq!(
@@ -229,7 +282,7 @@ mod tests {
         check(all[0].0, true, &all[2..4]);
         check(all[1].0, false, &all[2..4]);
         // A snapshot has the state after this entry.
-        history.miss_events_until(EventId::after(Timestamp(week + 6), week + 6)).expect("deletes");
+        history.miss_events_until(EventId::after(Timestamp(week + 6), week + 6)).expect("writes");
         check(all[2].0, true, &all[4..]);
         check(all[4].0, false, &[]);
     }

@@ -12,8 +12,11 @@
 //! A member that gets a snapshot lacks the holdings that ended before it. So the history remembers
 //! since when it is complete.
 
+pub(crate) mod archive;
 pub(crate) mod copy;
 pub(crate) mod events;
+pub(crate) mod examination;
+pub(crate) mod salvage;
 
 use crate::StorageError;
 use crate::format::encoding;
@@ -23,18 +26,18 @@ use replication_ledger::{
     ClientKey, Event, EventId, HardwareAddress, Holding, Timestamp, Version, VpnAddress,
     relay_sub_option,
 };
-use rocksdb::{DB, DBCompressionType, WriteBatch, WriteOptions};
+use rocksdb::{ColumnFamilyDescriptor, DB, DBCompressionType, Options, WriteBatch, WriteOptions};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 pub(crate) const DATABASE: &str = "history";
-const DEFAULT: &str = rocksdb::DEFAULT_COLUMN_FAMILY_NAME;
+pub(crate) const DEFAULT: &str = rocksdb::DEFAULT_COLUMN_FAMILY_NAME;
 const SECONDS_PER_DAY: u64 = 86_400;
 /// Keys from this one on belong to no day.
 pub(crate) const MARKS: [u8; 2] = [0xff, 0xff];
 /// Key of the moment since which the history is complete.
-const COMPLETE_SINCE: [u8; 2] = MARKS;
+pub(crate) const COMPLETE_SINCE: [u8; 2] = MARKS;
 /// The kind of the records themselves. Others are keys by which they are found.
 const RECORDS: u8 = 0;
 
@@ -127,6 +130,22 @@ fn suffix(holding: &Holding) -> Vec<u8> {
     [&begin.to_be_bytes()[..], &line.to_be_bytes()].concat()
 }
 
+/// Returns the options of the database, and its column families.
+fn layout() -> (Options, Vec<ColumnFamilyDescriptor>) {
+    let mut options = crate::format::schema::common_options();
+    options.set_compression_type(DBCompressionType::Lz4);
+    options.set_block_based_table_factory(&crate::format::schema::block_options());
+    options.set_write_buffer_size(8 << 20);
+    // A start reads the whole write-ahead log again.
+    options.set_max_total_wal_size(16 << 20);
+    // Events are written in the order of their keys, so small files cause no further compaction.
+    let mut of_events = options.clone();
+    of_events.set_write_buffer_size(4 << 20);
+    crate::format::schema::compact_rarely(&mut options);
+    let families = [(DEFAULT, options.clone()), (EVENTS, of_events)];
+    (options, families.map(|(name, of)| ColumnFamilyDescriptor::new(name, of)).into())
+}
+
 impl History {
     /// Opens the history of a data directory. A new one is complete from `now` on.
     ///
@@ -134,19 +153,8 @@ impl History {
     /// If the database cannot be opened.
     pub fn open(data_dir: &Path, now: Timestamp) -> Result<History, StorageError> {
         let path = data_dir.join(DATABASE);
-        let mut options = crate::format::schema::common_options();
-        options.set_compression_type(DBCompressionType::Lz4);
-        options.set_block_based_table_factory(&crate::format::schema::block_options());
-        options.set_write_buffer_size(8 << 20);
-        // A start reads the whole write-ahead log again.
-        options.set_max_total_wal_size(16 << 20);
-        // Events are written in the order of their keys, so small files cause no further
-        // compaction.
-        let mut of_events = options.clone();
-        of_events.set_write_buffer_size(4 << 20);
-        crate::format::schema::compact_rarely(&mut options);
-        let families = [(DEFAULT, options.clone()), (EVENTS, of_events)];
-        let db = DB::open_cf_with_opts(&options, &path, families).map_err(|source| {
+        let (options, families) = layout();
+        let db = DB::open_cf_descriptors(&options, &path, families).map_err(|source| {
             StorageError::Open { database: DATABASE, path, source: Arc::new(source) }
         })?;
         let history = History { db, first_day: AtomicU16::new(0) };
@@ -157,14 +165,12 @@ impl History {
     }
 
     /// Records that holdings which ended before this moment may be missing, and events until this
-    /// one.
-    ///
-    /// # Errors
-    /// If the disk fails.
-    pub fn begin_at(&self, moment: Timestamp, last: EventId) -> Result<(), StorageError> {
-        self.set_complete_since(moment)?;
+    /// one. That is durable when this returns.
+    pub(crate) fn begin_at(&self, moment: Timestamp, last: EventId) -> Result<(), StorageError> {
         self.set_incomplete()?;
-        self.miss_events_until(last)
+        self.set_complete_since(moment)?;
+        self.miss_events_until(last)?;
+        self.db.flush_wal(true).map_err(|source| StorageError::write(DATABASE, "a gap", source))
     }
 
     pub(crate) fn set_complete_since(&self, moment: Timestamp) -> Result<(), StorageError> {
@@ -185,17 +191,21 @@ impl History {
         Ok(octets.map(|octets| Timestamp(u64::from_be_bytes(octets))))
     }
 
-    /// Adds events and the holdings that ended with them. They are durable when this returns.
+    /// Adds events, the holdings that ended with them, and further holdings. They are durable when
+    /// this returns.
     ///
     /// # Errors
     /// If the disk fails.
-    pub fn add(&self, version: Version, events: &[(EventId, Event)]) -> Result<(), StorageError> {
-        if events.is_empty() {
-            return Ok(());
-        }
+    pub fn add(
+        &self,
+        version: Version,
+        events: &[(EventId, Event)],
+        holdings: &[Holding],
+    ) -> Result<(), StorageError> {
         let mut batch = WriteBatch::default();
         self.put_events(version, &mut batch, events)?;
-        for holding in events.iter().filter_map(|(_, event)| event.ended_holding()) {
+        for holding in events.iter().filter_map(|(_, event)| event.ended_holding()).chain(holdings)
+        {
             let day = day_of(holding.end).to_be_bytes();
             let end = [&address_key(holding.address)[..], &suffix(holding)].concat();
             let key = [&day[..], &[RECORDS], &end].concat();
@@ -288,7 +298,7 @@ impl History {
 mod tests {
     use super::*;
     use replication_ledger::view::contract;
-    use replication_ledger::{LeaseEnd, WallClock};
+    use replication_ledger::{HeldSince, LeaseEnd, WallClock};
 
     const DAY: u64 = SECONDS_PER_DAY;
 
@@ -298,7 +308,7 @@ mod tests {
         binding.address = VpnAddress::global(address.into());
         binding.client = ClientKey::from_identifier(&[client]);
         binding.relay_agent_information = vec![1, 1, client, 2, 1, 9].into();
-        binding.held_since = Timestamp::from_seconds(begin);
+        binding.held_since = HeldSince::at(Timestamp::from_seconds(begin));
         Holding::of(&binding, Timestamp::from_seconds(end), &WallClock::default())
     }
 
@@ -316,7 +326,7 @@ mod tests {
             let history = History::open(folder.path(), Timestamp(9)).expect("opens");
             // After a crash, the log repeats what the image lacks.
             for _ in 0..2 {
-                history.add(Version::FIRST, &all).expect("writes");
+                history.add(Version::FIRST, &all, &[]).expect("writes");
             }
         }
         let history = History::open(folder.path(), Timestamp(99)).expect("opens");
@@ -352,7 +362,7 @@ mod tests {
             let id = EventId { index: holding.end.0, ..EventId::default() };
             (id, Event::LeaseEnded(holding.clone(), LeaseEnd::Expired))
         });
-        history.add(Version::FIRST, &ended.collect::<Vec<_>>()).expect("writes");
+        history.add(Version::FIRST, &ended.collect::<Vec<_>>(), &[]).expect("writes");
         let address = HistoryKey::Address(VpnAddress::global(1.into()));
         assert_eq!(history.find(&address, Timestamp(0), 99).expect("reads"), holdings);
     }

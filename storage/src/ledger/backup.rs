@@ -7,7 +7,7 @@
 use crate::format::encoding;
 use crate::ledger::snapshot::{SnapshotReader, SnapshotRecord, read_frame, write_frame};
 use crate::ledger::store::LedgerStore;
-use crate::{SnapshotSummary, StorageError};
+use crate::{Journaled, SnapshotSummary, StorageError};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::fs::File;
@@ -73,8 +73,8 @@ pub struct BackupSummary {
 }
 
 impl LedgerStore {
-    /// Writes the present state to the file `path` and syncs it, with the history of all addresses
-    /// if it is wanted. Only the caller waits; entries are applied meanwhile.
+    /// Writes the present state to the file `path` and syncs it, with the member's journal, and the
+    /// history of all addresses if it is wanted. Only the caller waits; entries are applied meanwhile.
     ///
     /// # Errors
     /// [`StorageError::Read`] or [`StorageError::Write`].
@@ -82,13 +82,17 @@ impl LedgerStore {
         &self,
         path: &Path,
         origin: &BackupOrigin,
+        journaled: &Journaled,
         has_history: bool,
     ) -> Result<SnapshotSummary, StorageError> {
         let failed = |source| StorageError::write("ledger", "backup", source);
         let mut file = File::create(path).map_err(failed)?;
         file.write_all(MAGIC).map_err(failed)?;
         write_frame(&mut file, ORIGIN, &encoding::encode(origin)).map_err(failed)?;
-        self.write_snapshot(file, has_history)
+        match has_history {
+            true => self.archive().with(|it| self.write_snapshot(file, journaled, Some(it))),
+            false => self.write_snapshot(file, journaled, None),
+        }
     }
 
     /// Replaces the whole state by that of a backup. The new state is durable when this returns.
@@ -194,7 +198,7 @@ mod tests {
         let directories = [(); 2].map(|()| tempfile::tempdir().expect("a temporary directory"));
         let store = filled(directories[0].path());
         let file = directories[0].path().join("backup");
-        store.write_backup(&file, &origin(), true).expect("written");
+        store.write_backup(&file, &origin(), &Journaled::default(), true).expect("written");
         let summary = check_backup(&file).expect("whole");
         assert_eq!(summary, BackupSummary { origin: origin(), index: 4, records: 0 });
         let other = LedgerStore::open(directories[1].path()).expect("opens");
@@ -208,7 +212,7 @@ mod tests {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let store = filled(directory.path());
         let file = directory.path().join("backup");
-        store.write_backup(&file, &origin(), true).expect("written");
+        store.write_backup(&file, &origin(), &Journaled::default(), true).expect("written");
         let whole = std::fs::read(&file).expect("it is there");
         let check = |what: &str, bytes: &[u8]| {
             std::fs::write(&file, bytes).expect("writable");

@@ -13,10 +13,12 @@ use crate::StorageError;
 use crate::format::encoding;
 use crate::format::schema::ledger as schema;
 use crate::history::History;
-use crate::history::copy::HistoryRecord;
+use crate::history::archive::Archive;
+use crate::history::copy::{HistoryRecord, complete_since_of};
 use crate::ledger::image::{ImageHeader, Records, address_key, column_family};
+use crate::ledger::journaled::Journaled;
 use crate::ledger::store::LedgerStore;
-use replication_ledger::{Binding, Globals, Host, NameEntry, Settings, Version};
+use replication_ledger::{Binding, Globals, Host, NameEntry, Settings, Timestamp, Version};
 use rocksdb::{DB, IngestExternalFileOptions, IteratorMode, SstFileWriter, WriteBatch};
 use std::fs::File;
 use std::io::{BufReader, BufWriter, Read, Write};
@@ -79,15 +81,16 @@ impl LedgerStore {
     pub fn build_snapshot(&self, path: &Path) -> Result<SnapshotSummary, StorageError> {
         let file = File::create(path);
         let file = file.map_err(|e| StorageError::write("ledger", "snapshot file", e))?;
-        self.write_snapshot(file, false)
+        self.write_snapshot(file, &Journaled::default(), None)
     }
 
     /// Like [`LedgerStore::build_snapshot`], but writes after the present contents of `file`, and
-    /// the history too if it is wanted.
+    /// also a journal and a history.
     pub(crate) fn write_snapshot(
         &self,
         file: File,
-        has_history: bool,
+        journaled: &Journaled,
+        history: Option<&History>,
     ) -> Result<SnapshotSummary, StorageError> {
         let db = self.with_image(|db| Ok(Arc::clone(db)))?;
         let snapshot = db.snapshot();
@@ -99,16 +102,17 @@ impl LedgerStore {
         let header = value(schema::HEADER)?;
         let header = header.ok_or(StorageError::Corrupt { what: "the header of the image" })?;
         let header: ImageHeader = encoding::decode(&header, "the header of the image")?;
+        let header = journaled.header(header);
         let globals = value(schema::GLOBALS)?;
         let globals = globals.unwrap_or_else(|| encoding::encode_globals(&Globals::default()));
         let settings = value(schema::SETTINGS)?;
         let settings = settings
             .unwrap_or_else(|| encoding::encode_settings(Version::FIRST, &Settings::default()));
         let all = |name| Ok(snapshot.iterator_cf(column_family(&db, name)?, IteratorMode::Start));
-        let bindings = all(schema::BINDINGS)?.map(|record| match record {
-            Ok((_, value)) => Ok(value),
-            Err(source) => Err(StorageError::read("ledger", "a binding", source)),
-        });
+        let bindings = all(schema::BINDINGS)?
+            .map(|record| record.map_err(|e| StorageError::read("ledger", "a binding", e)));
+        let version = encoding::decode_globals(&globals)?.version;
+        let bindings = journaled.over(bindings, (version, header.ledger_index));
         let identifiers = all(schema::IDENTIFIERS)?.map(|record| match record {
             Ok((key, _)) => Ok(key),
             Err(source) => Err(StorageError::read("ledger", "an identifier", source)),
@@ -127,8 +131,12 @@ impl LedgerStore {
                 Err(source) => Err(StorageError::read("ledger", "a revision", source)),
             }))
         };
-        let history = has_history.then(|| self.history()).transpose()?;
         let history = history.into_iter().flat_map(|history| history.records());
+        // A backup of version 6 does not say since when its history is complete.
+        let history = history.filter(|record| {
+            version > Version::FIRST
+                || !record.as_ref().is_ok_and(|it| complete_since_of(it).is_some())
+        });
         let history = history.map(|record| record.map(|(key, value)| joined(&key, &value)));
         let groups: [Group<'_>; GROUPS.len()] = [
             (BINDINGS, Box::new(bindings)),
@@ -282,6 +290,8 @@ pub(crate) struct SnapshotReader<R = BufReader<File>> {
     last: Range<usize>,
     count: u64,
     ended: bool,
+    /// The moment since which the history of a backup is complete, once that was read.
+    pub(crate) history_since: Option<Timestamp>,
 }
 
 impl SnapshotReader {
@@ -312,6 +322,7 @@ impl<R: Read> SnapshotReader<R> {
             last: 0..0,
             count: 0,
             ended: false,
+            history_since: None,
         })
     }
 
@@ -396,7 +407,7 @@ pub(crate) fn read_frame(file: &mut impl Read) -> Result<(u8, Vec<u8>), StorageE
 /// database gets at the end. That is quicker than single writes.
 pub(crate) struct Filling<'a, R, W> {
     db: &'a DB,
-    history: &'a History,
+    history: &'a Archive,
     records: &'a mut SnapshotReader<R>,
     bindings: SstFileWriter<'a>,
     bindings_len: u64,
@@ -409,7 +420,7 @@ pub(crate) struct Filling<'a, R, W> {
 impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, W> {
     pub(crate) fn new(
         db: &'a DB,
-        history: &'a History,
+        history: &'a Archive,
         records: &'a mut SnapshotReader<R>,
         bindings: SstFileWriter<'a>,
         write: W,
@@ -426,6 +437,14 @@ impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, 
             indexes: Records::default(),
             holdings: Vec::new(),
         })
+    }
+
+    fn write_holdings(&mut self) -> Result<(), StorageError> {
+        let holdings = take(&mut self.holdings);
+        match holdings.is_empty() {
+            true => Ok(()),
+            false => self.history.with(|history| history.add_records(holdings)),
+        }
     }
 
     fn next_binding(&mut self) -> Result<Option<Binding>, StorageError> {
@@ -455,13 +474,16 @@ impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, 
                 SnapshotRecord::Revision(family, (key, value)) => {
                     self.batch.put_cf(column_family(db, family)?, key, value);
                 }
-                SnapshotRecord::History(record) => self.holdings.push(record),
+                SnapshotRecord::History(record) => match complete_since_of(&record) {
+                    Some(since) => self.records.history_since = Some(since),
+                    None => self.holdings.push(record),
+                },
             }
             if self.indexes.is_full() {
                 take(&mut self.indexes).write(db, &mut self.batch)?;
             }
             if self.holdings.len() >= HOLDINGS_LEN {
-                self.history.add_records(take(&mut self.holdings))?;
+                self.write_holdings()?;
             }
             if self.batch.size_in_bytes() >= FRAME_LEN * 16 {
                 (self.write)(take(&mut self.batch))?;
@@ -480,7 +502,7 @@ impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, 
             db.ingest_external_file_cf_opts(family, &options, vec![path]).map_err(not_written)?;
         }
         take(&mut self.indexes).write(db, &mut self.batch)?;
-        self.history.add_records(take(&mut self.holdings))?;
+        self.write_holdings()?;
         (self.write)(take(&mut self.batch))?;
         Ok(None)
     }

@@ -22,9 +22,10 @@
 
 use crate::format::encoding;
 use crate::format::schema::ledger as schema;
-use crate::history::History;
+use crate::history::archive::Archive;
 use crate::history::events::EventPage;
 use crate::ledger::committed_entry::{CommittedEntry, Decoded, DecodedContent, ProposalOutcome};
+use crate::ledger::former_identifiers::forget_identifiers;
 use crate::ledger::generations::{self, Generations, OpenDatabase, generation_dir, point_to};
 use crate::ledger::host_revisions::write_host_revisions;
 use crate::ledger::image::{
@@ -37,7 +38,7 @@ use crate::ledger::snapshot::{Filling, SnapshotReader};
 use crate::table::Table;
 use crate::{StorageError, metrics};
 use parking_lot::{Condvar, MappedRwLockReadGuard, Mutex, RwLock, RwLockReadGuard};
-use replication_ledger::{Binding, EventId, LedgerView, LogTime};
+use replication_ledger::{Binding, EventId, LedgerView};
 use rocksdb::{DB, IteratorMode, SstFileWriter, WriteBatch};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -65,7 +66,9 @@ struct Inner {
     state: RwLock<State>,
     /// Locked while an image is written or a snapshot is restored.
     database: Mutex<Database>,
-    history: History,
+    history: Archive,
+    /// The day of the log's time on which old identifiers were last deleted.
+    identifiers_day: AtomicU64,
     flushed_index: AtomicU64,
     failure: Mutex<Option<StorageError>>,
     signal: Arc<Signal>,
@@ -122,12 +125,13 @@ impl LedgerStore {
         let state = load(&db, read_bindings(&db)?)?;
         found.confirm(data_dir)?;
         let flushed_index = AtomicU64::new(state.index);
-        let history = History::open(data_dir, state.table.globals().log_time.wall)?;
+        let history = Archive::open(data_dir, (state.table.globals().log_time, state.index))?;
         let inner = Arc::new(Inner {
             data_dir: data_dir.to_owned(),
             state: RwLock::new(state),
             database: Mutex::new(Database { db, generation, leftovers: found.leftovers }),
             history,
+            identifiers_day: AtomicU64::new(0),
             flushed_index,
             failure: Mutex::new(None),
             signal: Arc::default(),
@@ -210,40 +214,53 @@ impl LedgerStore {
         // Images written meanwhile are newer, and reach the disk completely or not at all.
         flush_database(&db).map_err(|error| self.failed(error))?;
         self.inner.flushed_index.fetch_max(index, Ordering::AcqRel);
-        self.forget_holdings().map_err(|error| self.failed(error))?;
+        let history = &self.inner.history;
+        history.image_flushed().and_then(|()| self.forget(&db)).map_err(|e| self.failed(e))?;
         Ok(index)
     }
 
     /// Deletes the history that is older than the operator wants.
-    fn forget_holdings(&self) -> Result<(), StorageError> {
-        let (kept_since, now) = {
+    fn forget(&self, db: &DB) -> Result<(), StorageError> {
+        let (keep_seconds, kept_since, now) = {
             let globals = self.view();
             let globals = globals.globals();
             let (keep_seconds, now) = (globals.settings.history_keep_seconds, globals.log_time.at);
-            (globals.wall_clock.earliest_within(keep_seconds, now), now)
+            (keep_seconds, globals.wall_clock.earliest_within(keep_seconds, now), now)
         };
-        self.inner.history.forget(kept_since)?;
-        self.inner.history.forget_events(now)
+        self.inner.history.unless_damaged(|history| {
+            history.forget(kept_since).and_then(|()| history.forget_events(now))
+        })?;
+        let day = now.seconds() / 86_400;
+        match self.inner.identifiers_day.swap(day, Ordering::Relaxed) == day {
+            true => Ok(()),
+            false => forget_identifiers(db, now, keep_seconds),
+        }
     }
 
     /// The history of all addresses, complete up to the last applied entry.
     ///
     /// # Errors
     /// [`StorageError::Write`].
-    pub fn history(&self) -> Result<&History, StorageError> {
+    pub fn history(&self) -> Result<&Archive, StorageError> {
         self.with_image(|_| Ok(()))?;
         Ok(&self.inner.history)
     }
 
-    /// Returns events as [`History::events_after`] does. An event is returned some tenths of a
-    /// second after its entry was applied.
+    /// The history as it is. It may lack the last tenths of a second.
+    pub fn archive(&self) -> &Archive {
+        &self.inner.history
+    }
+
+    /// Returns events as [`crate::History::events_after`] does. An event is returned some tenths of a
+    /// second after its entry was applied. There are none while a damaged history is replaced.
     pub fn events_after(
         &self,
         id: EventId,
         limit: usize,
         leases: bool,
     ) -> Result<EventPage, StorageError> {
-        self.inner.history.events_after(id, limit, leases)
+        let page = self.inner.history.unless_damaged(|it| it.events_after(id, limit, leases))?;
+        Ok(page.unwrap_or(EventPage { last: id, ..EventPage::default() }))
     }
 
     /// Compares all records on disk with the indexes and with memory. Only tests call this, because
@@ -316,16 +333,14 @@ impl LedgerStore {
         // The records are written while they are loaded.
         let options = schema::binding_file_options();
         let file = SstFileWriter::create(&options);
-        let records = Filling::new(&db, &self.inner.history, records, file, write)?;
-        let state = load(&db, records)?;
+        let state = load(&db, Filling::new(&db, &self.inner.history, records, file, write)?)?;
         flush_database(&db)?;
         generations::finish(&path)?;
+        // A snapshot lacks the history before it. That must be known before it is in force.
+        let since = records.history_since.unwrap_or(header.log_time.wall);
+        self.inner.history.begin_at((header.log_time, header.index), since)?;
         // A crash before this line leaves the old state, and a crash after it the new one.
         point_to(&self.inner.data_dir, generation)?;
-        // A snapshot lacks the history before it. A backup also lacks the history since it was
-        // taken.
-        let LogTime { at, wall } = state.table.globals().log_time;
-        self.inner.history.begin_at(wall, EventId::after(at, state.index))?;
         self.inner.flushed_index.store(state.index, Ordering::Release);
         *self.inner.state.write() = state;
         database.generation = generation;
@@ -348,7 +363,8 @@ impl LedgerStore {
             let mut state = self.inner.state.write();
             (state.header(), revisions_kept_since(state.table.globals()), state.table.begin_image())
         };
-        self.inner.history.add(beginning.version, &beginning.events)?;
+        let news = (&beginning.events[..], &beginning.holdings[..]);
+        self.inner.history.add(beginning.version, news, (header.log_time, header.index))?;
         let mut batch = WriteBatch::default();
         write_identifiers(db, &mut batch, &beginning.identifiers)?;
         write_names(beginning.version, db, &mut batch, &beginning.names)?;
@@ -403,6 +419,10 @@ impl LedgerStore {
     }
 
     fn image(&self) -> Result<(), StorageError> {
+        // An idle log only moves its time. The globals may be large, and would be written for that.
+        if !self.view().has_news() && !self.inner.history.is_damaged() {
+            return Ok(());
+        }
         let database = self.inner.database.lock();
         self.write_image(&database).map(drop)
     }

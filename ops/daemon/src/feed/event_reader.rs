@@ -4,13 +4,16 @@ use crate::running_member::RunningMember;
 use ops_api::events::EventEntry;
 use replication_ledger::{EventId, EventKind, LedgerView};
 use replication_raft::ReplicationError;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use storage::EventPage;
 
 /// The most events in one batch.
 pub(crate) const BATCH_LEN: usize = 100;
 /// The interval at which the reader checks for new events.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// A listener waits so long for events that this member copies from another one. Then it is told that
+/// they are missing.
+const COPY_PATIENCE: Duration = Duration::from_secs(5);
 
 /// A listener. It reads the disk at its own speed, so it never delays clients or other listeners.
 pub(crate) struct EventReader {
@@ -18,6 +21,8 @@ pub(crate) struct EventReader {
     /// The selected kinds. Empty for all.
     kinds: Vec<EventKind>,
     last: EventId,
+    /// Since when the reader has been waiting for missing events.
+    waits_since: Option<Instant>,
 }
 
 impl EventReader {
@@ -33,7 +38,7 @@ impl EventReader {
                 EventId::after(globals.log_time.at, globals.applied_index)
             })
         });
-        EventReader { backend, kinds, last }
+        EventReader { backend, kinds, last, waits_since: None }
     }
 
     /// Returns the newest event that was read, even if its kind is not selected.
@@ -54,7 +59,12 @@ impl EventReader {
             Ok(page) => page?,
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),
         };
-        self.last = page.last;
+        if page.may_come
+            && self.waits_since.get_or_insert_with(Instant::now).elapsed() < COPY_PATIENCE
+        {
+            return Ok(EventPage { last: after, ..EventPage::default() });
+        }
+        (self.last, self.waits_since) = (page.last, None);
         Ok(page)
     }
 

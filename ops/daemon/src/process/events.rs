@@ -418,6 +418,17 @@ pub const EVENTS: &[(&str, &str)] = &[
          rebuilds it by itself. Check the disk, and delete that folder when you no longer need it.",
     ),
     (
+        "history_damaged",
+        "The lease history is damaged. Its files are in the folder `set_aside`. The member goes on \
+         serving, and copies the history from another server and from what is intact in these files. \
+         Check the disk, and delete that folder a day later.",
+    ),
+    (
+        "history_end_lost",
+        "The lease history has lost its last `writes`, although they were synced. The member repeats \
+         them from its log, so nothing is missing. Check the disk.",
+    ),
+    (
         "store_damage_kept",
         "The lease database of a single server is damaged, and nothing could replace it. The server \
          starts if it can still read its leases. Make a backup at once, and restore it.",

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use storage::{
-    BackupOrigin, CommittedEntry, LedgerStore, Past, ProposalOutcome, StorageError, Table,
-    snapshot_summary,
+    BackupOrigin, CommittedEntry, Journaled, LedgerStore, Past, ProposalOutcome, StorageError,
+    Table, snapshot_summary,
 };
 
 /// Bytes of one chunk of a snapshot.
@@ -50,9 +50,14 @@ impl DiskLedger {
     ///
     /// # Errors
     /// If the disk fails.
-    pub fn backup(&self, origin: &BackupOrigin, has_history: bool) -> Result<File, StorageError> {
+    pub fn backup(
+        &self,
+        origin: &BackupOrigin,
+        journaled: &Journaled,
+        has_history: bool,
+    ) -> Result<File, StorageError> {
         let file = self.new_file();
-        self.store.write_backup(&file.0, origin, has_history)?;
+        self.store.write_backup(&file.0, origin, journaled, has_history)?;
         let read = |source| StorageError::Read {
             database: "ledger",
             what: "a backup",

@@ -49,7 +49,8 @@ async fn a_restored_cluster_keeps_its_promises_and_makes_no_new_ones() {
         keys: None,
     };
     let ledger = first.ledger().clone();
-    let index = ledger.write_backup(&file, &origin, true).expect("written").index;
+    let index =
+        ledger.write_backup(&file, &origin, &Default::default(), true).expect("written").index;
     let size = first.view().globals().settings.pools().count();
     first.stop().await.expect("stops");
 

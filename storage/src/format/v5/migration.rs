@@ -7,7 +7,7 @@ use super::{MigrationError, choice};
 use crate::ledger::image::{DATABASE, without_wal, write_identifiers};
 use crate::{BackupOrigin, CommittedEntry, EntryContent, LedgerStore, StorageError};
 use replication_ledger::{
-    Batch, BindingState, EventId, LedgerTable, LogTime, MemberId, Settings, Timestamp, apply,
+    Batch, BindingState, LedgerTable, LogTime, MemberId, Settings, Timestamp, apply,
 };
 use rocksdb::WriteBatch;
 use std::fs::File;
@@ -165,6 +165,6 @@ impl Migration {
             written.map_err(|error| StorageError::write(DATABASE, "migration", error))
         })?;
         // Format 5 had no lease history and no events.
-        store.history()?.begin_at(log_time.wall, EventId::after(log_time.at, index))
+        store.history()?.begin_at((log_time, index), log_time.wall)
     }
 }

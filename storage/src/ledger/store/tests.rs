@@ -6,8 +6,8 @@ use crate::snapshot_summary;
 use replication_ledger::VpnAddress;
 use replication_ledger::{
     AddressRange, Batch, Bind, BindingState, ClientKey, Command, DnsNames, HardwareAddress,
-    MemberId, Prefix, Proposal, RequestedNames, Role, Session, Settings, Subnet, Timestamp,
-    Version, Vpn, invariants,
+    LogTime, MemberId, Prefix, Proposal, RequestedNames, Role, Session, Settings, Subnet,
+    Timestamp, Version, Vpn, invariants,
 };
 use std::net::Ipv4Addr;
 

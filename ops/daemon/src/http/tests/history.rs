@@ -24,7 +24,7 @@ fn holders_are_listed_page_by_page_and_found_by_what_is_shown() {
         (globals.version, events)
     });
     let history = running.member.ledger().store().history().expect("it can be opened");
-    history.add(version, &events).expect("it is writable");
+    history.with(|history| history.add(version, &events, &[])).expect("it is writable");
     let page = |query: &str| -> History {
         let (status, body) = called.get(&format!("/v1/history?{query}"));
         assert_eq!(status, 200, "{query}: {body}");
