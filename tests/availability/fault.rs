@@ -12,11 +12,17 @@ use tests::lab::Lab;
 use tests::member::MemberProcess;
 use tests::wait;
 
+use crate::files;
+
 /// A fault of one member's process, host or network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
     /// SIGKILL.
     Kill,
+    /// SIGKILL, and its files lose what was not synced.
+    PowerLoss,
+    /// SIGKILL, and this seed damages one file of its databases. Its journal must be empty.
+    Damage(u64),
     /// SIGSTOP, later SIGCONT: the host hangs.
     Hang,
     /// Its cable is out.
@@ -48,7 +54,13 @@ const SMALL_DISK_MIB: u32 = 192;
 impl Fault {
     /// Whether the member answers clients while the fault lasts, as far as the fault itself goes.
     pub(crate) fn leaves_it_serving(self) -> bool {
-        !matches!(self, Fault::Kill | Fault::Hang | Fault::Cut | Fault::Flap | Fault::FullDisk)
+        !self.stops_it() && !matches!(self, Fault::Cut | Fault::Flap)
+    }
+
+    /// Whether the member stops working.
+    pub(crate) fn stops_it(self) -> bool {
+        use Fault::*;
+        matches!(self, Kill | PowerLoss | Damage(_) | Hang | FullDisk)
     }
 
     /// Whether the member loses the others.
@@ -72,6 +84,12 @@ impl Fault {
                 member.set_environment("FAULTY_HOST", &host.display().to_string());
                 Ok(())
             }
+            Fault::PowerLoss => {
+                let notes = synced_file(member);
+                member.set_environment("LD_PRELOAD", &library.display().to_string());
+                member.set_environment("FAULTY_HOST_SYNCED", &notes.display().to_string());
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -82,6 +100,15 @@ impl Fault {
         let member = &mut cluster.members[id as usize - 1];
         match self {
             Fault::Kill => member.kill(),
+            Fault::PowerLoss => {
+                member.kill()?;
+                files::lose_unsynced(&member.data_dir(), &synced_file(member))
+            }
+            Fault::Damage(seed) => {
+                member.kill()?;
+                println!("{}: {}", member.name, files::damage(&member.data_dir(), seed)?);
+                Ok(())
+            }
             Fault::Hang => member.pause(),
             Fault::Cut => lab.cut(id),
             Fault::Split => {
@@ -111,7 +138,7 @@ impl Fault {
     pub(crate) fn heal(self, lab: &Lab, cluster: &mut Cluster, id: u64) -> Result<()> {
         let member = &mut cluster.members[id as usize - 1];
         match self {
-            Fault::Kill => member.start(),
+            Fault::Kill | Fault::PowerLoss | Fault::Damage(_) => member.start(),
             Fault::Hang => member.resume(),
             Fault::Cut | Fault::Flap => lab.plug(id),
             Fault::Split | Fault::Mute | Fault::Deaf => lab.hear_all(),
@@ -129,6 +156,10 @@ impl Fault {
 
 fn host_file(member: &MemberProcess) -> PathBuf {
     member.config_path().with_file_name("host")
+}
+
+fn synced_file(member: &MemberProcess) -> PathBuf {
+    member.config_path().with_file_name("synced")
 }
 
 /// Sets one of the two numbers of a member's host file.

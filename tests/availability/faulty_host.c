@@ -1,20 +1,25 @@
 /* A host that misbehaves while its process runs, for a process that is started with this preloaded.
  * The file that FAULTY_HOST names holds two numbers, read anew at every call: by how many seconds
  * the wall clock is wrong (the other clocks are right, as after a step of the time of day), and how
- * many microseconds each sync of a file takes beyond its own time. */
+ * many microseconds each sync of a file takes beyond its own time. Each sync adds the inode and
+ * the length of its file to the file that FAULTY_HOST_SYNCED names, so that a test can take the rest away. */
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
 static const volatile int64_t right[2];
 static const volatile int64_t *host = right;
+static int synced = -1;
 
 __attribute__((constructor)) static void find_host(void) {
+  const char *notes = getenv("FAULTY_HOST_SYNCED");
+  if (notes) synced = open(notes, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
   const char *path = getenv("FAULTY_HOST");
   int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
   if (file < 0) return;
@@ -30,10 +35,17 @@ int clock_gettime(clockid_t clock, struct timespec *now) {
   return (int)failed;
 }
 
-static long slowly(long result) {
+static int sync_slowly(long call, int file) {
+  struct stat before;
+  int is_noted = synced >= 0 && fstat(file, &before) == 0;
+  long failed = syscall(call, file);
   if (host[1] > 0) usleep((useconds_t)host[1]);
-  return result;
+  if (is_noted && failed == 0) {
+    uint64_t note[2] = {before.st_ino, (uint64_t)before.st_size};
+    if (write(synced, note, sizeof note) != sizeof note) abort();
+  }
+  return (int)failed;
 }
 
-int fsync(int file) { return (int)slowly(syscall(SYS_fsync, file)); }
-int fdatasync(int file) { return (int)slowly(syscall(SYS_fdatasync, file)); }
+int fsync(int file) { return sync_slowly(SYS_fsync, file); }
+int fdatasync(int file) { return sync_slowly(SYS_fdatasync, file); }

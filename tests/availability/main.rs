@@ -14,7 +14,7 @@
 //! its own mount and network namespace, and its child processes end with it. So it leaves nothing
 //! behind.
 //!
-//! Power failures and drifting clocks are tested by the simulations. `tests/bench` measures how
+//! Reboots and drifting clocks are tested by the simulations. `tests/bench` measures how
 //! long clients wait.
 //!
 //! Usage: `availability [--list] [TEXT...]`: the stories whose names contain one of the texts. With
@@ -24,6 +24,7 @@
 
 mod attack;
 mod fault;
+mod files;
 mod full_disk;
 mod scarce;
 mod sides;

@@ -55,8 +55,15 @@ const POOL: &str = "10.16.1.0-10.16.48.255";
 /// The version of this release. The next releases are this one, pretending.
 const VERSION: u64 = 7;
 
-const FAULTS: [Fault; 7] =
-    [Fault::Kill, Fault::Kill, Fault::Hang, Fault::Cut, Fault::Split, Fault::Mute, Fault::Deaf];
+const FAULTS: [Fault; 7] = [
+    Fault::Kill,
+    Fault::PowerLoss,
+    Fault::Hang,
+    Fault::Cut,
+    Fault::Split,
+    Fault::Mute,
+    Fault::Deaf,
+];
 
 /// The work of an operator.
 #[derive(Clone, Copy, Debug)]
@@ -106,7 +113,7 @@ pub(crate) fn play() -> Result<()> {
     let mut random = Random::new(seed);
     let shape = random.pick(&[Shape::Pair, Shape::PairWithWitness, Shape::Three]);
     println!("soak: SOAK_SEED={seed}: {shape:?}");
-    let stage = Stage::set(shape, &network(1), Fault::Kill)?;
+    let stage = Stage::set(shape, &network(1), Fault::PowerLoss)?;
     let releases = vec![VERSION; stage.cluster.members.len()];
     let mut soak = Soak { stage, random, start: Instant::now(), releases, resident_max: None };
     let done = soak.go_on(duration).with_context(|| format!("SOAK_SEED={seed}"));
@@ -187,6 +194,10 @@ impl Soak {
         let id = 1 + self.random.below(members as usize) as u64;
         let fault = self.random.pick(&FAULTS);
         if self.random.below(4) > 0 {
+            // Damage at two members, or of a journal, may lose leases.
+            let is_damaged = self.random.below(4) == 0;
+            let fault = if is_damaged { Fault::Damage(self.random.draw()) } else { fault };
+            self.stage.merged()?;
             self.note(&format!("m{id}: {fault:?} for {hold:.1?}{beside}"));
             return stories::once(&mut self.stage, fault, hold, id).map(drop);
         }

@@ -37,6 +37,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
     let slow = SlowDisk(Duration::from_millis(100));
     let each = [
         ("killed", Kill, two),
+        ("without power", PowerLoss, two),
         ("hung for 2 s", Hang, two),
         ("cut off", Cut, 3 * SECOND),
         ("split off", Split, 3 * SECOND),
@@ -88,6 +89,8 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
     let mut add = |name: &str, play: fn() -> Result<()>| {
         stories.push(Story { name: name.to_owned(), play: Box::new(play) });
     };
+    add("pair: the power fails everywhere", || lose_all_power(Shape::Pair));
+    add("three servers: the power fails everywhere", || lose_all_power(Shape::Three));
     add("pair: a member is stopped while its disk hangs", stop_with_hung_disk);
     add("pair with witness: the disk of a server fills up", full_disk::play);
     add("pair: clients reach both sides", || sides::both(4 * SECOND));
@@ -120,6 +123,25 @@ fn hit(shape: Shape, fault: Fault, hold: Duration, times: u32) -> Result<()> {
     let mut stage = Stage::set(shape, NETWORK, fault)?;
     stage.open(RATE)?;
     go_on(stage, fault, hold, times)
+}
+
+/// All members lose what they have not synced, under load. No DHCPACK may be among it.
+fn lose_all_power(shape: Shape) -> Result<()> {
+    let fault = Fault::PowerLoss;
+    let mut stage = Stage::set(shape, NETWORK, fault)?;
+    stage.open(RATE)?;
+    let ids = 1..=stage.cluster.members.len() as u64;
+    for _ in 0..3 {
+        stage.cluster.members.iter().try_for_each(|member| member.pause())?;
+        ids.clone().try_for_each(|id| fault.strike(&stage.lab, &mut stage.cluster, id))?;
+        ids.clone().try_for_each(|id| fault.heal(&stage.lab, &mut stage.cluster, id))?;
+        stage.cluster.wait_ready()?;
+        stage.served(&AckTail::at_end(&stage.acks()), None)?;
+    }
+    for member in &stage.cluster.members {
+        ensure!(!member.log().contains("_damaged"), "taken for damage: {}", member.last_words());
+    }
+    stage.close(&[])?.clients_content()
 }
 
 /// Clients are served again within this time, whatever one disk does.
@@ -156,6 +178,11 @@ fn hang_disks(shape: Shape, hold: Duration) -> Result<()> {
         stage.served(&since, None)?;
         let took = start.elapsed();
         ensure!(took < SERVED_AGAIN + SECOND, "nobody was served for {took:?}");
+        // The operator must be able to see what is wrong.
+        let hung = &stage.cluster.members[id as usize - 1];
+        let waits = hung.metric("leasehold_disk_oldest_write_seconds", &[])?;
+        ensure!(waits > Some(1.0), "the admin port shows {waits:?}");
+        ensure!(hung.get("/v1/cluster")?.0 == 200 && hung.get("/livez")?.0 == 200);
         hold_rest(start, hold);
         fault.heal(&stage.lab, &mut stage.cluster, id)?;
         stage.cluster.wait_ready()?;
@@ -204,7 +231,7 @@ pub(crate) fn once(
 /// Checks that every server that is left serves while member `id` is hit. Returns the time
 /// that begins once it is clear who is isolated.
 fn meanwhile(stage: &Stage, fault: Fault, id: u64) -> Result<Option<Window>> {
-    let gone = matches!(fault, Fault::Kill | Fault::Hang | Fault::FullDisk);
+    let gone = fault.stops_it();
     let mut alone = Vec::new();
     if fault == Fault::FullDisk {
         stage.unready(id)?;
