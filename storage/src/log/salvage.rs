@@ -59,8 +59,11 @@ impl ExaminedLog {
             }
         }
         salvage.is_complete = has_entries && has_journal && !self.lacks_writes;
-        let had_journal =
-            self.stamp.is_none_or(|stamp| stamp.has_journal) || !salvage.journal.is_empty();
+        // A stamp that is newer than the readable records knows whether they were merged since.
+        let last_write = self.db.as_ref().map_or(0, |db| db.latest_sequence_number());
+        let had_journal = self.stamp.is_none_or(|stamp| {
+            stamp.has_journal || !salvage.journal.is_empty() && stamp.sequence <= last_write
+        });
         salvage.lacks_journal = had_journal && (self.lacks_writes || !has_journal);
         if let Some(kept) = self.kept_marks.filter(|_| self.lacks_writes || salvage.marks.is_none())
         {

@@ -187,6 +187,19 @@ fn the_journal_is_kept_up_to_the_damage_and_its_loss_is_known() {
 }
 
 #[test]
+fn a_journal_that_was_merged_after_the_damage_is_no_loss() {
+    let (dir, _) = stored(true);
+    change(&largest(dir.path(), ".log"), |bytes| {
+        let in_the_journal = bytes.len() - 2000;
+        bytes[in_the_journal] ^= 2;
+    });
+    let path = dir.path().join("log-stamp");
+    let stamp = Stamp::decode(&fs::read(&path).expect("read")).expect("it is intact");
+    fs::write(&path, Stamp { has_journal: false, ..stamp }.encode()).expect("written");
+    assert!(!repaired(dir.path(), "flip").2);
+}
+
+#[test]
 fn damage_of_entries_that_the_image_has_loses_nothing() {
     let (dir, _) = stored(true);
     change(&largest(dir.path(), ".sst"), |bytes| bytes[10] ^= 2);
