@@ -278,7 +278,7 @@ impl<C: Content, W> Proposals<C, W> {
                 break;
             }
             // [AV-N2] A copy of a large configuration would only wait behind the first one.
-            let bytes = if pending.is_promise { 0 } else { pending.content.bytes_len() };
+            let bytes = pending.content.bytes_len();
             let is_old =
                 |at| now.millis_since(at) >= limits::RESEND_MILLIS + transfer_millis(bytes);
             if pending.sent_at.is_some_and(is_old) {

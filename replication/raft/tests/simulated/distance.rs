@@ -124,10 +124,9 @@ fn a_configuration_of_five_megabytes_arrives_from_either_server() {
             let begun = now();
             while !machines.iter().all(has_arrived) {
                 // It needs 40 s to the leader, and as long from there. Then the log must prove itself.
-                assert!(now() - begun < Duration::from_secs(200), "{case}, at {at}");
+                assert!(now() - begun < Duration::from_secs(110), "{case}, at {at}");
                 SimRuntime::sleep(Duration::from_secs(1)).await;
             }
-            println!("{case}, at {at}: {:?}", now() - begun);
         });
     }
 }
