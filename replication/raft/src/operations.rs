@@ -11,7 +11,7 @@
 
 use crate::consensus::state_machine::StateMachineStore;
 use crate::context::{Context, stopped};
-use crate::error::ReplicationError;
+use crate::error::{HandshakeRefusal, ReplicationError, TransportError};
 use crate::limits;
 use crate::peers::leader_request::{ANY_HEIR, LeaderRequest, decode_result, encode_result};
 use crate::peers::transport::{Lane, kind};
@@ -116,6 +116,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 Some(leader) => self.send_to_leader(leader, &request).await,
                 None => Err(ReplicationError::NotLeader { leader: None }),
             };
+            // The leader closes the connections of a member that it removes, perhaps before it answers.
+            if let Err(ReplicationError::Unreachable { source, .. }) = &done
+                && matches!(source, TransportError::Refused(HandshakeRefusal::NotMember))
+                && matches!(request, LeaderRequest::Remove(member) if member == self.me())
+            {
+                return Ok(());
+            }
             let again = matches!(
                 done,
                 Err(ReplicationError::NotLeader { .. }
