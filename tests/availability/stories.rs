@@ -91,6 +91,8 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
     };
     add("pair: the power fails everywhere", || lose_all_power(Shape::Pair));
     add("three servers: the power fails everywhere", || lose_all_power(Shape::Three));
+    add("pair: files are damaged under load", || damage_often(Shape::Pair));
+    add("pair with witness: files are damaged under load", || damage_often(Shape::PairWithWitness));
     add("pair: a member is stopped while its disk hangs", stop_with_hung_disk);
     add("pair with witness: the disk of a server fills up", full_disk::play);
     add("pair: clients reach both sides", || sides::both(4 * SECOND));
@@ -123,6 +125,18 @@ fn hit(shape: Shape, fault: Fault, hold: Duration, times: u32) -> Result<()> {
     let mut stage = Stage::set(shape, NETWORK, fault)?;
     stage.open(RATE)?;
     go_on(stage, fault, hold, times)
+}
+
+/// The members get a damaged file in turn. The others serve meanwhile, and each heals itself.
+fn damage_often(shape: Shape) -> Result<()> {
+    let mut stage = Stage::set(shape, NETWORK, Fault::Kill)?;
+    stage.open(RATE)?;
+    let members = stage.cluster.members.len() as u64;
+    for turn in 0..6 {
+        stage.merged()?;
+        once(&mut stage, Fault::Damage(wall_us()), Duration::ZERO, 1 + turn % members)?;
+    }
+    stage.close(&[])?.clients_content()
 }
 
 /// All members lose what they have not synced, under load. No DHCPACK may be among it.
