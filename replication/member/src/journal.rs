@@ -255,7 +255,7 @@ impl Journal {
     /// Returns the first transaction of the holding that a new record belongs to.
     // [AV-J2] A record that replaces others keeps the time of the first.
     pub(crate) fn first_of(&self, record: &JournalRecord) -> Option<FirstTransaction> {
-        let before = self.promised_before(record.address, &record.client);
+        let before = self.records.get(&record.address);
         let now = FirstTransaction { at: record.cltt, off_millis: record.off_millis };
         before.filter(|before| before.is_continued_by(record)).map_or(Some(now), |it| it.first)
     }
