@@ -426,7 +426,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "history_end_lost",
         "The lease history has lost its last `writes`, although they were synced. The member repeats \
-         them from its log, so nothing is missing. Check the disk.",
+         them from its log. Under heavy load, events of the last minute may stay missing. Check the disk.",
     ),
     (
         "store_damage_kept",
