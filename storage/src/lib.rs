@@ -14,6 +14,8 @@ mod history;
 mod ledger;
 mod log;
 pub mod metrics;
+pub mod private_file;
+pub mod spare;
 mod table;
 mod testing;
 
@@ -39,6 +41,7 @@ pub use ledger::snapshot::{SnapshotSummary, snapshot_summary};
 pub use ledger::store::LedgerStore;
 pub use log::examination::ExaminedLog;
 pub use log::salvage::Salvage;
+pub use log::side_files::kept_marks;
 pub use log::store as log_store;
 pub use log::store::{
     DurableListener, JournalBounds, JournalWrite, LogBounds, LogStore, OnDurable, RocksLogStore,

@@ -41,13 +41,15 @@ pub(crate) fn lose_unsynced(data_dir: &Path, notes: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Flips a bit in one file of a database, cuts the file, or deletes it. Returns what was done.
+/// Flips a bit in one file of a member, cuts the file, or deletes it. Returns what was done.
 pub(crate) fn damage(data_dir: &Path, seed: u64) -> Result<String> {
     let mut random = Random::new(seed);
     let mut files = files_in(data_dir)?;
     files.retain(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        [".log", ".sst", "MANIFEST", "CURRENT"].iter().any(|part| name.contains(part))
+        [".log", ".sst", "MANIFEST", "CURRENT", "identity", "peer.key"]
+            .iter()
+            .any(|part| name.contains(part))
             && path.metadata().is_ok_and(|found| found.len() > 0)
     });
     let path = &files[random.below(files.len())];

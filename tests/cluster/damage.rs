@@ -1,5 +1,5 @@
 //! Each kind of file of a member's databases is damaged in each way, in each shape of cluster
-//! (docs/develop/promises.md, F1 to F5). Without `LEASEHOLD_LONG`, the shapes share the cases.
+//! (docs/develop/promises.md, F1 to F6). Without `LEASEHOLD_LONG`, the shapes share the cases.
 
 use std::fs;
 use std::io::{self, BufRead, BufReader, Write};
@@ -218,6 +218,41 @@ fn a_member_of_a_pair_with_a_witness_heals_itself() -> Result<()> {
 #[test]
 fn one_of_three_servers_heals_itself() -> Result<()> {
     heals_itself(3, false, 2)
+}
+
+// proves [AV-F6]
+#[test]
+fn the_small_files_of_a_member_are_repaired() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::start(2, false)?;
+    let mut clients = Clients::default();
+    clients.add(&cluster, 0, 3)?;
+    let data = cluster.members[1].data_dir().to_owned();
+    let ways: [fn(&mut Vec<u8>); 3] = [
+        // In `identity`, this makes member 3 of member 2.
+        |bytes| bytes.iter_mut().rev().skip(1).take(1).for_each(|byte| *byte ^= 1),
+        |bytes| bytes.truncate(bytes.len() / 5),
+        Vec::clear,
+    ];
+    let files =
+        [["identity", "peer.key", "log-stamp"], ["identity.spare", "peer.key.spare", "log-marks"]];
+    for (names, way) in files.iter().flat_map(|names| ways.map(|way| (names, way))) {
+        let member = &mut cluster.members[1];
+        let repairs = repairs_of(member);
+        member.kill()?;
+        for path in names.iter().chain(&["authorization"]).map(|name| data.join(name)) {
+            let mut bytes = fs::read(&path)?;
+            way(&mut bytes);
+            if bytes.is_empty() { fs::remove_file(path)? } else { fs::write(path, bytes)? }
+        }
+        let is_said = names[0] == "identity" || data.join(names[0]).exists();
+        member.start()?;
+        ensure!(!is_said || repairs_of(member) >= repairs + 2, "{}", member.last_words());
+        all_in_quorum(&cluster)?;
+        ensure!(clients.missing_at(&cluster.members[1])?.is_empty());
+        clients.add(&cluster, 1, 1)?;
+    }
+    Ok(())
 }
 
 #[test]

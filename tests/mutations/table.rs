@@ -790,6 +790,14 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Test(&["--package", "storage", "each_damage_of_each_file"]),
     },
     Mutation {
+        name: "SpareIgnored",
+        breaks: "AV-F6: a file that differs from its spare is always taken for the newer one",
+        file: "storage/src/spare.rs",
+        text: "if text == spare || is_newer(&text, &spare) =>",
+        by: "if text != spare || is_newer(&text, &spare) || true =>",
+        noticed: Noticed::Test(&["--package", "storage", "a_file_survives_any_damage"]),
+    },
+    Mutation {
         name: "NoPatience",
         breaks: "AV-N1: a distant member has the timeouts of a LAN",
         file: "replication/member/src/distance.rs",

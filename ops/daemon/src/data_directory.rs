@@ -1,7 +1,7 @@
 //! Opens the data directory. Each belongs to one member, and only one process may use it.
 //!
 //! The file `identity` has the format of the directory and the id of its member. It is written and
-//! synced first. A directory without it is either empty or not a data directory.
+//! synced first. A directory without it and its spare is either empty or not a data directory.
 //!
 //! A running member has a lock on the file `lock`, which contains the address of its admin port.
 //! Commands send the secret of this directory only to that address. If no member runs, any user of
@@ -10,13 +10,13 @@
 pub(crate) mod new_id;
 
 use crate::error::ServeError;
-use crate::private_file;
 use replication_ledger::MemberId;
 use std::fs::{self, File, Permissions, TryLockError};
 use std::io::{self, Read};
 use std::os::unix::fs::{FileExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use storage::spare;
 
 /// The newest format of a data directory that this program knows.
 const FORMAT: u64 = 1;
@@ -57,18 +57,20 @@ impl DataDirectory {
     ) -> Result<DataDirectory, ServeError> {
         let failed = |source| ServeError::DataDirectory { path: path.to_owned(), source };
         fs::create_dir_all(path).map_err(failed)?;
-        let identity = match fs::read_to_string(path.join(IDENTITY)) {
-            Ok(text) => Some(text),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            Err(error) => return Err(failed(error)),
-        };
-        if identity.is_none() {
+        let file = path.join(IDENTITY);
+        if !file.try_exists().map_err(failed)? && !spare::path_of(&file).exists() {
             refuse_foreign(path)?;
         }
         let lock = lock(path)?;
-        let member = match identity {
+        // If the file and its spare differ, the log decides.
+        let is_newer = |text: &str, _: &str| {
+            replication_raft::member_of_log(path).is_some_and(|id| text == identity_text(id))
+        };
+        let member = match spare::read(&file, is_newer).map_err(failed)? {
             Some(text) => {
-                let found = check_identity(path, &text, written)?;
+                let former = new_id::former_ids(path).map_err(failed)?;
+                let found = check_identity(path, &text, written, &former)?;
+                spare::keep(&file, &text).map_err(failed)?;
                 new_id::carry_out(path, found).map_err(failed)?
             }
             None => {
@@ -170,7 +172,11 @@ fn new_identity() -> String {
 }
 
 fn write_identity(path: &Path, member: MemberId) -> io::Result<()> {
-    private_file::write(&path.join(IDENTITY), &format!("leasehold data {FORMAT} member {member}\n"))
+    spare::write(&path.join(IDENTITY), &identity_text(member))
+}
+
+fn identity_text(member: MemberId) -> String {
+    format!("leasehold data {FORMAT} member {member}\n")
 }
 
 /// Returns the member that the text of the file `identity` names.
@@ -178,6 +184,7 @@ fn check_identity(
     path: &Path,
     text: &str,
     written: Option<MemberId>,
+    former: &[MemberId],
 ) -> Result<MemberId, ServeError> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let parsed = match words[..] {
@@ -191,7 +198,7 @@ fn check_identity(
             Err(ServeError::NewerFormat { path: path.to_owned(), found, known: FORMAT })
         }
         Some((_, found)) => match written {
-            Some(configured) if configured != found && !new_id::is_former(path, configured) => {
+            Some(configured) if configured != found && !former.contains(&configured) => {
                 Err(ServeError::OtherMember { path: path.to_owned(), found, configured })
             }
             _ => Ok(found),

@@ -16,7 +16,6 @@ mod history;
 pub mod http;
 mod measurements;
 pub mod metrics;
-pub mod private_file;
 pub mod process;
 mod questions;
 mod rejoin;
@@ -26,3 +25,5 @@ pub mod secrets;
 pub mod serve;
 pub mod tls;
 mod usage;
+
+pub use storage::private_file;

@@ -161,6 +161,8 @@ fn move_into_place(parts: &Path, data_dir: &Path) -> io::Result<()> {
     // to this user yet.
     let owner = fs::metadata(parts)?;
     chown(data_dir, Some(owner.uid()), Some(owner.gid()))?;
+    // The spare would make an incomplete directory look like a member's. The first start writes it.
+    fs::remove_file(storage::spare::path_of(&parts.join(IDENTITY)))?;
     for entry in fs::read_dir(parts)? {
         let name = entry?.file_name();
         if name != IDENTITY {

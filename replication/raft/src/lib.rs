@@ -71,7 +71,7 @@ pub use proposals::gate::{OnGatedOutcome, OnOutcome};
 pub use recovery::hand_over::HandedOver;
 pub use recovery::restore::{Restoration, Restored, migrate, restore};
 pub use repair::plan::{KEPT_MARKS, mark_as_unproven};
-pub use repair::stores::open_stores;
+pub use repair::stores::{member_of_log, open_stores};
 pub use secrets::ClusterKey;
 
 /// The member type of production: tokio is its runtime, RocksDB its storage.

@@ -1,5 +1,5 @@
-//! The bytes of the files beside the databases of the log and of the history. Each has a version (1 byte), its content,
-//! and a CRC-32C of both. Older releases ignore them.
+//! The bytes of spares, and of the files beside the databases of the log and of the history. Each has a version (1 byte),
+//! its content, and a CRC-32C of both. Older releases ignore them.
 
 use bytes::{Buf, BufMut, Bytes};
 use std::collections::BTreeMap;
@@ -79,6 +79,14 @@ pub(crate) fn decode_marks(bytes: &[u8]) -> Option<Marks> {
         marks.insert(key, Bytes::copy_from_slice(part(&mut content)?));
     }
     Some(marks)
+}
+
+pub(crate) fn encode_spare(text: &str) -> Vec<u8> {
+    sealed(|bytes| bytes.put_slice(text.as_bytes()))
+}
+
+pub(crate) fn decode_spare(bytes: &[u8]) -> Option<String> {
+    String::from_utf8(unsealed(bytes)?.to_vec()).ok()
 }
 
 fn part<'a>(content: &mut &'a [u8]) -> Option<&'a [u8]> {

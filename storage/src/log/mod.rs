@@ -5,6 +5,6 @@ mod flusher;
 mod format;
 pub(crate) mod journal;
 pub(crate) mod salvage;
-mod side_files;
+pub(crate) mod side_files;
 pub(crate) mod state;
 pub mod store;

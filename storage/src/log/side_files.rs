@@ -54,6 +54,11 @@ pub(crate) fn read(data_dir: &Path) -> Result<(Option<Stamp>, Option<Marks>), St
     Ok((Stamp::decode(&read(STAMP)?), decode_marks(&read(MARKS)?)))
 }
 
+/// Returns the second copy of the log's marks, if it can be read. This opens no database.
+pub fn kept_marks(data_dir: &Path) -> Option<Marks> {
+    read(data_dir).ok()?.1
+}
+
 pub(crate) fn oldest_wal(db: &DB) -> u64 {
     db.property_int_value(properties::MIN_LOG_NUMBER_TO_KEEP).ok().flatten().unwrap_or(0)
 }

@@ -15,6 +15,7 @@ use replication_ledger::MemberId;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use storage::spare;
 
 /// The file with the new id and the name of the folder for the old data.
 const NEXT_ID: &str = "next-id";
@@ -53,6 +54,8 @@ pub(super) fn carry_out(path: &Path, present: MemberId) -> io::Result<MemberId> 
         set_aside(path, &folder)?;
         write_identity(&folder, present)?;
         add_former(path, present)?;
+        // After a crash between the two writes, the old spare would take the new id back.
+        fs::remove_file(spare::path_of(&path.join(IDENTITY)))?;
         write_identity(path, new)?;
         tracing::warn!(
             target: targets::SERVE, event = events::MEMBER_ID_CHANGED, member = %new,
@@ -70,7 +73,8 @@ fn set_aside(path: &Path, folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(path)?.collect::<io::Result<Vec<_>>>()? {
         let name = entry.file_name();
         let text = name.to_string_lossy();
-        if !STAYING.contains(&&*text) && !text.starts_with(SET_ASIDE_PREFIX) {
+        let file = text.strip_suffix(spare::SUFFIX).unwrap_or(&text);
+        if !STAYING.contains(&file) && !text.starts_with(SET_ASIDE_PREFIX) {
             fs::rename(entry.path(), folder.join(&name))?;
         }
     }
@@ -78,10 +82,10 @@ fn set_aside(path: &Path, folder: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
-/// True if member.toml may name this id, although the directory has another one.
-pub(super) fn is_former(path: &Path, member: MemberId) -> bool {
-    let text = fs::read_to_string(path.join(FORMER_IDS)).unwrap_or_default();
-    text.lines().any(|line| line.parse() == Ok(member.0))
+/// Returns the ids that member.toml may name, although the directory has another one.
+pub(super) fn former_ids(path: &Path) -> io::Result<Vec<MemberId>> {
+    let text = spare::read(&path.join(FORMER_IDS), spare::has_all_lines)?.unwrap_or_default();
+    Ok(text.lines().filter_map(|line| line.parse().ok().map(MemberId)).collect())
 }
 
 /// True if the id of this directory was changed at least once.
@@ -91,11 +95,12 @@ pub(crate) fn was_changed(path: &Path) -> bool {
 
 /// Permits member.toml to name this id.
 pub(crate) fn add_former(path: &Path, member: MemberId) -> io::Result<()> {
-    if is_former(path, member) {
-        return Ok(());
+    let mut ids = former_ids(path)?;
+    if !ids.contains(&member) {
+        ids.push(member);
     }
-    let file = path.join(FORMER_IDS);
-    private_file::write(&file, &format!("{}{member}\n", read(&file)?.unwrap_or_default()))
+    let text: String = ids.iter().map(|id| format!("{id}\n")).collect();
+    spare::write(&path.join(FORMER_IDS), &text)
 }
 
 fn read(file: &Path) -> io::Result<Option<String>> {

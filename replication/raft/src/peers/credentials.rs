@@ -22,8 +22,9 @@ use rcgen::{
     SigningKey, date_time_ymd,
 };
 use replication_ledger::{MemberId, Role};
-use rustls::pki_types::CertificateDer;
+use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::ParsedCertificate;
 
 /// The common name of the authority of every cluster.
@@ -65,6 +66,13 @@ pub(crate) struct Issued {
 /// Returns the DNS name in the certificate of a member.
 pub(crate) fn member_name(member: MemberId) -> String {
     format!("member-{member}")
+}
+
+/// True if a certificate has this DNS name.
+pub(super) fn is_named(certificate: &CertificateDer<'_>, name: &str) -> bool {
+    let parsed = ParsedCertificate::try_from(certificate);
+    let name = ServerName::try_from(name);
+    matches!((parsed, name), (Ok(parsed), Ok(name)) if verify_server_name(&parsed, &name).is_ok())
 }
 
 /// Draws a key. Members take only P-256 keys from one another, whatever the default of rcgen is.
@@ -136,6 +144,25 @@ impl Credentials {
     pub(crate) fn with(&self, issued: Issued) -> Credentials {
         let Issued { certificate, authority } = issued;
         Credentials { key: self.key.clone(), certificate, authority: Some(authority) }
+    }
+
+    /// True if these credentials can have replaced `earlier` ones. A damaged or older copy cannot.
+    pub(crate) fn succeeds(&self, earlier: &Credentials, member: MemberId) -> bool {
+        if !earlier.names(member) {
+            return self.names(member);
+        }
+        // A member keeps its key. A new cluster changes both certificates, and damage only one,
+        // unless it hits the lines between them.
+        let has_new_authority = self.authority.as_ref().is_some_and(|new| {
+            earlier.authority.as_ref().is_none_or(|old| old.certificate != new.certificate)
+                && CertificateDer::from_pem_slice(new.certificate.as_bytes()).is_ok()
+        });
+        self.key == earlier.key && self.certificate != earlier.certificate && has_new_authority
+    }
+
+    fn names(&self, member: MemberId) -> bool {
+        CertificateDer::from_pem_slice(self.certificate.as_bytes())
+            .is_ok_and(|certificate| is_named(&certificate, &member_name(member)))
     }
 
     /// Returns the text of the file that keeps the credentials.

@@ -4,10 +4,9 @@ use crate::error::TransportError;
 use crate::peers::credentials::Credentials;
 use parking_lot::Mutex;
 use replication_ledger::MemberId;
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::io;
 use std::path::{Path, PathBuf};
+use storage::spare;
 
 /// The file, with the credentials that are in it.
 pub(crate) struct KeyFile {
@@ -17,16 +16,23 @@ pub(crate) struct KeyFile {
 }
 
 impl KeyFile {
-    /// Reads the file. If there is none, draws a key and writes the file.
+    /// Reads the file, or its spare if it is damaged. If there is neither, draws a key and writes the file.
     pub(crate) fn open(path: &Path, member: MemberId) -> Result<KeyFile, TransportError> {
-        let credentials = match fs::read_to_string(path) {
-            Ok(text) => Credentials::from_text(&text)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+        let is_newer = |text: &str, kept: &str| {
+            let both = Credentials::from_text(text).ok().zip(Credentials::from_text(kept).ok());
+            both.is_some_and(|(found, kept)| found.succeeds(&kept, member))
+        };
+        let credentials = match spare::read(path, is_newer).map_err(|error| failed(path, &error))? {
+            Some(text) => {
+                let credentials = Credentials::from_text(&text)?;
+                spare::keep(path, &text).map_err(|error| failed(path, &error))?;
+                credentials
+            }
+            None => {
                 let credentials = Credentials::draw(member)?;
                 write(path, &credentials)?;
                 credentials
             }
-            Err(error) => return Err(failed(path, &error)),
         };
         Ok(KeyFile { path: path.to_owned(), member, credentials: Mutex::new(credentials) })
     }
@@ -53,16 +59,7 @@ impl KeyFile {
 }
 
 fn write(path: &Path, credentials: &Credentials) -> Result<(), TransportError> {
-    let written = || {
-        let new = path.with_extension("new");
-        let mut options = OpenOptions::new();
-        let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-        file.write_all(credentials.to_text().as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&new, path)?;
-        path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
-    };
-    written().map_err(|error| failed(path, &error))
+    spare::write(path, &credentials.to_text()).map_err(|error| failed(path, &error))
 }
 
 fn failed(path: &Path, error: &io::Error) -> TransportError {
@@ -75,6 +72,7 @@ mod tests {
     use replication_ledger::Role;
     use rustls::pki_types::CertificateDer;
     use rustls::pki_types::pem::PemObject;
+    use std::fs;
     use std::os::unix::fs::PermissionsExt;
 
     #[test]
@@ -101,5 +99,40 @@ mod tests {
         assert!(has_key(&server) && !has_key(&witness_has), "a witness can issue no certificates");
         let file = fs::metadata(folder.path().join("2.key")).expect("it is there");
         assert_eq!(file.permissions().mode() & 0o777, 0o600);
+    }
+
+    // proves [AV-F6]
+    #[test]
+    fn damaged_and_older_keys_give_way_to_the_spare_and_newer_ones_do_not() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let path = folder.path().join("peer.key");
+        let open = || KeyFile::open(&path, MemberId(2)).expect("opens");
+        let alone = open().credentials();
+        let joined = open().change(Credentials::found_authority).expect("founds an authority");
+        let text = joined.to_text();
+        let former = Credentials::draw(MemberId(1)).and_then(|it| it.found_authority(MemberId(1)));
+        let older = [alone.to_text(), former.expect("draws").to_text()];
+        let cut = text.match_indices("-----BEGIN").map(|(at, _)| text[..at].into());
+        let flipped = |bit: usize| {
+            let mut bytes = text.clone().into_bytes();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            bytes
+        };
+        for damaged in (0..8 * text.len()).filter_map(|bit| String::from_utf8(flipped(bit)).ok()) {
+            let found = Credentials::from_text(&damaged);
+            assert!(!found.is_ok_and(|found| found.succeeds(&joined, MemberId(2))), "{damaged}");
+        }
+        for damaged in
+            older.iter().cloned().map(String::into_bytes).chain(cut).chain([flipped(800)])
+        {
+            fs::write(&path, &damaged).expect("writes");
+            assert!(open().credentials() == joined, "{}", String::from_utf8_lossy(&damaged));
+        }
+        let repairs = storage::repairs_kept(folder.path());
+        for older in &older {
+            spare::keep(&path, older).expect("writes");
+            assert!(open().credentials() == joined, "an older spare was taken");
+        }
+        assert_eq!(storage::repairs_kept(folder.path()), repairs);
     }
 }

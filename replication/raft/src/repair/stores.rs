@@ -4,8 +4,9 @@ use super::plan::{self, KEPT_MARKS};
 use crate::consensus::codec;
 use crate::consensus::disk_ledger::DiskLedger;
 use crate::error::ReplicationError;
-use crate::peers::identity::LINEAGE;
+use crate::peers::identity::{LINEAGE, MEMBER};
 use bytes::Bytes;
+use replication_ledger::MemberId;
 use std::path::Path;
 use storage::{Aside, ExaminedLedger, ExaminedLog, RocksLogStore, StorageError};
 
@@ -29,6 +30,12 @@ pub fn open_stores(
         opened => opened?,
     };
     Ok((RocksLogStore::open_in(data_dir, KEPT_MARKS)?, ledger))
+}
+
+/// Returns the member to which the log of a data directory belongs, if that can be read.
+pub fn member_of_log(data_dir: &Path) -> Option<MemberId> {
+    let mark = storage::kept_marks(data_dir)?.remove(MEMBER)?;
+    codec::Reader::new("member id", mark).u64().ok().map(MemberId)
 }
 
 fn is_of_ledger(error: &StorageError) -> bool {

@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use storage::spare;
 
 /// The file in the data directory with the secret of the token `local`.
 pub const AUTHORIZATION: &str = "authorization";
@@ -59,6 +60,7 @@ impl TokenStore {
         let tokens = token_file.map_or_else(|| data_dir.join(TOKENS), Path::to_owned);
         let removed = data_dir.join(REMOVED);
         let (others, waiting) = (read_tokens(&tokens)?, read_removed(&removed)?);
+        set_aside_if_damaged(&authorization)?;
         let local = read_local(&authorization, &*entropy)?;
         let in_force = RwLock::new(Arc::new(TokenFiles { local, others, removed: waiting }));
         let changing = Mutex::default();
@@ -139,7 +141,7 @@ impl TokenStore {
         change(&mut removed);
         let text: String = removed.iter().map(|hash| tokens::hash_text(hash) + "\n").collect();
         let path = &self.removed;
-        private_file::write(path, &text).map_err(|error| not_written(path, &error))?;
+        spare::write(path, &text).map_err(|error| not_written(path, &error))?;
         self.update(|files| files.removed = removed);
         Ok(())
     }
@@ -171,9 +173,26 @@ fn read_removed(path: &Path) -> Result<BTreeSet<SecretHash>, ServeError> {
             path.display()
         ),
     };
-    let text = read_text("member.data_dir", path)?;
+    let is_newer = |text: &str, kept: &str| {
+        spare::has_all_lines(text, kept) && text.lines().all(|it| tokens::parse_hash(it).is_some())
+    };
+    let unreadable =
+        |source| ServeError::Unreadable { key: "member.data_dir", path: path.into(), source };
+    let text = spare::read(path, is_newer).map_err(unreadable)?.unwrap_or_default();
     let lines = (1..).zip(text.lines());
     lines.map(|(line, text)| tokens::parse_hash(text).ok_or_else(|| damaged(line))).collect()
+}
+
+/// Sets the file of the token `local` aside if it has no secret, so that a new one is made.
+// [AV-F6]
+fn set_aside_if_damaged(authorization: &Path) -> Result<(), ServeError> {
+    match read_secret(authorization) {
+        Err(error) if error.kind() == ErrorKind::InvalidData => {
+            spare::set_aside(authorization, "it does not hold one secret")
+                .map_err(|source| ServeError::Authorization { path: authorization.into(), source })
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Returns the hash of the token `local`, which is made if there is none.

@@ -10,10 +10,10 @@
 //! shuts a member out.
 
 use crate::error::TransportError;
-use crate::peers::credentials::{ANY_MEMBER, Credentials, member_name};
+use crate::peers::credentials::{ANY_MEMBER, Credentials, is_named, member_name};
 use replication_ledger::{Fingerprint, MemberId};
+use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{Resumption, verify_server_name};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
@@ -243,12 +243,6 @@ fn has_signed(
         };
     }
     false
-}
-
-fn is_named(certificate: &CertificateDer<'_>, name: &str) -> bool {
-    let parsed = ParsedCertificate::try_from(certificate);
-    let name = ServerName::try_from(name);
-    matches!((parsed, name), (Ok(parsed), Ok(name)) if verify_server_name(&parsed, &name).is_ok())
 }
 
 fn fingerprint(certificate: &CertificateDer<'_>) -> Fingerprint {
