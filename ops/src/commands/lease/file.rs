@@ -10,9 +10,12 @@ use ops_api::subnets::{Pool, SUBNETS_PATH, SubnetPage};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
 use std::path::PathBuf;
+use std::time::{Duration, Instant};
 
 /// Leases requested with one call.
 const PAGE_LEN: usize = 5000;
+/// Leases imported with the first call. They cross a link of 1 Mbit/s twice within a second.
+const FIRST_PART_LEN: usize = 500;
 /// The most leases that are named when they are left out.
 const NAMED_LEN_MAX: usize = 20;
 
@@ -55,15 +58,16 @@ pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let (mut waiting, mut first_line, mut read) = (Vec::new(), 1, 0);
     let (mut imported, mut left_out) = (0, Vec::new());
-    let mut send = |waiting: &mut Vec<LeaseRecord>, first_line: usize| -> Result<()> {
+    let mut send = |waiting: &mut Vec<LeaseRecord>, first_line: usize| -> Result<usize> {
+        let begun = Instant::now();
         let outcome: LeaseImport = api.post(LEASES_PATH, waiting).with_context(|| {
             format!("{path}: the leases from line {first_line} on are not imported")
         })?;
         imported += outcome.imported;
         left_out.extend(outcome.left_out);
-        waiting.clear();
-        Ok(())
+        Ok(next_part_len(std::mem::take(waiting).len(), begun.elapsed()))
     };
+    let mut part_len = FIRST_PART_LEN;
     let records: Box<dyn Iterator<Item = Result<Option<LeaseRecord>>>> = match is_csv {
         true => {
             let table = csv::Reader::from_reader(file);
@@ -88,8 +92,8 @@ pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
         }
         waiting.push(record);
         read += 1;
-        if waiting.len() == LEN_MAX {
-            send(&mut waiting, first_line)?;
+        if waiting.len() == part_len {
+            part_len = send(&mut waiting, first_line)?;
         }
     }
     if !waiting.is_empty() {
@@ -104,6 +108,12 @@ pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
     }
     println!("{read} leases read, {imported} imported, {} left out", left_out.len());
     Ok(())
+}
+
+/// Returns the number of leases for the next call. It grows only while the calls are quick: a log
+/// entry that needs 2 s on a slow link costs the cluster its quorum (AV-D1).
+fn next_part_len(len: usize, took: Duration) -> usize {
+    if took < Duration::from_millis(500) { LEN_MAX.min(2 * len) } else { len }
 }
 
 pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
@@ -159,5 +169,16 @@ fn record(lease: Lease) -> LeaseRecord {
         giaddr: lease.giaddr,
         relay_agent_information: lease.relay_agent_information,
         state: (lease.state != LeaseState::Active).then(|| lease.state.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_parts_of_an_import_grow_only_on_a_quick_link() {
+        let after = |len, millis| next_part_len(len, Duration::from_millis(millis));
+        assert_eq!([after(500, 200), after(LEN_MAX, 200), after(500, 700)], [1000, LEN_MAX, 500]);
     }
 }
