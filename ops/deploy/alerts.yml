@@ -132,6 +132,14 @@ groups:
           summary: "The round trip between two members takes {{ $value | humanizeDuration }}"
           action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
           page: docs/operate/monitoring.md#leaseholdmemberfaraway
+      - alert: LeaseholdLinkSlow
+        expr: leasehold_peer_slow_link == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Large messages of member {{ $labels.peer }} reach {{ $labels.instance }} too slowly"
+          action: "`leasehold cluster status` there shows the pace. A cluster is made for at least 1 Mbit/s."
+          page: docs/operate/monitoring.md#leaseholdlinkslow
       - alert: LeaseholdClockSkew
         expr: max by (cluster) (abs(leasehold_peer_clock_skew_seconds)) > 5
         for: 1m

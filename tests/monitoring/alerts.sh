@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # alerts.sh: every alert of ops/deploy/alerts.yml is fired by its fault, seen by a real Prometheus.
-# LeaseholdMemberFarAway needs a link with a delay, so only rules_test.yml has it.
+# LeaseholdMemberFarAway and LeaseholdLinkSlow need a bad link, so only rules_test.yml has them.
 #
 # Usage: alerts.sh
 # A pair with a witness, clients, an access concentrator and Prometheus run in network namespaces.

@@ -27,6 +27,23 @@ tests:
               action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
               page: docs/operate/monitoring.md#leaseholdmemberfaraway
 
+  - name: a slow link is named at its receiver
+    interval: 15s
+    input_series:
+      - series: leasehold_peer_slow_link{instance="a", peer="2"}
+        values: 1x40
+      - series: leasehold_peer_slow_link{instance="b", peer="1"}
+        values: 0x40
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: LeaseholdLinkSlow
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, peer: "2" }
+            exp_annotations:
+              summary: Large messages of member 2 reach a too slowly
+              action: "`leasehold cluster status` there shows the pace. A cluster is made for at least 1 Mbit/s."
+              page: docs/operate/monitoring.md#leaseholdlinkslow
+
   - name: a member that starts again at once disturbs nobody
     interval: 15s
     input_series:

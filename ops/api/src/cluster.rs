@@ -141,6 +141,9 @@ pub struct Member {
     pub clock_skew_seconds: Option<f64>,
     /// The time of a message to it and back, in seconds.
     pub round_trip_seconds: Option<f64>,
+    /// The pace of its last large message to the member that was asked; null unless that was too
+    /// slow, and within the last hour.
+    pub slow_link_bits_per_second: Option<u64>,
     /// Number of addresses that it can give to new clients.
     pub free_addresses: u64,
     /// Its mode: quorum, isolated, silent or sole; null without contact.

@@ -77,6 +77,8 @@ pub struct MemberStatus {
     pub clock_skew_millis: i64,
     /// How long its answers usually take.
     pub round_trip: Duration,
+    /// The pace of its last large message to this member, if that was too slow and is recent.
+    pub slow_link_bits_per_second: Option<u64>,
     /// Time since its last report, if there was one.
     pub heard_ago: Option<Duration>,
     /// The newest version that its program can read (docs/develop/decisions/0007). None without

@@ -10,6 +10,7 @@ use crate::lifecycle::Lifecycle;
 use crate::member_handle::Questions;
 use crate::peers::identity::Identity;
 use crate::peers::network::{Peer, Peers};
+use crate::peers::slow_links::SlowLinks;
 use crate::proposals::gate::ProposalGate;
 use crate::proposals::journal::IsolatedPromises;
 use crate::proposals::sending::Sending;
@@ -53,6 +54,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) last_refusal: Mutex<Option<(Option<u64>, &'static str, BootTime)>>,
     /// The releases of other members, each with the run of the process that has named it.
     pub(crate) releases: Mutex<BTreeMap<MemberId, (u128, String)>>,
+    pub(crate) slow_links: Mutex<SlowLinks>,
     /// The last sign of life of another leader.
     pub(crate) heard: Mutex<Option<Heard<RT>>>,
 }

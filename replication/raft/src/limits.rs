@@ -86,6 +86,13 @@ pub const APPEND_DEADLINE: Duration = Duration::from_secs(3);
 /// Timeout for the confirmation of one snapshot chunk. The last confirmation includes the
 /// installation.
 pub const SNAPSHOT_CHUNK_DEADLINE: Duration = Duration::from_secs(60);
+/// The pace of a link is measured with messages of at least this many bytes.
+pub const PACE_BYTES_MIN: usize = 128 << 10;
+/// Operators get a warning if a large message arrives more slowly, in bits per second. TCP gets less
+/// than 1 Mbit/s from a link of that rate that is long and loses packets.
+pub const PACE_WARNING_BITS_PER_SECOND: u64 = 250_000;
+/// That warning ends after this time unless a later message repeats it, in milliseconds.
+pub const PACE_KEPT_MILLIS: i64 = 3_600_000;
 /// A TCP connection breaks if sent data stays unacknowledged for this long.
 pub const TCP_USER_TIMEOUT: Duration = Duration::from_millis(1000);
 

@@ -340,6 +340,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
                 clock_skew_millis: state.map_or(0, |state| state.clock_skew_millis(apart)),
                 round_trip: state
                     .map_or(Duration::ZERO, |state| millis(state.round_trips.usual_millis())),
+                slow_link_bits_per_second: context.slow_links.lock().bits_per_second(id, now),
                 heard_ago: state.map(|state| millis(now.millis_since(state.received_at))),
                 // Without contact, the member may run another program by now.
                 newest: report.filter(|_| in_contact).map(|report| report.newest),

@@ -110,6 +110,21 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         next.filter(|_| !self.is_out())
     }
 
+    /// As [`Context::next_frame`], on a lane with large messages. It warns of a slow link.
+    async fn next_timed_frame(
+        &self,
+        sender: MemberId,
+        connection: &mut Connection,
+    ) -> Option<Frame> {
+        let frame = self.next_frame(connection).await?;
+        if let Some(bits_per_second) = connection.take_pace()
+            && self.slow_links.lock().note(sender, bits_per_second, self.clocks.boot())
+        {
+            tracing::warn!(event = "peer_link_slow", member = sender.0, bits_per_second);
+        }
+        Some(frame)
+    }
+
     /// Serves a new member, or one that was replaced. It may send one request at a time.
     async fn serve_newcomer(self: Arc<Self>, mut connection: Connection) {
         let mut frame_bytes_max = limits::JOIN_FRAME_BYTES_MAX;
@@ -141,7 +156,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 
     async fn serve_requests(self: Arc<Self>, sender: MemberId, mut connection: Connection) {
         let mut last_heartbeat: Option<RT::Instant> = None;
-        while let Some(frame) = self.next_frame(&mut connection).await {
+        while let Some(frame) = self.next_timed_frame(sender, &mut connection).await {
             if frame.kind == kind::FORWARD_ONE_WAY {
                 let Ok(proposals) = encoded_proposal::decode_forwarded(frame.body) else { return };
                 self.take_proposals(sender, proposals);
@@ -253,7 +268,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// stream after a conflict or an error.
     async fn serve_entries(self: Arc<Self>, sender: MemberId, mut connection: Connection) {
         let mut current: Option<EntryStream<RT>> = None;
-        while let Some(mut frame) = self.next_frame(&mut connection).await {
+        while let Some(mut frame) = self.next_timed_frame(sender, &mut connection).await {
             if frame.kind != kind::APPEND_STREAM || frame.body.len() < 8 {
                 return;
             }
@@ -321,7 +336,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 
     async fn serve_snapshots(self: Arc<Self>, sender: MemberId, mut connection: Connection) {
         let mut spool: Option<Box<dyn SnapshotSpool>> = None;
-        while let Some(frame) = self.next_frame(&mut connection).await {
+        while let Some(frame) = self.next_timed_frame(sender, &mut connection).await {
             let header = RequestHeader::of(&frame);
             let answer = match frame.kind {
                 kind::SNAPSHOT_BEGIN => match self.ledger.spool() {

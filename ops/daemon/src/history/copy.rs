@@ -11,10 +11,15 @@ use replication_ledger::{EventId, LedgerView, MemberId, Timestamp};
 use replication_raft::ReplicationError;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use std::time::Duration;
 use storage::{Archive, Gap, HistoryRecord, encoding};
+use tokio::time::Instant;
 
 /// The length of the records in one answer, in octets. Heartbeats wait behind it on a slow link.
 const ANSWER_LEN: usize = 32 << 10;
+/// A copy that fails for this long is reported. Other members may need some seconds to start.
+const WARNING_AFTER: Duration = Duration::from_secs(60);
+const WARNING_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// A question of a member about the history.
 #[derive(Debug, Serialize, Deserialize)]
@@ -64,9 +69,15 @@ pub(crate) fn answer(
 
 /// Copies what is missing, as long as the member runs.
 pub(crate) async fn run(member: RunningMember) {
+    let mut warning_due = Instant::now() + WARNING_AFTER;
     loop {
-        if let Err(cause) = copy(&member).await {
-            tracing::debug!(target: targets::HISTORY_COPY, event = "history_not_copied", cause);
+        match copy(&member).await {
+            Ok(()) => warning_due = Instant::now() + WARNING_AFTER,
+            Err(cause) if Instant::now() >= warning_due => {
+                tracing::warn!(target: targets::HISTORY_COPY, event = "history_not_copied", cause);
+                warning_due = Instant::now() + WARNING_INTERVAL;
+            }
+            Err(_) => {}
         }
         tokio::time::sleep(INTERVAL).await;
     }

@@ -88,6 +88,10 @@ fn describe() {
         "leasehold_peer_one_way_contact",
         "1 if only one of the two members can connect to the other.",
     );
+    gauge(
+        "leasehold_peer_slow_link",
+        "1 if the member's last large message was slow, for an hour.",
+    );
     gauge("leasehold_peer_lag_entries", "Entries that the member lacks, on the leader only.");
     describe_gauge!(
         "leasehold_peer_round_trip_seconds",
@@ -172,6 +176,8 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
             (status.reaches(status.me, member.id), status.reaches(member.id, status.me));
         gauge!("leasehold_peer_one_way_contact", "peer" => peer.clone())
             .set(one_if(member.in_contact && there != back));
+        gauge!("leasehold_peer_slow_link", "peer" => peer.clone())
+            .set(one_if(member.slow_link_bits_per_second.is_some()));
         let measurements = Measurements::from_status(&status, member);
         let lag_entries = measurements.lag_entries.map(|entries| entries as f64);
         let measured = [

@@ -215,6 +215,11 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     ("clock_skew_ended", "The clock of a member is near this one's again, after clock_skewed."),
     (
+        "peer_link_slow",
+        "A large message of `member` has arrived at `bits_per_second`, and a cluster is made for at \
+         least 1 Mbit/s. Check the rate and the packet loss of the link.",
+    ),
+    (
         "peer_far_away",
         "The usual round trip to `member` is `millis`, and a cluster is made for at most 200 ms. If \
          the member is near, its link or its processor is overloaded.",
@@ -414,8 +419,13 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "store_damaged",
-        "The start found a damaged database. Its files are in the folder `set_aside`, and the member \
+        "The start found a damaged database or file. It is in the folder `set_aside`, and the member \
          rebuilds it by itself. Check the disk, and delete that folder when you no longer need it.",
+    ),
+    (
+        "history_not_copied",
+        "This member lacks a part of the lease history, and has been unable to copy it for a minute. \
+         It tries again by itself. Check that another server runs and is in contact.",
     ),
     (
         "history_damaged",

@@ -273,7 +273,7 @@ fn report_joined(api: &AdminClient, cluster: &Cluster) {
     println!("{}", wait_for_vote(api, cluster.member));
     // The member has joined, whatever the answer is.
     let members = api.get::<Cluster>(CLUSTER_PATH).unwrap_or_default().members;
-    members.iter().filter_map(far_away).for_each(|text| println!("WARNING: {text}"));
+    members.iter().flat_map(beyond_limits).for_each(|text| println!("WARNING: {text}"));
 }
 
 fn remove(arguments: &RemoveArguments) -> Result<()> {
@@ -391,12 +391,29 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         for member in cluster.members.iter().filter(|member| !member.unreached_from.is_empty()) {
             println!("WARNING    {}", unreached(cluster, member));
         }
-        cluster.members.iter().filter_map(far_away).for_each(|text| println!("WARNING    {text}"));
+        cluster
+            .members
+            .iter()
+            .flat_map(beyond_limits)
+            .for_each(|text| println!("WARNING    {text}"));
         println!();
     }
     let mut listing = Listing::new(stdout, format);
     listing.page(&cluster.members)?;
     Ok(listing.finish()?)
+}
+
+/// Returns the texts about the link to a member, if a cluster is not made for it.
+fn beyond_limits(member: &Member) -> impl Iterator<Item = String> + use<> {
+    let slow = member.slow_link_bits_per_second.map(|pace| {
+        format!(
+            "a large message of {} has arrived at {} kbit/s, and a cluster is made for at least \
+             1 Mbit/s; check the rate and the packet loss of the link",
+            member.name,
+            pace / 1000
+        )
+    });
+    far_away(member).into_iter().chain(slow)
 }
 
 /// Returns the text about a member in contact whose answers take too long.
@@ -509,6 +526,7 @@ mod tests {
             lag_entries: None,
             clock_skew_seconds: None,
             round_trip_seconds: None,
+            slow_link_bits_per_second: None,
             free_addresses: 7,
             mode: contact.then_some(MemberMode::Quorum),
             reason: None,
@@ -540,6 +558,13 @@ mod tests {
         };
         assert_eq!([at(0.21, true), at(0.4, false)], [None, None]);
         assert!(at(0.3, true).is_some_and(|text| text.contains("m2 takes 300 ms")));
+    }
+
+    #[test]
+    fn a_member_behind_a_slow_link_is_named() {
+        let slow = Member { slow_link_bits_per_second: Some(120_000), ..member(2, true) };
+        assert!(beyond_limits(&slow).any(|text| text.contains("m2 has arrived at 120 kbit/s")));
+        assert_eq!(beyond_limits(&member(2, true)).count(), 0);
     }
 
     #[test]

@@ -242,6 +242,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             tokens: Mutex::default(),
             last_refusal: Mutex::default(),
             releases: Mutex::default(),
+            slow_links: Mutex::default(),
             heard: Mutex::default(),
         });
         drop(RT::spawn(Arc::clone(&context).serve(listener)));

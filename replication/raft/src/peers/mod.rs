@@ -9,4 +9,5 @@ pub(crate) mod leader_request;
 pub(crate) mod network;
 pub(crate) mod report_bytes;
 pub(crate) mod rpc;
+pub(crate) mod slow_links;
 pub mod transport;

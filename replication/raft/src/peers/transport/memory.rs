@@ -161,6 +161,7 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
                 allowance: Arc::<Allowance>::default(),
                 stranger: None,
                 error: ConnectionError::default(),
+                pace: Arc::default(),
             };
             let far = connection(far_out, far_in);
             let sent = listener.send(far).await;

@@ -27,6 +27,7 @@ use crate::error::{ReplicationError, TransportError};
 use bytes::Bytes;
 use openraft::base::BoxFuture;
 use replication_ledger::{Fingerprint, MemberId, Role, Version};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use tokio::sync::mpsc;
 
@@ -143,6 +144,8 @@ pub struct Connection {
     pub(crate) stranger: Option<Stranger>,
     /// The error that broke the connection, if it is known. It is set before `incoming` ends.
     pub error: ConnectionError,
+    /// The bits per second of the last large frame; 0 once it was taken.
+    pub(crate) pace: Arc<AtomicU64>,
 }
 
 /// The error that broke a connection. Empty while the connection is open.
@@ -155,6 +158,11 @@ impl Connection {
         if let Some(stranger) = self.stranger.take() {
             stranger.stay();
         }
+    }
+
+    /// Returns the bits per second of a large frame, if one has arrived since the last call.
+    pub(crate) fn take_pace(&self) -> Option<u64> {
+        Some(self.pace.swap(0, Ordering::Relaxed)).filter(|pace| *pace > 0)
     }
 
     /// Returns the reason why `incoming` has ended.

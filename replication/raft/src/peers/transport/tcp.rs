@@ -16,6 +16,7 @@ use crate::limits;
 use crate::peers::admin_certificate::AdminCertificate;
 use crate::peers::credentials::{Credentials, Issued};
 use crate::peers::key_file::KeyFile;
+use crate::peers::slow_links;
 use arc_swap::ArcSwap;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::base::BoxFuture;
@@ -26,6 +27,7 @@ use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use storage::encoding;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -299,6 +301,8 @@ where
     let reader_error = Arc::clone(&error);
     let allowance: Arc<Allowance> = Arc::default();
     let allowed = Arc::clone(&allowance);
+    let pace: Arc<AtomicU64> = Arc::default();
+    let measured = Arc::clone(&pace);
     let (stranger, place) = stranger.unzip();
     tokio::spawn(async move {
         let failed = write_frames(writer, to_write).await.err();
@@ -314,7 +318,7 @@ where
         };
         tokio::select! {
             biased;
-            ended = read_frames(reader, read, &allowed, &reader_error) => {
+            ended = read_frames(reader, read, &allowed, &measured, &reader_error) => {
                 if let Err(error) = ended {
                     tracing::debug!(event = "peer_connection_ended", %error);
                 }
@@ -323,7 +327,8 @@ where
             () = evicted => (),
         }
     });
-    Connection { outgoing, incoming, certificate: Some(certificate), allowance, stranger, error }
+    let certificate = Some(certificate);
+    Connection { outgoing, incoming, certificate, allowance, stranger, error, pace }
 }
 
 async fn write_frames(
@@ -368,19 +373,31 @@ async fn read_frames(
     mut reader: impl AsyncRead + Unpin,
     frames: mpsc::Sender<Frame>,
     allowance: &Allowance,
+    pace: &AtomicU64,
     connection_error: &ConnectionError,
 ) -> Result<(), TransportError> {
     let mut buffer = BytesMut::new();
     loop {
         allowance.next().await;
+        // The time at which a part of the frame was there, and the length of that part.
+        let mut begun = None;
         let frame = loop {
             if let Some(frame) = take_frame(&mut buffer, allowance.frame_bytes_max())? {
                 break frame;
+            }
+            if begun.is_none() && !buffer.is_empty() {
+                begun = Some((Instant::now(), buffer.len()));
             }
             if !read_more(&mut reader, &mut buffer, connection_error).await {
                 return Ok(());
             }
         };
+        if let Some((at, len)) = begun
+            && let Some(measured) =
+                slow_links::pace(frame.body.len().saturating_sub(len), at.elapsed())
+        {
+            pace.store(measured, Ordering::Relaxed);
+        }
         // A long frame waits until the earlier ones are taken.
         let places = if frame.body.len() > LONG_FRAME_BYTES { frames.max_capacity() } else { 1 };
         let Ok(mut places) = frames.reserve_many(places).await else { return Ok(()) };

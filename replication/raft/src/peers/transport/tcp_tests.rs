@@ -36,6 +36,30 @@ fn a_damaged_frame_ends_the_connection() {
     (0..whole.len()).for_each(check);
 }
 
+#[tokio::test]
+async fn the_pace_of_a_large_frame_is_measured() {
+    const PAUSE: Duration = Duration::from_millis(50);
+    let (mut near, far) = tokio::io::duplex(1 << 10);
+    let (frames, mut received) = mpsc::channel(2);
+    let (allowance, pace, error) = (Allowance::default(), AtomicU64::new(0), Default::default());
+    allowance.trust(Lane::Bulk);
+    let sending = async {
+        for (len, is_measured) in [(4 << 10, false), (2 * limits::PACE_BYTES_MIN, true)] {
+            let mut stream = BytesMut::new();
+            put_frame(&mut stream, &frame(1, len));
+            near.write_all(&stream[..2 << 10]).await.expect("writes");
+            tokio::time::sleep(PAUSE).await;
+            near.write_all(&stream[2 << 10..]).await.expect("writes");
+            assert_eq!(received.recv().await, Some(frame(1, len)));
+            let measured = Some(pace.load(Ordering::Relaxed)).filter(|pace| *pace > 0);
+            assert_eq!(measured.is_some(), is_measured);
+            assert!(measured <= slow_links::pace(len, PAUSE));
+        }
+        drop(near);
+    };
+    tokio::join!(read_frames(far, frames, &allowance, &pace, &error), sending).0.expect("reads");
+}
+
 /// Creates a certificate authority, and a certificate with its key for each name.
 fn certificates(names: &[&str]) -> (String, Vec<(String, String)>) {
     certificates_of(names, 1975, 4096)

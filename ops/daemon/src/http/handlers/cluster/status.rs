@@ -37,6 +37,7 @@ pub(crate) fn from_status(
             lag_entries: measurements.lag_entries,
             clock_skew_seconds: measurements.clock_skew_seconds,
             round_trip_seconds: measurements.round_trip_seconds,
+            slow_link_bits_per_second: member.slow_link_bits_per_second,
             free_addresses: free(member.id.0),
             mode: mode.map(Into::into),
             reason: mode.and_then(reason_of),
