@@ -3,46 +3,58 @@
 //! The simulation has no token buckets. The seed draws which requests are beyond the rate, so every
 //! setting of the limits is covered. The production code decides about each of them.
 
+use crate::members::Node;
 use crate::oracle::{VPNS_LEN, position_of};
 use crate::world::{PROPOSAL_TIMEOUT_MILLIS, World, trace};
-use replication_ledger::{Bind, Command, LedgerView};
+use replication_ledger::{Bind, Command, LedgerView, VpnAddress};
 use replication_member::{BeyondRate, RepeatFacts, beyond_rate};
 
 impl World {
     /// Draws whether a request is beyond the rate, and decides about it if it is. Returns true if
     /// the request goes on to a gate.
     pub(crate) fn passes_rate(&mut self, me: usize, client: usize, bind: &Bind) -> bool {
-        if self.healed || !self.beyond_rate_one_in.is_some_and(|n| self.draws.one_in(n)) {
+        if !self.draws_beyond_rate() {
             return true;
         }
         let (now, node, vpn) = (self.now, &self.nodes[me], position_of(bind.address));
-        // A client renews an address that it has, and not directly after a new start.
         let is_extending = self.oracle.held_by(&bind.client, vpn, now) == Some(bind.address)
-            && now - self.clients[client].gave_up_at[vpn] > 2 * PROPOSAL_TIMEOUT_MILLIS;
-        let facts = || {
-            let own = node.proposals.undecided().flat_map(|commands| &commands.0);
-            let ends = |command: &Command| command.ended_address() == Some(bind.address);
-            RepeatFacts {
-                me: node.id,
-                mode: node.standing_now(now).1,
-                durable_index: node.durable as u64,
-                peers: RepeatFacts::peers_of(node.member.peers(), node.boot(now)),
-                is_end_pending: own.chain(node.unapplied()).any(ends),
-            }
-        };
+            && self.may_extend(client, vpn);
+        let facts = || node.repeat_facts(bind.address, now);
         let view = node.journal.view(&node.table);
         match beyond_rate(&view, bind, is_extending, node.promise_time(now).lease, facts) {
             BeyondRate::Repeat { lease_seconds, .. } => {
-                let index = view.binding(bind.address).map_or(0, |binding| binding.changed_index);
-                let proof = node.proof_of(index as usize);
-                trace!(self, "member {me} repeats a lease");
-                self.counts.repeats += 1;
-                self.reply(me, client, bind.address, lease_seconds, now, proof);
+                self.repeated(me, client, bind.address, lease_seconds);
                 false
             }
             BeyondRate::Propose => true,
             BeyondRate::Drop => false,
         }
+    }
+
+    pub(crate) fn draws_beyond_rate(&mut self) -> bool {
+        !self.healed && self.beyond_rate_one_in.is_some_and(|n| self.draws.one_in(n))
+    }
+
+    /// A client renews an address that it has, but not directly after a new start.
+    pub(crate) fn may_extend(&self, client: usize, vpn: usize) -> bool {
+        self.now - self.clients[client].gave_up_at[vpn] > 2 * PROPOSAL_TIMEOUT_MILLIS
+    }
+
+    /// Sends a client a lease that is repeated from memory.
+    pub(crate) fn repeated(
+        &mut self,
+        me: usize,
+        client: usize,
+        address: VpnAddress,
+        lease_seconds: u32,
+    ) {
+        let node = &self.nodes[me];
+        let index =
+            node.journal.view(&node.table).binding(address).map_or(0, |it| it.changed_index);
+        let proof = node.proof_of(index as usize);
+        trace!(self, "member {me} repeats a lease");
+        self.counts.repeats += 1;
+        self.reply(me, client, address, lease_seconds, self.now, proof);
     }
 
     /// Lets these clients send requests beyond the rate, in every VPN.
@@ -95,5 +107,19 @@ impl World {
         let seconds = 10 + self.draws.below(20);
         self.serve_clients(other, seconds);
         Some(())
+    }
+}
+
+impl Node {
+    pub(crate) fn repeat_facts(&self, address: VpnAddress, now: i64) -> RepeatFacts {
+        let own = self.proposals.undecided().flat_map(|commands| &commands.0);
+        let ends = |command: &Command| command.ended_address() == Some(address);
+        RepeatFacts {
+            me: self.id,
+            mode: self.standing_now(now).1,
+            durable_index: self.durable as u64,
+            peers: RepeatFacts::peers_of(self.member.peers(), self.boot(now)),
+            is_end_pending: own.chain(self.unapplied()).any(ends),
+        }
     }
 }

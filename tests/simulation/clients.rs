@@ -1,20 +1,32 @@
-//! Clients and their requests: the packet path without packets.
+//! Clients and their requests, up to the gates.
 
 use crate::disk::Write;
 use crate::failure_stories::{ORDERED, ORDERED_SECONDS};
 use crate::members::{Waiter, WaitingReply};
 use crate::oracle::{HOSTS_LEN, VPNS_LEN, address_of, host_of, vpn_of};
+use crate::packets::Sent;
 use crate::world::{
     Client, LEASE_SECONDS, MARGIN_SECONDS, MCLT_SECONDS, PROPOSAL_TIMEOUT_MILLIS, World, trace,
 };
 use replication_ledger::{
-    AddressRange, AutoPartnerDown, Bind, Binding, BindingState, ClientKey, Command, DnsNames,
-    HardwareAddress, Host, HostChange, LeaseTimes, LedgerView, MemberId, Octets, Prefix,
-    ReplacedHost, RequestedNames, Reservation, ReservationKey, Reserved, Settings, Subnet,
-    VpnAddress, may_bind,
+    AddressRange, AutoPartnerDown, Bind, Binding, BindingState, ClientKey, ClientRules, Command,
+    DnsNames, HardwareAddress, Host, HostChange, LeaseTimes, LedgerView, MemberId, Octets,
+    PacketRules, Prefix, ReplacedHost, RequestedNames, Reservation, ReservationKey, Reserved,
+    Settings, Subnet, VpnAddress, may_bind,
 };
 use replication_member::{Mode, Proposer, Recorded};
 use std::net::Ipv4Addr;
+
+const QUARANTINE_SECONDS: u32 = 40;
+
+/// A request that waits for its answer.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Asker {
+    pub(crate) client: usize,
+    pub(crate) requested_at: i64,
+    /// The number of its encoded DHCPACK, if the run has packets.
+    pub(crate) held: Option<usize>,
+}
 
 impl World {
     /// Lets a client request an address from this member, or renew the one that it has.
@@ -43,6 +55,9 @@ impl World {
         if kind == 3 {
             return;
         }
+        if self.packets.is_some() {
+            return self.client_sends(me, number, client, vpn);
+        }
         let wild = !self.healed && self.draws.one_in(8);
         let wild = wild.then(|| host_of(vpn, self.draws.below(HOSTS_LEN)));
         // The rules must refuse a wrong promise even if the address was offered.
@@ -59,12 +74,22 @@ impl World {
         if !self.passes_rate(me, client, &bind) {
             return;
         }
-        let command = Command::Bind(Box::new(bind));
-        // A slow packet thread proposes the promise later. The phase may have changed by then.
+        let asker = Asker { client, requested_at: now, held: None };
+        self.promise_now_or_late(me, number, asker, Command::Bind(Box::new(bind)));
+    }
+
+    /// A slow packet thread proposes the promise later. The phase may have changed by then.
+    pub(crate) fn promise_now_or_late(
+        &mut self,
+        me: usize,
+        number: u64,
+        asker: Asker,
+        command: Command,
+    ) {
         if !self.healed && (self.packets_are_slow || self.draws.one_in(40)) {
-            return self.late_promises.push((me, number, client, command, now));
+            return self.late_promises.push((me, number, asker, command));
         }
-        self.promise(me, number, client, command, now);
+        self.promise(me, number, asker, command);
     }
 
     /// Lets a slow packet thread propose a promise that it has decided earlier.
@@ -73,28 +98,22 @@ impl World {
             return;
         }
         let position = self.draws.below(self.late_promises.len());
-        let (me, number, client, command, requested_at) = self.late_promises.swap_remove(position);
-        if self.nodes[me].awake(self.now) && self.now - requested_at < PROPOSAL_TIMEOUT_MILLIS {
+        let (me, number, asker, command) = self.late_promises.swap_remove(position);
+        if self.nodes[me].awake(self.now) && self.now - asker.requested_at < PROPOSAL_TIMEOUT_MILLIS
+        {
             trace!(self, "member {me} goes on with a promise of standing {number}");
-            self.promise(me, number, client, command, requested_at);
+            self.promise(me, number, asker, command);
         }
     }
 
     /// Proposes a promise at the gate of the present mode. `number` is that of the standing under
     /// which the promise was decided.
-    fn promise(
-        &mut self,
-        me: usize,
-        number: u64,
-        client: usize,
-        command: Command,
-        requested_at: i64,
-    ) {
+    fn promise(&mut self, me: usize, number: u64, asker: Asker, command: Command) {
         let Command::Bind(bind) = &command else { return };
         let (address, lease_seconds) = (bind.address, bind.lease_seconds);
         let (now, node) = (self.now, &mut self.nodes[me]);
         if node.standing_now(now).1 == Mode::Isolated {
-            return self.promise_isolated(me, number, client, command, requested_at);
+            return self.promise_isolated(me, number, asker, command);
         }
         if let Some(marks) = node.blocks.mark(std::slice::from_ref(&command), &node.table) {
             // The mark must be durable before the proposal is sent. If the disk does not store it
@@ -107,27 +126,19 @@ impl World {
                 return;
             }
         }
-        let waiter = Waiter::Client { client, address, lease_seconds, requested_at };
+        let waiter = Waiter::Client { asker, address, lease_seconds };
         self.propose_as(me, Proposer::Client(number), vec![command], waiter);
     }
 
-    fn promise_isolated(
-        &mut self,
-        me: usize,
-        number: u64,
-        client: usize,
-        mut command: Command,
-        requested_at: i64,
-    ) {
+    fn promise_isolated(&mut self, me: usize, number: u64, asker: Asker, mut command: Command) {
         let now = self.now;
         let Some(recorded) = self.record(me, number, &mut command) else { return };
         let Command::Bind(bind) = &command else { return };
         let reply = WaitingReply {
             sequence: recorded.record.sequence,
-            client,
+            asker,
             address: bind.address,
             lease_seconds: bind.lease_seconds,
-            requested_at,
             outcome: recorded.outcome,
         };
         let node = &mut self.nodes[me];
@@ -141,8 +152,8 @@ impl World {
         let node = &mut self.nodes[me];
         node.update_journal(now);
         let (time, limit) = (node.promise_time(now), node.standing.limit);
-        // The limit may be lower now than when the lease time was chosen.
-        if let Command::Bind(bind) = command {
+        // The limit may be lower now than when the lease time was chosen. An encoded one is final.
+        if let (Command::Bind(bind), None) = (&mut *command, &self.packets) {
             let max = limit.lease_seconds_max(time.boot, MCLT_SECONDS)?;
             bind.lease_seconds = bind.lease_seconds.min(max);
         }
@@ -163,17 +174,12 @@ impl World {
         let number = host_of(vpn, 0).vpn;
         let id = self.nodes[me].id;
         let settings = &view.globals().settings;
-        let keys = [
-            ReservationKey::Hardware(*hardware),
-            ReservationKey::CircuitId(Octets::from(&[*circuit][..])),
-        ];
+        let keys = self.clients[client].keys();
         let own_key = |address: VpnAddress| {
             let reserved = Reserved::of(view, address)?;
             keys.iter().find(|key| reserved.has_key(Some(key)))
         };
-        let reservations = settings.reservations().map(|(address, _)| address);
-        let mut reserved = reservations.chain(view.hosts().addresses());
-        let reserved = reserved.find(|a| a.vpn == number && own_key(*a).is_some());
+        let reserved = self.clients[client].reserved(vpn, view);
         let now = self.nodes[me].promise_time(self.now).lease;
         let usable = |address: &VpnAddress| {
             may_bind(view, id, *address, key, own_key(*address)).is_ok()
@@ -237,9 +243,19 @@ impl World {
         let known = self.nodes[me].table.binding(address);
         let base_index = known.map_or(0, |binding| binding.changed_index);
         let mut command = match declines {
-            true => Command::Decline { address, client: key, base_index, quarantine_seconds: 40 },
+            true => Command::Decline {
+                address,
+                client: key,
+                base_index,
+                quarantine_seconds: QUARANTINE_SECONDS,
+            },
             false => Command::Release { address, client: key, base_index },
         };
+        if self.packets.is_some() {
+            let sent = if declines { Sent::Decline(address.ip) } else { Sent::Release(address.ip) };
+            let Some(decided) = self.command_for(me, (client, vpn), sent) else { return };
+            command = decided;
+        }
         match mode {
             Mode::Quorum | Mode::Sole => {
                 self.propose_as(me, Proposer::Client(number), vec![command], Waiter::Nobody);
@@ -314,6 +330,24 @@ impl World {
     }
 }
 
+impl Client {
+    fn keys(&self) -> [ReservationKey; 2] {
+        [
+            ReservationKey::Hardware(self.hardware),
+            ReservationKey::CircuitId([self.circuit][..].into()),
+        ]
+    }
+
+    /// Returns an address that is reserved for this client in a VPN.
+    pub(crate) fn reserved(&self, vpn: usize, view: &impl LedgerView) -> Option<VpnAddress> {
+        let keys = self.keys();
+        let is_own = |reserved: Reserved<'_>| keys.iter().any(|key| reserved.has_key(Some(key)));
+        let reservations = view.globals().settings.reservations().map(|(address, _)| address);
+        let mut all = reservations.chain(view.hosts().addresses());
+        all.find(|it| it.vpn == host_of(vpn, 0).vpn && Reserved::of(view, *it).is_some_and(is_own))
+    }
+}
+
 fn settings(variant: usize) -> Settings {
     let mclt_seconds = if variant % 5 == 4 { MCLT_SECONDS / 2 } else { MCLT_SECONDS };
     let order = AutoPartnerDown { member: MemberId(ORDERED as u64 + 1), seconds: ORDERED_SECONDS };
@@ -323,6 +357,7 @@ fn settings(variant: usize) -> Settings {
         mclt_max_seconds: MCLT_SECONDS,
         margin_seconds: MARGIN_SECONDS,
         subnets: (0..VPNS_LEN).filter_map(|vpn| subnet(vpn, variant % 5)).collect(),
+        packet_rules: PacketRules { vss: true, ..PacketRules::default() },
         ..Settings::default()
     }
 }
@@ -374,6 +409,7 @@ fn subnet(vpn: usize, variant: usize) -> Option<Subnet> {
         },
         reservations: reservations.collect(),
         vpn: vpn_of(vpn),
+        clients: ClientRules { quarantine_seconds: QUARANTINE_SECONDS, ..ClientRules::default() },
         ..Subnet::new(Prefix { address: host_of(vpn, 0).ip, len: [24, 24, 28][vpn] })
     })
 }

@@ -1,6 +1,7 @@
 //! The driver, as in `replication-raft`: it reads the facts, passes an event to the member, and
 //! carries out the actions. The member makes all decisions.
 
+use crate::clients::Asker;
 use crate::disk::Write;
 use crate::members::{Commands, Node, Waiter, WaitingReply};
 use crate::oracle::{Promise, Proof, position_of};
@@ -261,10 +262,10 @@ impl World {
                 let outcomes = outcomes.into_iter().map(|gated| gated.outcome).collect();
                 self.late_events.push((me, Event::Outcome(ticket, Some(outcomes))));
             }
-            Waiter::Client { client, address, lease_seconds, requested_at } => {
-                if outcomes.first().is_some_and(|gated| gated.permit.is_some()) {
+            Waiter::Client { asker, address, lease_seconds } => {
+                if let Some(outcome) = outcomes.into_iter().next() {
                     let proof = self.nodes[me].proof_of(index);
-                    self.reply(me, client, address, lease_seconds, requested_at, proof);
+                    self.answer_client(me, asker, (address, lease_seconds), outcome, proof);
                 }
             }
             Waiter::Import { client, address, lease_seconds, requested_at } => {
@@ -334,12 +335,27 @@ impl World {
             .partition::<Vec<_>, _>(|reply| reply.sequence <= sequence);
         self.nodes[me].replies = waiting;
         for reply in ready {
-            let WaitingReply { client, address, lease_seconds, requested_at, .. } = reply;
+            let WaitingReply { asker, address, lease_seconds, .. } = reply;
             let outcome = self.nodes[me].journal.answer(reply.outcome, sequence, boot);
-            if outcome.is_some_and(|gated| gated.permit.is_some()) {
+            if let Some(outcome) = outcome {
                 let proof = Proof::Record { member: me, sequence: reply.sequence };
-                self.reply(me, client, address, lease_seconds, requested_at, proof);
+                self.answer_client(me, asker, (address, lease_seconds), outcome, proof);
             }
+        }
+    }
+
+    fn answer_client(
+        &mut self,
+        me: usize,
+        asker: Asker,
+        (address, lease_seconds): (VpnAddress, u32),
+        outcome: GatedOutcome,
+        proof: Proof,
+    ) {
+        if asker.held.is_some() {
+            self.answer_held(me, asker, outcome, proof);
+        } else if outcome.permit.is_some() {
+            self.reply(me, asker.client, address, lease_seconds, asker.requested_at, proof);
         }
     }
 

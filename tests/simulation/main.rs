@@ -27,9 +27,9 @@
 //! `seeds.txt` keeps a failure only until then. A failure that must not come back gets a story or a
 //! unit test.
 //!
-//! The simulation has no packets. Instead of the allocator of `server-rules`, it calls the same
-//! functions as the allocator. One request in eight is for a random address, because safety must
-//! not depend on the allocator.
+//! In some runs the clients send DHCP messages, which `server-rules` answers (packets.rs). In the
+//! others they go to the gates directly, some with a random address: safety must not depend on the
+//! allocator.
 //!
 //! Every failure prints its seed and the command that replays it step by step:
 //!
@@ -51,6 +51,7 @@ mod imports;
 mod long_stories;
 mod members;
 mod oracle;
+mod packets;
 mod raft;
 mod stories;
 mod workload;
@@ -84,17 +85,26 @@ struct Run {
     story: Option<Story>,
     /// True if operators change hosts and import leases, and clients exceed their rate.
     has_hosts: bool,
+    /// True if the clients send DHCP messages.
+    has_packets: bool,
 }
 
 impl Run {
-    /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`].
+    /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`], and `SIMULATE_PACKETS=1` [`Run::has_packets`].
     fn new(seed: u64, story: Option<Story>) -> Run {
-        Run { seed, story, has_hosts: number("SIMULATE_HOSTS", 0) == 1 }
+        let is_set = |name| number(name, 0) == 1;
+        Run {
+            seed,
+            story,
+            has_hosts: is_set("SIMULATE_HOSTS"),
+            has_packets: is_set("SIMULATE_PACKETS"),
+        }
     }
 
     /// Plays the run, and returns the world at its end.
     fn play(self, tracing: bool) -> World {
         let mut world = World::new(self.seed, tracing);
+        world.packets = self.has_packets.then(Default::default);
         match self.story {
             Some(story) => {
                 for _ in 0..STORY_PLAYS {
@@ -129,12 +139,15 @@ impl Run {
         let traced = self.play(true);
         let trace = traced.trace.as_deref().unwrap_or_default();
         let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
-        let Run { seed, story, has_hosts } = self;
+        let Run { seed, story, has_hosts, has_packets } = self;
         let story = story.map(|story| format!("{story:?}"));
         let mut named =
             story.as_ref().map_or(String::new(), |story| format!("SIMULATE_STORY={story} "));
         if has_hosts {
             named.push_str("SIMULATE_HOSTS=1 ");
+        }
+        if has_packets {
+            named.push_str("SIMULATE_PACKETS=1 ");
         }
         Err(format!(
             "seed {seed} fails after {} steps: {why}\n{tail}\n{}\nreplay: SIMULATE_SEED={seed} {named}cargo test --release -p tests-simulation \
@@ -151,7 +164,7 @@ impl Run {
             Some((name, seed)) => (Some(Story::named(name)?), seed),
             None => (None, line),
         };
-        Some(Run { seed: seed.trim().parse().ok()?, story, has_hosts: false })
+        Some(Run { seed: seed.trim().parse().ok()?, story, has_hosts: false, has_packets: false })
     }
 }
 
@@ -194,7 +207,7 @@ impl Summary {
 
 /// Plays runs on all processors, up to a number of steps or the first failure. `SIMULATE_FAILURES`
 /// sets after how many failures it stops.
-fn run_all(runs: impl Iterator<Item = Run> + Send, steps_max: u64) {
+fn run_all(runs: impl Iterator<Item = Run> + Send, steps_max: u64) -> Counts {
     let begun = Instant::now();
     let failures_max = number("SIMULATE_FAILURES", 1) as usize;
     let state = Mutex::new((runs, Summary::default()));
@@ -228,6 +241,7 @@ fn run_all(runs: impl Iterator<Item = Run> + Send, steps_max: u64) {
         sum.counts
     );
     assert_eq!(sum.failures, Vec::<String>::new(), "these fail; each is explained above");
+    sum.counts
 }
 
 #[test]
@@ -255,8 +269,20 @@ fn every_invariant_holds_under_every_fault() {
 #[test]
 fn every_invariant_holds_while_hosts_change() {
     let seeds = number("SIMULATE_FIRST", 1)..;
-    let runs = seeds.map(|seed| Run { seed, story: None, has_hosts: true });
+    let runs = seeds.map(|seed| Run { has_hosts: true, ..Run::new(seed, None) });
     run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 2);
+}
+
+/// The same, and each story, with clients that send DHCP messages.
+#[test]
+fn every_invariant_holds_on_the_packet_path() {
+    let first = number("SIMULATE_FIRST", 1);
+    let run = |seed, story| Run { seed, story, has_hosts: true, has_packets: true };
+    let runs = (first..).map(|seed| run(seed, None));
+    let counts = run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 4);
+    assert!(counts.encoded_acks > 0 && counts.repeats > 0, "{counts:?}");
+    let seeds = first..first + number("SIMULATE_STORY_SEEDS", 60).div_ceil(20);
+    run_all(seeds.flat_map(|seed| Story::ALL.map(|story| run(seed, Some(story)))), u64::MAX);
 }
 
 /// `SIMULATE_FIRST` sets the first seed, and `SIMULATE_STORY_SEEDS` the number of seeds for each
@@ -290,6 +316,8 @@ fn replay() {
 
 #[test]
 fn a_seed_decides_everything() {
-    let run = Run::new(7, None);
-    assert!(run.play(true).trace == run.play(true).trace, "two runs of seed 7 differ");
+    for has_packets in [false, true] {
+        let run = Run { has_packets, ..Run::new(7, None) };
+        assert!(run.play(true).trace == run.play(true).trace, "two runs of {run:?} differ");
+    }
 }

@@ -4,6 +4,7 @@
 //! file has the machine below them: a disk that loses unsynced data, clocks that drift, stop and
 //! are set, and a log with terms (raft.rs).
 
+use crate::clients::Asker;
 use crate::disk::Disk;
 use crate::images::Image;
 use crate::oracle::{CLOCK_ERROR_MILLIS, Proof};
@@ -16,6 +17,7 @@ use replication_member::{
     Blocks, BootTime, Content, HeldOutcome, Journal, JournalGate, Member, Proposals, Standing,
     Start, Ticket,
 };
+use server_rules::Offers;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
@@ -73,7 +75,7 @@ impl Content for Commands {
 /// The caller that waits for the outcome of a proposal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Waiter {
-    Client { client: usize, address: VpnAddress, lease_seconds: u32, requested_at: i64 },
+    Client { asker: Asker, address: VpnAddress, lease_seconds: u32 },
     Import { client: usize, address: VpnAddress, lease_seconds: u32, requested_at: i64 },
     Member(Ticket),
     Nobody,
@@ -83,10 +85,9 @@ pub(crate) enum Waiter {
 #[derive(Debug)]
 pub(crate) struct WaitingReply {
     pub(crate) sequence: u64,
-    pub(crate) client: usize,
+    pub(crate) asker: Asker,
     pub(crate) address: VpnAddress,
     pub(crate) lease_seconds: u32,
-    pub(crate) requested_at: i64,
     pub(crate) outcome: HeldOutcome,
 }
 
@@ -150,6 +151,7 @@ pub(crate) struct Node {
     pub(crate) proposals: Proposals<Commands, Waiter>,
     pub(crate) journal: JournalGate,
     pub(crate) blocks: Blocks,
+    pub(crate) offers: Offers,
     pub(crate) replies: Vec<WaitingReply>,
     /// True if its journal is the list of records that it hands over to a newer epoch.
     pub(crate) is_handing_over: bool,
@@ -237,6 +239,7 @@ impl Node {
             proposals: Proposals::default(),
             journal: JournalGate::new(id, Journal::default()),
             blocks: Blocks::load(BLOCK_BITS, BTreeSet::new()),
+            offers: Offers::default(),
             replies: Vec::new(),
             is_handing_over: false,
             handed_over: false,
@@ -257,6 +260,7 @@ impl Node {
         let last = self.disk.durable.journal_last;
         let journal = Journal::load(&self.table, self.id, records, last, promise_time);
         self.journal = JournalGate::new(self.id, journal);
+        self.offers = Offers::default();
         self.replies.clear();
         self.has_left_raft = false;
     }

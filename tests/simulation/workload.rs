@@ -454,7 +454,10 @@ impl World {
             }) && (globals.settings.in_pool(address))
                 && replication_ledger::Reserved::of(&self.nodes[me].table, address).is_none()
         });
-        if !kept_by_ledger {
+        // A DHCPNAK sends a client to the address that is reserved for it.
+        let must_move = self.packets.is_some()
+            && self.clients[client].reserved(vpn, &self.nodes[me].table).is_some();
+        if !kept_by_ledger || must_move {
             return;
         }
         let before = self.oracle.promises;

@@ -1,9 +1,11 @@
 //! The state of one run: members, links, the true time, and the messages that are under way.
 
+use crate::clients::Asker;
 use crate::draws::Draws;
 use crate::imports::PendingImport;
 use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
 use crate::oracle::{HOSTS_LEN, Oracle, VPNS_LEN};
+use crate::packets::Packets;
 use crate::raft::Message;
 use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role};
 use replication_member::{Event, limits};
@@ -49,8 +51,10 @@ pub(crate) struct World {
     /// Results of members' requests that have not arrived yet, with the position of the member.
     pub(crate) late_events: Vec<(usize, Event)>,
     /// Promises that a slow packet thread has decided but not proposed: member, number of the
-    /// standing, client, command, and time of the request.
-    pub(crate) late_promises: Vec<(usize, u64, usize, Command, i64)>,
+    /// standing, request and command.
+    pub(crate) late_promises: Vec<(usize, u64, Asker, Command)>,
+    /// `None` if the clients go to the gates without DHCP messages.
+    pub(crate) packets: Option<Packets>,
     /// Proposals that a connection delays for longer than any timeout.
     pub(crate) held_back: Vec<Envelope>,
     /// Proposals that were applied once.
@@ -101,6 +105,7 @@ pub(crate) struct Counts {
     pub(crate) drains: u64,
     pub(crate) imports: u64,
     pub(crate) repeats: u64,
+    pub(crate) encoded_acks: u64,
     pub(crate) converged: u64,
     pub(crate) histories: u64,
     /// Requests at members in quorum, sole, isolated and silent mode.
@@ -142,6 +147,7 @@ impl World {
             nodes: Vec::new(),
             late_events: Vec::new(),
             late_promises: Vec::new(),
+            packets: None,
             clients: clients.collect(),
             under_way: Vec::new(),
             held_back: Vec::new(),
@@ -298,6 +304,7 @@ impl Counts {
         self.drains += other.drains;
         self.imports += other.imports;
         self.repeats += other.repeats;
+        self.encoded_acks += other.encoded_acks;
         self.converged += other.converged;
         self.histories += other.histories;
         self.chosen += other.chosen;

@@ -71,7 +71,10 @@ const OURS: &[(&str, &[&str])] = &[
         ],
     ),
     ("tests", &[]),
-    ("tests-simulation", &["replication-ledger", "replication-member"]),
+    (
+        "tests-simulation",
+        &["replication-ledger", "replication-member", "server-rules", "server-wire"],
+    ),
 ];
 
 /// Foreign crates that only these may use.

@@ -1,0 +1,234 @@
+//! Clients that send DHCP messages: the packet path from the octets of a request to those of its reply.
+//!
+//! `server-wire` and `server-rules` decode, allocate, decide and encode, as a packet thread has them
+//! do. The oracle takes the address and the lease time from the encoded DHCPACK.
+
+use crate::clients::Asker;
+use crate::oracle::{HOSTS_LEN, Proof, host_of, vpn_of};
+use crate::world::{Client, World, trace};
+use replication_ledger::{Command, LedgerView, VpnAddress};
+use replication_member::GatedOutcome;
+use server_rules::{
+    Answer, Arrival, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, MemberFacts,
+    NetworkIndex, ParsedMessage, PendingReply, Repeated, answer, decide, encode_reply, repeat,
+};
+use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
+use std::cell::Cell;
+use std::net::Ipv4Addr;
+
+/// The address of the relay agent in each VPN. It is in no pool.
+const RELAY_HOST: usize = 14;
+const CIRCUIT_ID: u8 = 1;
+const VSS: u8 = 151;
+
+/// The encoded DHCPACKs of a run, which wait for their permits.
+#[derive(Default)]
+pub(crate) struct Packets {
+    octets: HeldAcks,
+    held: Vec<(HeldAck, PendingReply)>,
+}
+
+/// A message of a client (RFC 2131 section 4.3.2, table 4).
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Sent {
+    Discover,
+    Selecting(Ipv4Addr),
+    InitReboot(Ipv4Addr),
+    Rebinding(Ipv4Addr),
+    Release(Ipv4Addr),
+    Decline(Ipv4Addr),
+}
+
+/// What a member does about a message.
+enum Decided {
+    Nothing,
+    Drop(DropReason),
+    Reply(Vec<u8>),
+    Repeat(Vec<u8>),
+    /// The number is that of the DHCPACK in [`Packets`].
+    Promise(Command, usize),
+    Record(Command),
+}
+
+fn server_identifier(me: usize) -> Ipv4Addr {
+    Ipv4Addr::new(192, 0, 2, me as u8 + 1)
+}
+
+impl World {
+    /// Lets a client extend its lease or get one. Some ask for an address that they never had.
+    pub(crate) fn client_sends(&mut self, me: usize, number: u64, client: usize, vpn: usize) {
+        let held = self.oracle.held_by(&self.clients[client].key, vpn, self.now);
+        let mut sent = match held.map(|address| address.ip) {
+            _ if !self.healed && self.draws.one_in(8) => {
+                Sent::InitReboot(host_of(vpn, self.draws.below(HOSTS_LEN)).ip)
+            }
+            Some(ip) if self.may_extend(client, vpn) && !self.draws.one_in(4) => {
+                Sent::Rebinding(ip)
+            }
+            Some(ip) if self.healed || self.draws.one_in(2) => Sent::InitReboot(ip),
+            _ => Sent::Discover,
+        };
+        loop {
+            let is_beyond_rate = self.draws_beyond_rate();
+            match self.receive(me, (client, vpn), sent, is_beyond_rate) {
+                Decided::Reply(octets) => {
+                    let reply = Message::decode(&octets).expect("a reply can be decoded");
+                    if reply.message_type() != Some(MessageType::Offer) {
+                        trace!(self, "member {me} answers with {:?}", reply.message_type());
+                        return;
+                    }
+                    sent = Sent::Selecting(reply.header.yiaddr);
+                }
+                Decided::Repeat(octets) => {
+                    let (address, lease_seconds) = lease_in(&octets, host_of(vpn, 0));
+                    return self.repeated(me, client, address, lease_seconds);
+                }
+                Decided::Promise(command, held) => {
+                    let asker = Asker { client, requested_at: self.now, held: Some(held) };
+                    return self.promise_now_or_late(me, number, asker, command);
+                }
+                Decided::Drop(reason) => return trace!(self, "member {me} drops it: {reason:?}"),
+                Decided::Nothing | Decided::Record(_) => return,
+            }
+        }
+    }
+
+    /// Returns the command for a DHCPRELEASE or DHCPDECLINE, unless the member drops the message.
+    pub(crate) fn command_for(
+        &mut self,
+        me: usize,
+        of: (usize, usize),
+        sent: Sent,
+    ) -> Option<Command> {
+        match self.receive(me, of, sent, false) {
+            Decided::Record(command) => Some(command),
+            _ => None,
+        }
+    }
+
+    /// Sends a DHCPACK that has waited for this outcome, if the outcome permits it.
+    pub(crate) fn answer_held(
+        &mut self,
+        me: usize,
+        asker: Asker,
+        outcome: GatedOutcome,
+        proof: Proof,
+    ) {
+        let (Some(packets), Some(held)) = (&self.packets, asker.held) else { return };
+        let ((ack, pending), mut octets) = (&packets.held[held], Vec::new());
+        self.nodes[me].offers.settle(pending.address);
+        if answer(pending, outcome, (&packets.octets, ack), &mut octets) == Answer::Ack {
+            let (address, lease_seconds) = lease_in(&octets, pending.address);
+            self.counts.encoded_acks += 1;
+            self.reply(me, asker.client, address, lease_seconds, asker.requested_at, proof);
+        }
+    }
+
+    fn receive(
+        &mut self,
+        me: usize,
+        (client, vpn): (usize, usize),
+        sent: Sent,
+        is_beyond_rate: bool,
+    ) -> Decided {
+        trace!(self, "client {client} sends {sent:?} to member {me}");
+        let octets = encode(&self.clients[client], vpn, sent, self.lease_seconds, me);
+        let message = Message::decode(&octets).expect("a request can be decoded");
+        let (parsed, local) = (ParsedMessage::new(&message), server_identifier(me));
+        let arrival = Arrival { source: message.header.giaddr, source_port: 67, local, link: None };
+        let now = self.now;
+        self.nodes[me].update_journal(now);
+        let mut offers = std::mem::take(&mut self.nodes[me].offers);
+        let node = &self.nodes[me];
+        let view = node.journal.view(&node.table);
+        let context = DecisionContext {
+            view: &view,
+            index: &NetworkIndex::new(&view.globals().settings),
+            me: &MemberFacts { id: node.id, server_identifier: local, addresses: Vec::new() },
+            mode: node.standing_now(now).1,
+            now: node.promise_time(now).lease.max(view.globals().log_time.at),
+            serving: &[],
+            findings: Cell::default(),
+        };
+        offers.expire(context.now);
+        let facts = |address| node.repeat_facts(address, now);
+        let mut reply = Vec::new();
+        let intent = match is_beyond_rate {
+            false => Ok(decide(&parsed, arrival, &context, &mut offers)),
+            true => match repeat(&parsed, arrival, &context, &mut offers, facts) {
+                Some(Repeated::FromMemory(ack, permit)) => {
+                    ack.encode(permit, &mut reply);
+                    Err(Decided::Repeat(std::mem::take(&mut reply)))
+                }
+                Some(Repeated::ThroughGate(_, intent)) => Ok(intent),
+                None => Err(Decided::Nothing),
+            },
+        };
+        let decided = match intent {
+            Ok(Intent::Reply(plan)) => {
+                encode_reply(&plan, &mut reply);
+                Decided::Reply(reply)
+            }
+            Ok(Intent::Promise { command, ack, pending }) => {
+                let packets = self.packets.as_mut().expect("this run has packets");
+                packets.held.push((packets.octets.hold(&ack).0, pending));
+                Decided::Promise(command, packets.held.len() - 1)
+            }
+            Ok(Intent::Record(command)) => Decided::Record(command),
+            Ok(Intent::Drop(reason)) => Decided::Drop(reason),
+            Ok(Intent::Probe(_) | Intent::Leasequery(_)) => Decided::Nothing,
+            Err(decided) => decided,
+        };
+        self.nodes[me].offers = offers;
+        decided
+    }
+}
+
+/// Returns the address and the lease time of a DHCPACK, in the VPN of another address.
+fn lease_in(ack: &[u8], of_vpn: VpnAddress) -> (VpnAddress, u32) {
+    let ack = Message::decode(ack).expect("a DHCPACK can be decoded");
+    let lease_seconds = ack.lease_time_seconds().expect("a DHCPACK has a lease time");
+    (VpnAddress { ip: ack.header.yiaddr, ..of_vpn }, lease_seconds)
+}
+
+/// Encodes a message as the relay agent forwards it to a member.
+fn encode(client: &Client, vpn: usize, sent: Sent, lease_seconds: u32, to: usize) -> Vec<u8> {
+    let (message_type, ciaddr, requested, names_server) = match sent {
+        Sent::Discover => (MessageType::Discover, None, None, false),
+        Sent::Selecting(ip) => (MessageType::Request, None, Some(ip), true),
+        Sent::InitReboot(ip) => (MessageType::Request, None, Some(ip), false),
+        Sent::Rebinding(ip) => (MessageType::Request, Some(ip), None, false),
+        Sent::Release(ip) => (MessageType::Release, Some(ip), None, true),
+        Sent::Decline(ip) => (MessageType::Decline, None, Some(ip), true),
+    };
+    let mut header = Header {
+        htype: 1,
+        hlen: 6,
+        ciaddr: ciaddr.unwrap_or(Ipv4Addr::UNSPECIFIED),
+        giaddr: host_of(vpn, RELAY_HOST).ip,
+        ..Header::new(Op::BootRequest)
+    };
+    header.chaddr_field[..6].copy_from_slice(client.hardware.octets());
+    let mut line = vec![CIRCUIT_ID, 1, client.circuit];
+    if let Some(name) = vpn_of(vpn).identifier() {
+        line.extend([VSS, name.len() as u8].iter().chain(name));
+    }
+    let options = [
+        (OptionCode::DHCP_MESSAGE_TYPE, message_type.number().map(|number| vec![number])),
+        (OptionCode::IP_ADDRESS_LEASE_TIME, Some(lease_seconds.to_be_bytes().into())),
+        (OptionCode::REQUESTED_IP_ADDRESS, requested.map(|ip| ip.octets().into())),
+        (
+            OptionCode::SERVER_IDENTIFIER,
+            names_server.then(|| server_identifier(to).octets().into()),
+        ),
+    ];
+    let mut octets = Vec::new();
+    let mut writer = MessageWriter::new(&mut octets, 1_500);
+    writer.header(&header);
+    writer.relay_agent_information(line).expect("there is room");
+    for (code, value) in options {
+        value.iter().for_each(|value| writer.option(code, value).expect("there is room"));
+    }
+    writer.finish();
+    octets
+}
