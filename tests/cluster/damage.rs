@@ -280,6 +280,31 @@ fn a_leader_that_has_lost_its_ledger_lets_its_partner_lead() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn a_server_with_a_repaired_log_serves_alone_again() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::start(2, false)?;
+    let mut clients = Clients::default();
+    for _ in 0..2 {
+        cluster.members[1].kill()?;
+        in_mode(&cluster.members[0], "isolated")?;
+        clients.add(&cluster, 0, 3)?;
+        cluster.members[1].start()?;
+        all_in_quorum(&cluster)?;
+        let member = &mut cluster.members[0];
+        // After a restart, the journal is empty.
+        member.stop()?;
+        member.start()?;
+        in_mode(member, "quorum")?;
+        member.stop()?;
+        fs::remove_dir_all(folder_of(member, "log")?)?;
+        member.start()?;
+        all_in_quorum(&cluster)?;
+    }
+    ensure!(clients.missing_at(&cluster.members[0])?.is_empty());
+    Ok(())
+}
+
 /// Kills a server, and cuts its write-ahead log back to this length.
 fn lose_the_end(member: &mut MemberProcess, len: u64) -> Result<()> {
     member.kill()?;

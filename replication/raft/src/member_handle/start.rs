@@ -299,8 +299,10 @@ fn load_journal(
     let bounds = log.journal_bounds();
     // The list of a hand-over has numbers of its own.
     let is_list = marks::read::<bool>(log, marks::HAND_OVER)?.is_some();
-    if bounds.first.is_some() && merged >= bounds.last_used && !is_list {
-        // The ledger's image on disk has the merge of every record.
+    let is_behind = bounds.first.is_some() || merged > bounds.last_used;
+    if is_behind && merged >= bounds.last_used && !is_list {
+        // The ledger's image on disk has the merge of every record. A repaired log may not even know
+        // their numbers, and would refuse the next one.
         log.forget_journal(merged)?;
     }
     let mut failure = None;
