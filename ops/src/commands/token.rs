@@ -138,7 +138,7 @@ fn write_profile(
     api.copy(AUTHORITY_PATH, &mut authority)?;
     let authority = Some(String::from_utf8(authority)?);
     let profile = Profile { admin, token: make()?, authority };
-    private_file::write(path, &profile.to_toml())
+    private_file::write(path, profile.to_toml())
         .with_context(|| format!("cannot write {shown}; remove the token and try again"))?;
     println!("{shown}: copy it to ~/.config/leasehold/profile.toml on the other machine");
     Ok(())

@@ -35,7 +35,7 @@ pub(crate) fn plan(path: &Path, present: MemberId, new: MemberId) -> io::Result<
     }
     // The operator may write the new id into member.toml before the next start.
     add_former(path, new)?;
-    private_file::write(&path.join(NEXT_ID), &format!("{new} {folder}\n"))?;
+    private_file::write(&path.join(NEXT_ID), format!("{new} {folder}\n"))?;
     Ok(path.join(folder))
 }
 

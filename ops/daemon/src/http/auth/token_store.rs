@@ -201,7 +201,7 @@ fn read_local(authorization: &Path, entropy: &dyn Entropy) -> Result<SecretHash,
     let secret = match read_secret(authorization) {
         Err(error) if error.kind() == ErrorKind::NotFound => {
             let secret = draw(entropy).map_err(failed)?;
-            private_file::write(authorization, &format!("{HEADER}{secret}\n")).map_err(failed)?;
+            private_file::write(authorization, format!("{HEADER}{secret}\n")).map_err(failed)?;
             secret
         }
         read => read.map_err(failed)?,
