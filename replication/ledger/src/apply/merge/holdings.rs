@@ -89,17 +89,24 @@ impl<T: LedgerTable> Applying<'_, T> {
     pub(super) fn overtaken(&mut self, arrived: &Arrived) -> Merged {
         let Some(span) = arrived.span else { return Merged::History };
         let known = self.table.binding(arrived.record.address);
-        let is_last = |held: &&Binding| held.until <= self.now && held.cltt <= arrived.cltt;
+        let clock = &self.table.globals().wall_clock;
+        // In the log's time, a record looks newer by the time for which its member was off.
+        let is_last = |held: &&Binding| {
+            held.until <= self.now
+                && held.cltt <= arrived.cltt
+                && clock.wall_of(held.cltt) <= span.last.plus_millis(TOLERANCE_MILLIS)
+        };
         let held = known.filter(|known| known.has_open_holding() && arrived.is_of(known));
         // A holding that goes on does not cover the record: an earlier release may still end it.
         let Some(held) = held.filter(is_last).cloned() else {
             self.keep_holding(arrived, span.end);
             return Merged::History;
         };
+        let end = span.end.max(clock.wall_of(held.cltt));
         self.keep_uncovered(arrived, span, &held);
         let is_declined = arrived.record.kind == JournalKind::Decline;
         let why = if is_declined { LeaseEnd::Declined } else { LeaseEnd::Released };
-        self.publish_end(&held, span.end, why);
+        self.publish_end(&held, end, why);
         Merged::History
     }
 

@@ -156,3 +156,18 @@ fn a_move_to_another_line_during_an_isolation_begins_another_holding() {
     cluster.merge(JournalRecord { relay_agent_information: vec![1, 1, 9].into(), ..record });
     assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Moved), 0, 3100), (None, 3100, 6000)]);
 }
+
+// proves [AV-J2]
+#[test]
+fn a_release_from_before_a_pause_does_not_end_a_holding_that_was_renewed_since() {
+    let mut cluster = Cluster::without_b();
+    let record = released(journaled(&cluster, 1, (3100, 3200), 0));
+    cluster.now = NOW + 3500;
+    cluster.bind(A, 1, 1);
+    // B does not run from second 3,300 to second 7,300.
+    cluster.now = NOW + 7300;
+    cluster.merge_after(record, 3300, 4000);
+    cluster.commit(B, Command::ContactRestored { member: B, session: Session(1) });
+    cluster.expire_at(7301, 1);
+    assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Expired), 0, 7103)]);
+}
