@@ -758,6 +758,22 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Test(&["--package", "replication-ledger", "times_are_true"]),
     },
     Mutation {
+        name: "OldReleaseEndsHolding",
+        breaks: "AV-J2: a release from before a pause ends a holding that was renewed since",
+        file: "replication/ledger/src/apply/merge/holdings.rs",
+        text: "&& clock.wall_of(held.cltt) <= span.last.plus_millis(TOLERANCE_MILLIS)",
+        by: "",
+        noticed: Noticed::Test(&["--package", "replication-ledger", "a_release_from_before"]),
+    },
+    Mutation {
+        name: "ReturnIsNoContact",
+        breaks: "the anchor: a server that has just returned has no authority",
+        file: "replication/member/src/member/phases.rs",
+        text: "self.authority.echoed(asked_at);",
+        by: "let _ = asked_at;",
+        noticed: Noticed::Test(&["--package", "replication-member", "a_server_that_has_just"]),
+    },
+    Mutation {
         name: "RenewalsUnrecorded",
         breaks: "AV-J2: DHCPACKs between two committed holdings are in no record",
         file: "replication/ledger/src/apply/merge/holdings.rs",

@@ -15,7 +15,7 @@
 //!   length counts only from the next turn on.
 
 use crate::alarms::Alarms;
-use crate::authority::{Authority, BootTime, StoredAuthority};
+use crate::authority::{Authority, BootTime, SendTime, StoredAuthority};
 use crate::drain::{DrainProgress, Drains};
 use crate::event::{Action, Event, LogEvent, ReplacedReason, Ticket};
 use crate::facts::Facts;
@@ -108,6 +108,8 @@ pub struct Member {
     /// and when the next one may be sent.
     way_back: Option<Ticket>,
     way_back_at: BootTime,
+    /// When this member requested its return last.
+    asked_at: Option<SendTime>,
     /// The ledger refused the return that this member has requested.
     is_return_refused: bool,
     /// The applied index when the requested return was first seen in the ledger.
@@ -166,6 +168,7 @@ impl Member {
             next_ticket: 1,
             way_back: None,
             way_back_at: boot,
+            asked_at: None,
             is_return_refused: false,
             returned_index: None,
             duty: None,

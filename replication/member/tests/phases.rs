@@ -406,3 +406,23 @@ fn a_merged_journal_is_kept_until_its_merge_is_on_the_disk() {
     assert!(!forgets(&mut voter, applied - 1), "a crash would lose both");
     assert!(forgets(&mut voter, applied));
 }
+
+// proves [AV-I4]
+#[test]
+fn a_server_that_has_just_returned_goes_on_alone_without_an_echo() {
+    let mut voter = OnlyVoter::new();
+    let pair = vec![BTreeSet::from([ME, MemberId(2)])];
+    (voter.raft.voters, voter.raft.voter_sets) = (pair.clone(), pair);
+    voter.raft.members = voter.raft.voters[0].clone();
+    (voter.raft.leader, voter.raft.leads) = (Some(MemberId(2)), false);
+    voter.raft.own_term_applied = false;
+    let seen = Some(SendTime { run: 1, at: BootTime(0) });
+    let of_leader = Report { seen, quorum_age_millis: Some(0), ..report(2, &[1]) };
+    voter.handle(Event::Report(of_leader));
+    voter.handle(Event::SessionStored(voter.member.session()));
+    voter.commit(vec![Command::ContactRestored { member: ME, session: voter.member.session() }]);
+    voter.serve();
+    voter.handle(Event::PeerDown(MemberId(2)));
+    voter.handle(Event::SessionStored(voter.member.session()));
+    assert_eq!(voter.mode(), Mode::Isolated);
+}

@@ -190,8 +190,14 @@ impl Member {
                 let mut commands = vec![returned];
                 commands.extend(self.repair.iter().flat_map(|it| it.with_return(self.me, globals)));
                 self.way_back = Some(self.propose(commands, actions));
+                self.asked_at = Some(self.authority.send_time(now));
             }
             Phase::Serving => {
+                // [AV-I4] A committed return is an echo of its request: every loss that still
+                // counts comes later in the log. The quorum may be gone before the first real echo.
+                if let Some(asked_at) = self.asked_at {
+                    self.authority.echoed(asked_at);
+                }
                 actions.push(Action::Returned(self.session));
                 actions.push(Action::OpenProposals(self.number));
             }
