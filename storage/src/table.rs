@@ -255,6 +255,17 @@ impl LedgerView for Table {
         self.relay_indexes.counts_of_line(vpn, line, &self.slab)
     }
 
+    fn prefetch(&self, client: &ClientKey, hardware: &HardwareAddress, remote: Option<&[u8]>) {
+        // All hashes come first, so that the reads are close enough to each other to overlap.
+        let by_remote_id = remote.and_then(|id| self.relay_indexes.index(IndexKey::RemoteId, id));
+        let (client, hardware) = (self.hash_client(client), self.hash_hardware(hardware));
+        self.by_client.prefetch(client);
+        self.by_hardware.prefetch(hardware);
+        if let Some((index, hash)) = by_remote_id {
+            index.prefetch(hash);
+        }
+    }
+
     fn bindings_changed_after(
         &self,
         after: (u64, VpnAddress),

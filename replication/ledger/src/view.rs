@@ -48,6 +48,10 @@ pub trait LedgerView {
     /// How many addresses of this VPN the clients of this line have.
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts;
 
+    /// Announces that the records of these keys will be read next. A large table waits for the
+    /// memory at each of its indexes, and can do that for all of them at the same time.
+    fn prefetch(&self, _client: &ClientKey, _hardware: &HardwareAddress, _remote: Option<&[u8]>) {}
+
     /// The records in order of their newest change and their address, beginning after `after`.
     fn bindings_changed_after(
         &self,

@@ -105,6 +105,10 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, counts_of_line(vpn, line))
     }
 
+    fn prefetch(&self, client: &ClientKey, hardware: &HardwareAddress, remote: Option<&[u8]>) {
+        ask!(self, prefetch(client, hardware, remote));
+    }
+
     fn bindings_changed_after(
         &self,
         after: (u64, VpnAddress),

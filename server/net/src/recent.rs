@@ -53,7 +53,7 @@ impl RecentClientTable {
     pub fn add(&self, collected: &mut Vec<ClientMessage>) {
         match self.clients.try_lock() {
             Some(mut clients) => {
-                collected.iter().for_each(|message| clients.add(message));
+                clients.add_all(collected);
                 collected.clear();
             }
             None => collected.truncate(RECENT_MESSAGES_MAX),

@@ -193,6 +193,11 @@ impl SlotsByKey {
         }
     }
 
+    /// Brings the place of this hash into the processor's cache.
+    pub(super) fn prefetch(&self, hash: u64) {
+        std::hint::black_box(self.shards[shard_of(hash)].contains_key(&(hash as u32)));
+    }
+
     pub(super) fn holders(&self, hash: u64) -> Holders {
         match self.find_all(hash) {
             (Some(slot), _) => Holders::One(slot),

@@ -32,8 +32,9 @@ pub(super) fn discover<'m, V: LedgerView>(
     if !responsibility::answers(message, context) {
         return Err(DropReason::NotMyBucket);
     }
-    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let relay = request.relay;
+    context.view.prefetch(&request.client, &request.hardware, relay.remote_id);
+    let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     request.locate(context, link.subnets().next(), &relay)?;
     if request.is_blocked() {
         return Err(DropReason::Blocked);

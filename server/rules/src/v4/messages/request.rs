@@ -110,9 +110,10 @@ fn select<'m, V: LedgerView>(
         }
         Addressee::Several | Addressee::Me => {}
     }
+    let relay = request.relay;
+    context.view.prefetch(&request.client, &request.hardware, relay.remote_id);
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let settings = context.settings();
-    let relay = request.relay;
     request.locate(context, link.subnets().next(), &relay)?;
     let identifier = server_identifier(&request.relay, context);
     let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));

@@ -4,6 +4,7 @@ use super::client_facts::{ClientFacts, IdentifierKind};
 use super::client_message::ClientMessage;
 use crate::limits::{CLIENTS_PER_SET, EXCHANGES_PER_CLIENT};
 use replication_ledger::{HardwareAddress, Octets};
+use std::hint::black_box;
 use std::net::Ipv4Addr;
 
 /// The number of sets that [`RecentClients::search`] reads in one call. It takes about ten
@@ -78,12 +79,33 @@ impl RecentClients {
         }
     }
 
+    /// Adds the messages of a batch.
+    pub fn add_all(&mut self, messages: &[ClientMessage]) {
+        // The table is larger than the processor's cache. In a short loop the reads of many messages
+        // overlap: first those of their sets, then those of the clients that are known.
+        for message in messages {
+            let keys = &self.keys[self.set_of(message)];
+            black_box((keys[0], keys[CLIENTS_PER_SET - 1]));
+        }
+        for message in messages {
+            let set = self.set_of(message);
+            if let Some(place) = self.keys[set].iter().position(|key| key.is_of(message.client)) {
+                black_box(self.slots[set][place]);
+            }
+        }
+        messages.iter().for_each(|message| self.add(message));
+    }
+
+    fn set_of(&self, message: &ClientMessage) -> usize {
+        // The upper half of the product is below the number of sets.
+        ((u128::from(message.client) * self.keys.len() as u128) >> 64) as usize
+    }
+
     /// Adds a message.
     pub fn add(&mut self, message: &ClientMessage) {
         let labels =
             [message.message, message.reply, message.reason].map(|label| self.labels.number(label));
-        // The upper half of the product is below the number of sets.
-        let set = ((u128::from(message.client) * self.keys.len() as u128) >> 64) as usize;
+        let set = self.set_of(message);
         let (keys, slots) = (&mut self.keys[set], &mut self.slots[set]);
         let known = keys.iter().position(|key| key.is_of(message.client));
         let had_lease = known.is_some_and(|place| keys[place].has_lease());
