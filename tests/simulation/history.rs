@@ -1,8 +1,11 @@
 //! The lease history after a run: every DHCPACK lies in one of its records.
 
 use crate::oracle::{Promise, Proof};
+use crate::raft::Message;
 use crate::world::World;
-use replication_ledger::{Holding, LedgerView, MemberId, ReferenceTable, Timestamp, VpnAddress};
+use replication_ledger::{
+    Command, Holding, LedgerView, MemberId, ReferenceTable, Timestamp, VpnAddress,
+};
 use std::collections::BTreeSet;
 
 /// The clocks of two members, and the way of a merge into the log, may shift a record by so much.
@@ -25,6 +28,18 @@ impl World {
         self.healed = false;
     }
 
+    /// Notes that a connection has delayed this message. The times of a merge count back from its
+    /// entry, so they are late by as much.
+    pub(crate) fn note_delay(&mut self, message: &Message, millis: i64) {
+        let Message::Proposal(proposal) = message else { return };
+        for command in &proposal.commands {
+            if let Command::Merge(merge) = command {
+                let longest = self.merge_delays.entry(merge.record.address).or_default();
+                *longest = millis.max(*longest);
+            }
+        }
+    }
+
     /// Checks the history of the leader. Its times are those of wall clocks, so these must have been
     /// right. After a partner-down, it lacks what only the lost members knew.
     // proves [AV-J2]
@@ -44,8 +59,9 @@ impl World {
                     .iter()
                     .filter(|it| it.address == *address && it.client == promise.client);
                 let times: Vec<_> = own.map(|it| (millis(it.begin), millis(it.end))).collect();
+                let delay = self.merge_delays.get(address).copied().unwrap_or(0);
                 let has_it = times.iter().any(|(begin, end)| {
-                    *begin <= promise.acked_at + TOLERANCE_MILLIS
+                    *begin <= promise.acked_at + TOLERANCE_MILLIS + delay
                         && *end >= promise.requested_at - TOLERANCE_MILLIS
                 });
                 (!has_it).then(|| format!("no holding of {address} has {promise:?}: {times:?}"))

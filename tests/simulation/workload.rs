@@ -44,12 +44,13 @@ impl World {
     fn deliver_late(&mut self) {
         if !self.held_back.is_empty() {
             let position = self.draws.below(self.held_back.len());
-            let envelope = self.held_back.swap_remove(position);
+            let (sent_at, envelope) = self.held_back.swap_remove(position);
             // No second copy of an applied proposal arrives so late: members stop resending
             // earlier.
             let applied = matches!(&envelope.message, Message::Proposal(proposal)
                 if self.applied_proposals.contains(&(proposal.member, proposal.sequence)));
             if !applied {
+                self.note_delay(&envelope.message, self.now - sent_at);
                 self.deliver(envelope);
             }
         }

@@ -7,9 +7,9 @@ use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
 use crate::oracle::{HOSTS_LEN, Oracle, VPNS_LEN};
 use crate::packets::Packets;
 use crate::raft::Message;
-use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role};
+use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role, VpnAddress};
 use replication_member::{Event, limits};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) const PROPOSAL_TIMEOUT_MILLIS: i64 = limits::PROPOSAL_TIMEOUT_MILLIS;
 pub(crate) const MCLT_SECONDS: u32 = 60;
@@ -55,8 +55,11 @@ pub(crate) struct World {
     pub(crate) late_promises: Vec<(usize, u64, Asker, Command)>,
     /// `None` if the clients go to the gates without DHCP messages.
     pub(crate) packets: Option<Packets>,
-    /// Proposals that a connection delays for longer than any timeout.
-    pub(crate) held_back: Vec<Envelope>,
+    /// Proposals that a connection delays for longer than any timeout, each with the time at which it
+    /// was sent.
+    pub(crate) held_back: Vec<(i64, Envelope)>,
+    /// For each address, the longest such delay of a merge, in milliseconds.
+    pub(crate) merge_delays: BTreeMap<VpnAddress, i64>,
     /// Proposals that were applied once.
     pub(crate) applied_proposals: BTreeSet<(MemberId, u64)>,
     /// True if no message gets from the first member to the second.
@@ -151,6 +154,7 @@ impl World {
             clients: clients.collect(),
             under_way: Vec::new(),
             held_back: Vec::new(),
+            merge_delays: BTreeMap::new(),
             applied_proposals: BTreeSet::new(),
             cut: [[false; MEMBERS_LEN_MAX]; MEMBERS_LEN_MAX],
             loss_one_in: [5, 40, 1000, 1000][draws.below(4)],
@@ -234,7 +238,7 @@ impl World {
             !self.healed && matches!(&message, Message::Proposal(_)) && self.draws.one_in(40);
         let envelope = Envelope { from, to, lineage, message };
         if held_back && self.held_back.len() < 8 {
-            return self.held_back.push(envelope);
+            return self.held_back.push((self.now, envelope));
         }
         self.under_way.push(envelope);
         if self.under_way.len() > UNDER_WAY_LEN_MAX && !self.healed {
