@@ -15,7 +15,8 @@
 #   cluster      real processes on loopback, killed and restarted; the training of `make package`
 #   namespaces   in network namespaces: real DHCP clients, directly and behind a relay agent, and a
 #                dissector; the source guard; the access concentrator, also with two clusters; a
-#                socket that fills up; the move from ISC dhcpd or Kea to Leasehold, and back. As root
+#                socket that fills up; irregular messages, beside three other servers;
+#                the move from ISC dhcpd or Kea to Leasehold, and back. As root
 #                (sudo where that asks for no password), else skipped with a notice
 #   install      the Debian packages on clean machines with systemd, in containers, and the commands of
 #                all pages there; as root as above
@@ -90,6 +91,7 @@ for part in "$@"; do
       fi
       "${as_root[@]}" tests/namespaces/suite.sh
       "${as_root[@]}" tests/namespaces/direct.sh
+      "${as_root[@]}" tests/namespaces/irregular.sh
       "${as_root[@]}" tests/namespaces/full_socket.sh
       "${as_root[@]}" tests/namespaces/guard.sh
       "${as_root[@]}" tests/namespaces/concentrator.sh

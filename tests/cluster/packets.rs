@@ -45,6 +45,11 @@ fn a_malformed_packet_is_dropped_and_counted_with_its_reason() -> Result<()> {
         })
         .with_context(|| what.to_owned())?;
     }
+    let mac = Client::new(1).mac.map(|octet| format!("{octet:02x}")).join(":");
+    wait::until("`why` to know the client", wait::TIMEOUT, || {
+        let said = cluster.members[0].succeed(&["why", "--mac", &mac]).ok()?;
+        said.contains("option_truncated").then_some(())
+    })?;
     let (_, metrics) = cluster.members[0].get("/metrics")?;
     let reasons = metrics
         .lines()

@@ -125,7 +125,7 @@ impl Record {
     /// Returns option 82.
     pub fn relay_agent_information(&self) -> Option<RelayAgentInformation<'_>> {
         let raw = self.option(OptionCode::RELAY_AGENT_INFORMATION)?;
-        RelayAgentInformation::decode(raw).ok()
+        Some(RelayAgentInformation::new(raw))
     }
 
     /// True if both records have the same state, client and option 82.

@@ -63,8 +63,7 @@ pub enum DecodeReason {
     OptionLength,
     /// A known option has a value that its definition does not permit.
     OptionValue,
-    /// Option 52 is not 1, 2 or 3, is repeated, or is in `file` or `sname` (RFC 2132 section 9.3,
-    /// RFC 3396 section 5).
+    /// Option 52 is in `file` or `sname` (RFC 2132 section 9.3, RFC 3396 section 5).
     OptionOverload,
     /// The length of a sub-option exceeds option 82 (RFC 3046 section 2.0).
     SubOptionTruncated,

@@ -2,8 +2,8 @@
 //! octets are valid.
 
 use crate::{
-    DecodeReason, FrameError, Framer, Framing, MESSAGE_LEN_MAX, Message, RelayAgentInformation,
-    SubOptionWriter,
+    DecodeReason, FrameError, Framer, Framing, MESSAGE_LEN_MAX, Message, OptionCode,
+    RelayAgentInformation, SubOptionWriter,
 };
 
 /// A name, and a check that returns false if the octets cannot be decoded.
@@ -111,8 +111,10 @@ fn ask_everything(message: &Message<'_>) {
     for (code, value) in message.options().iter() {
         assert_eq!(message.option(code), Some(value));
         if let Some(definition) = code.definition() {
-            // Malformed options are missing, or the message is refused.
-            assert_eq!(definition.format.check_received(value), Ok(()), "{code}");
+            // Other malformed options are missing, or the message is refused.
+            let is_opaque =
+                code == OptionCode::RELAY_AGENT_INFORMATION || code.is_private_for_clients();
+            assert!(is_opaque || definition.format.check_received(value).is_ok(), "{code}");
             let shown = definition.format.print_text(value);
             let shown: Vec<&str> = shown.iter().map(String::as_str).collect();
             let _ = definition.format.parse_text(&shown);

@@ -37,7 +37,7 @@ pub use v4::codepoints::CodePoints;
 pub use v4::message;
 pub use v4::message::{
     BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER, FLAG_BROADCAST, Header, MESSAGE_LEN_MAX,
-    MESSAGE_LEN_MIN_BOOTP, MINIMUM_DATAGRAM_LEN, Message, Op,
+    MESSAGE_LEN_MIN_BOOTP, MINIMUM_DATAGRAM_LEN, Message, Op, without_nul,
 };
 pub use v4::message_type;
 pub use v4::message_type::MessageType;

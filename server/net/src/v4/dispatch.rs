@@ -102,6 +102,10 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                     );
                     counters.dropped(reason);
                     output.recent.push(ClientMessage::unreadable(source, reason, at_millis, keys));
+                    let octets = datagram.octets;
+                    let named =
+                        ClientMessage::unreadable_of_client(octets, reason, at_millis, keys);
+                    output.recent.extend(named);
                     continue;
                 }
             };

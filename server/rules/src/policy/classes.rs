@@ -7,7 +7,9 @@ use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{
     Class, Condition, Field, Host, LedgerView, PoolRules, Question, Settings, Subnet,
 };
-use server_wire::{Message, OptionCode, RelayAgentInformation, SubOptionCode, VendorBlocks};
+use server_wire::{
+    Format, Message, OptionCode, RelayAgentInformation, SubOptionCode, VendorBlocks,
+};
 use std::net::Ipv4Addr;
 
 /// The most classes in a set. The configuration cannot have more.
@@ -111,7 +113,10 @@ impl<'m> ExpressionInputs<'m> {
             Question::Value(part, test) => {
                 let mut number = [0; 4];
                 let value = self.value(part.field, &mut number);
-                value.is_some_and(|value| test.holds(part.of(value)))
+                let holds = |value| test.holds(part.of(value));
+                value.is_some_and(|value| {
+                    holds(value) || without_nul(part.field, value).is_some_and(holds)
+                })
             }
         })
     }
@@ -155,7 +160,7 @@ impl<'m> ExpressionInputs<'m> {
             SubOptionCode::REMOTE_ID => self.relay.remote_id,
             SubOptionCode::SUBSCRIBER_ID => self.relay.subscriber_id,
             SubOptionCode::RELAY_ID => self.relay.relay_id,
-            _ => RelayAgentInformation::decode(self.relay.raw).ok()?.get(code),
+            _ => RelayAgentInformation::new(self.relay.raw).get(code),
         }
     }
 
@@ -168,6 +173,14 @@ impl<'m> ExpressionInputs<'m> {
 }
 
 const OPTION_82: u8 = OptionCode::RELAY_AGENT_INFORMATION.0;
+
+/// Returns the text of an option that ends with NUL, without it (RFC 2132 section 2). `None` for all
+/// other values.
+fn without_nul(field: Field, value: &[u8]) -> Option<&[u8]> {
+    let (Field::Option(code), [.., 0]) = (field, value) else { return None };
+    let is_text = OptionCode(code).definition()?.format == Format::Text;
+    is_text.then(|| server_wire::without_nul(value))
+}
 
 /// Returns the lowest subnet on the link of this one.
 fn lowest_of_link<'m, V: LedgerView>(

@@ -8,7 +8,7 @@ use replication_ledger::{
     Boot, Class, Host, LeaseTimeOverrides, LeaseTimes, OptionValue, PoolRules, Reservation,
     Reserved, Sending, Settings, Subnet, VendorClass,
 };
-use server_wire::{Message, MessageWriter, OptionCode};
+use server_wire::{Message, MessageWriter, OptionCode, without_nul};
 use std::net::Ipv4Addr;
 
 /// The levels of the configuration for one client, nearest first: its reservation, its host, its
@@ -36,7 +36,10 @@ impl<'a> Parameters<'a> {
         reservation: Option<&'a Reservation>,
         address: Ipv4Addr,
     ) -> Parameters<'a> {
-        let vendor_class = vendor_class.and_then(|identifier| settings.vendor_class(identifier));
+        let vendor_class = vendor_class.and_then(|identifier| {
+            let as_text = || settings.vendor_class(without_nul(identifier));
+            settings.vendor_class(identifier).or_else(as_text)
+        });
         let pool = subnet.pool_rules_of(address);
         let classes = ClassSet::default();
         Parameters { settings, subnet, reservation, host: None, classes, vendor_class, pool }

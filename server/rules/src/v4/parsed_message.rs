@@ -6,6 +6,11 @@ use server_wire::{Message, RelayAgentInformation, SubOptionCode};
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::net::Ipv4Addr;
 
+/// Cisco's form of sub-option 5.
+const CISCO_LINK_SELECTION: SubOptionCode = SubOptionCode(150);
+/// Cisco's form of sub-option 11. Without a value, it is VSS-Control.
+const CISCO_SERVER_OVERRIDE: SubOptionCode = SubOptionCode::VSS_CONTROL;
+
 /// A message with the identifiers of its client and its line.
 #[derive(Debug)]
 pub struct ParsedMessage<'m> {
@@ -72,23 +77,26 @@ pub(crate) struct RelayOptions<'a> {
 impl<'a> RelayOptions<'a> {
     /// Parses the option 82 in a binding. Empty if it has none.
     pub(crate) fn stored(raw: &'a [u8]) -> RelayOptions<'a> {
-        RelayAgentInformation::decode(raw).map(RelayOptions::from_information).unwrap_or_default()
+        RelayOptions::from_information(RelayAgentInformation::new(raw))
     }
 
     pub(crate) fn from_information(information: RelayAgentInformation<'a>) -> RelayOptions<'a> {
         let address = |octets: &[u8]| <[u8; 4]>::try_from(octets).ok().map(Ipv4Addr::from);
         let mut options = RelayOptions { raw: information.raw(), ..RelayOptions::default() };
+        let (mut cisco_link, mut cisco_server) = (None, None);
         for (code, value) in information.iter() {
-            // The first sub-option with a code counts, as in `server-wire`.
+            // The first well-formed sub-option with a code counts, as in `server-wire`.
             match code {
                 SubOptionCode::CIRCUIT_ID => {
                     options.circuit_id = options.circuit_id.or(Some(value))
                 }
                 SubOptionCode::REMOTE_ID => options.remote_id = options.remote_id.or(Some(value)),
-                SubOptionCode::SUBSCRIBER_ID => {
+                SubOptionCode::SUBSCRIBER_ID if !value.is_empty() => {
                     options.subscriber_id = options.subscriber_id.or(Some(value));
                 }
-                SubOptionCode::RELAY_ID => options.relay_id = options.relay_id.or(Some(value)),
+                SubOptionCode::RELAY_ID if !value.is_empty() => {
+                    options.relay_id = options.relay_id.or(Some(value));
+                }
                 SubOptionCode::LINK_SELECTION => {
                     options.link_selection = options.link_selection.or_else(|| address(value));
                 }
@@ -96,9 +104,18 @@ impl<'a> RelayOptions<'a> {
                     options.server_identifier_override =
                         options.server_identifier_override.or_else(|| address(value));
                 }
+                // [O-48] A malformed one names an unknown VPN, and not the global one.
                 SubOptionCode::VSS => options.vss = options.vss.or(Some(value)),
+                CISCO_LINK_SELECTION => cisco_link = cisco_link.or_else(|| address(value)),
+                CISCO_SERVER_OVERRIDE => cisco_server = cisco_server.or_else(|| address(value)),
                 _ => {}
             }
+        }
+        // Other vendors may use either code for something else. Cisco sends both.
+        if cisco_link.is_some() && cisco_server.is_some() {
+            options.link_selection = options.link_selection.or(cisco_link);
+            options.server_identifier_override =
+                options.server_identifier_override.or(cisco_server);
         }
         options
     }

@@ -369,8 +369,8 @@ table! {
     "unknown_cookie",
         "The message has no DHCP options. The sender is no DHCP client.";
     "option_truncated",
-        "An option reaches past the end of the message. The client is faulty, or a device on the \
-         way cuts its messages.";
+        "An option without which the message cannot be understood reaches past its end. The client \
+         is faulty, or a device on the way cuts its messages.";
     "option_length",
         "An option without which the message cannot be understood has a wrong length. The client \
          or its relay agent is faulty: look at the message with tcpdump.";
@@ -378,16 +378,13 @@ table! {
         "An option without which the message cannot be understood has a wrong value. The client \
          or its relay agent is faulty: look at the message with tcpdump.";
     "option_overload",
-        "Option 52 of the message is invalid. The client is faulty.";
+        "Option 52 stands in the field `file` or `sname`. The client is faulty.";
     "sub_option_truncated",
-        "A sub-option of option 82 reaches past its end. The relay agent is faulty: correct or \
-         update it.";
+        "A sub-option of option 82 in a leasequery reaches past its end. The requestor is faulty.";
     "sub_option_length",
-        "A sub-option of option 82 has a wrong length. The relay agent is faulty: correct or \
-         update it.";
+        "A sub-option of option 82 in a leasequery has a wrong length. The requestor is faulty.";
     "sub_option_value",
-        "A sub-option of option 82 has a wrong value. The relay agent is faulty: correct or \
-         update it.";
+        "A sub-option of option 82 in a leasequery has a wrong value. The requestor is faulty.";
 
     // Leasequeries.
     /// The requestor has no permission for this leasequery.

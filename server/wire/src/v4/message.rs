@@ -193,6 +193,15 @@ impl<'a> Message<'a> {
         Ok(message)
     }
 
+    /// Decodes only the header and the cookie, to find the sender of a message that
+    /// [`Message::decode`] refuses.
+    ///
+    /// # Errors
+    /// The first fault, with its offset.
+    pub fn decode_without_options(octets: &'a [u8]) -> Result<Self, DecodeError> {
+        Self::decode(&octets[..octets.len().min(FIXED_LEN)])
+    }
+
     /// Writes the message again to the end of `buffer`, in at most `len_max` octets. Options keep
     /// their order, except that option 82 comes last. Returns the options that did not fit.
     pub fn encode(&self, buffer: &mut Vec<u8>, len_max: usize) -> OptionSet {
@@ -332,7 +341,7 @@ impl<'a> Message<'a> {
     /// Returns option 82.
     pub fn relay_agent_information(&self) -> Option<RelayAgentInformation<'_>> {
         let raw = self.option(OptionCode::RELAY_AGENT_INFORMATION)?;
-        Some(RelayAgentInformation::already_checked(raw))
+        Some(RelayAgentInformation::new(raw))
     }
 
     /// Returns option 118.
@@ -402,7 +411,8 @@ fn until_nul(field: &[u8]) -> &[u8] {
     &field[..len]
 }
 
-fn without_nul(text: &[u8]) -> &[u8] {
+/// Returns a text without the NULs that some clients add (RFC 2132 section 2).
+pub fn without_nul(text: &[u8]) -> &[u8] {
     let len = text.iter().rposition(|octet| *octet != 0).map_or(0, |last| last + 1);
     &text[..len]
 }

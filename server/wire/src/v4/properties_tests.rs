@@ -1,6 +1,7 @@
 //! Properties of every message: decode ∘ encode is the identity, and no octets cause a panic.
 
 use crate::v4::options::format::hexadecimal;
+use crate::v4::options::registry::check_received;
 use crate::v4::options::registry::definitions;
 use crate::{Header, Message, MessageWriter, Op, OptionCode, OptionSet, fuzz};
 use proptest::collection::vec;
@@ -65,21 +66,7 @@ fn options() -> impl Strategy<Value = Vec<(OptionCode, Vec<u8>)>> {
 }
 
 fn acceptable(code: OptionCode, value: &[u8]) -> bool {
-    if code == OptionCode::OPTION_OVERLOAD {
-        return false;
-    }
-    let mut octets = vec![0; 236];
-    octets[0] = 1;
-    octets.extend_from_slice(&[99, 130, 83, 99]);
-    if value.is_empty() {
-        octets.extend_from_slice(&[code.0, 0]);
-    }
-    for part in value.chunks(255) {
-        octets.extend_from_slice(&[code.0, part.len() as u8]);
-        octets.extend_from_slice(part);
-    }
-    // A malformed option is missing.
-    Message::decode(&octets).is_ok_and(|message| message.option(code) == Some(value))
+    code != OptionCode::OPTION_OVERLOAD && check_received(code, value).is_ok()
 }
 
 proptest! {

@@ -51,16 +51,18 @@ pub fn set_relay_fields(message: &mut [u8], hops: u8, giaddr: Ipv4Addr) {
 }
 
 /// Returns the position of the option End, or of the first octet after the message if it has none.
+/// An option that reaches past the end counts as End, or it would swallow the one that is added.
 fn end_of_options(message: &[u8]) -> usize {
     let mut at = FIXED_LEN;
-    while at < message.len() {
-        at += match message[at] {
-            END => return at,
-            PAD => 1,
-            _ => 2 + usize::from(message.get(at + 1).copied().unwrap_or_default()),
+    loop {
+        at += match message[at..] {
+            [PAD, ..] => 1,
+            [code, len, ref rest @ ..] if code != END && usize::from(len) <= rest.len() => {
+                2 + usize::from(len)
+            }
+            _ => return at,
         };
     }
-    message.len()
 }
 
 #[cfg(test)]
@@ -103,6 +105,15 @@ mod tests {
             assert!(!write_with_relay_information(&original, value, &mut relayed));
             assert_eq!(relayed, original);
         }
+    }
+
+    #[test]
+    fn an_option_past_the_end_cannot_hide_option_82() {
+        let cut = [&request(&[])[..FIXED_LEN], &[53, 1, 1, 12, 6, b'a']].concat();
+        assert!(Message::decode(&cut).is_ok());
+        let mut relayed = Vec::new();
+        assert!(write_with_relay_information(&cut, &[1, 1, 9], &mut relayed));
+        assert!(relayed[FIXED_LEN..].starts_with(&[53, 1, 1, 82, 3, 1, 1, 9, 255]));
     }
 
     #[test]

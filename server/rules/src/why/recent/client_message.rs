@@ -4,7 +4,7 @@ use super::client_facts::ClientFacts;
 use crate::context::Findings;
 use crate::v4::parsed_message::{ParsedMessage, hash_identifiers};
 use crate::why::drop_reason::DropReason;
-use server_wire::{MessageType, Op};
+use server_wire::{Message, MessageType, Op};
 use std::hash::{BuildHasher, RandomState};
 use std::net::Ipv4Addr;
 
@@ -89,6 +89,20 @@ impl ClientMessage {
             reason: reason.as_str(),
             has_lease: false,
         }
+    }
+
+    /// Returns the same datagram as a message of the client that its header names. `None` if the
+    /// header cannot be decoded either.
+    pub fn unreadable_of_client(
+        octets: &[u8],
+        reason: DropReason,
+        at_millis: u64,
+        keys: &RandomState,
+    ) -> Option<ClientMessage> {
+        let header = Message::decode_without_options(octets).ok()?;
+        let parsed = ParsedMessage::new(&header);
+        let known = ClientMessage::new(&parsed, Findings::default(), 0, at_millis, keys)?;
+        Some(ClientMessage { message: ClientMessage::UNREADABLE, reason: reason.as_str(), ..known })
     }
 
     /// Records that there is no reply, and the reason.

@@ -140,44 +140,72 @@ fn pads_are_skipped_and_what_follows_end_is_not_read() {
 }
 
 #[test]
-fn an_option_past_its_field_is_refused_where_it_starts() {
-    refused(&datagram(&[53, 1, 1, 200]), 243, R::OptionTruncated);
-    refused(&datagram(&[53, 1, 1, 200, 2, 9]), 243, R::OptionTruncated);
-    refused(&datagram(&[53, 1, 1, 0, 0, 200, 255, 9, 255]), 245, R::OptionTruncated);
-    let mut octets = datagram(&[52, 1, 1, 255]);
-    put(&mut octets, FILE_OFFSET + 126, &[200, 1]);
-    // An option must not exceed the field file.
+fn a_message_of_a_client_is_read_up_to_an_option_past_its_field() {
+    for cut in [&[200][..], &[200, 2, 9], &[0, 0, 12, 255, 9, 255]] {
+        assert_eq!(options_of(&datagram(&[&[53, 1, 1], cut].concat())), [(53, vec![1])]);
+    }
+    let mut octets = datagram(&[53, 1, 1, 52, 1, 1, 255]);
     put(&mut octets, FILE_OFFSET, &[201, 124]);
-    refused(&octets, FILE_OFFSET + 126, R::OptionTruncated);
+    put(&mut octets, FILE_OFFSET + 126, &[200, 1]);
+    assert_eq!(options_of(&octets), [(53, vec![1]), (201, vec![0; 124])]);
 }
 
 #[test]
+fn an_option_past_its_field_is_refused_if_it_may_hide_what_is_needed() {
+    refused(&datagram(&[53, 1, 1, 0, 61, 7, 1]), 244, R::OptionTruncated);
+    refused(&datagram(&[53, 1, 1, 82, 9, 1, 1, 7]), 243, R::OptionTruncated);
+    refused(&datagram(&[53, 1, 10, 200]), 243, R::OptionTruncated);
+    refused(&datagram(&[200, 9, 53, 1, 1]), 240, R::OptionTruncated);
+}
+
+/// Options that leasequeries need, each with a wrong length.
+const WRONG_LENGTHS: [&[u8]; 10] = [
+    &[50, 5, 1, 2, 3, 4, 5],
+    &[51, 2, 0, 1],
+    &[54, 3, 1, 2, 3],
+    &[61, 0],
+    &[82, 0],
+    &[90, 2, 0, 0],
+    &[91, 3, 0, 0, 0],
+    &[92, 0],
+    &[118, 8, 1, 2, 3, 4, 5, 6, 7, 8],
+    &[221, 2, 255, 0],
+];
+
+#[test]
 fn a_malformed_option_without_which_a_message_is_not_understood_refuses_it() {
-    let rows: [&[u8]; 13] = [
-        &[50, 5, 1, 2, 3, 4, 5],
-        &[51, 2, 0, 1],
-        &[53, 0],
-        &[53, 2, 1, 1],
-        &[54, 3, 1, 2, 3],
-        &[61, 0],
-        &[82, 0],
-        &[90, 2, 0, 0],
-        &[91, 3, 0, 0, 0],
-        &[92, 0],
-        &[118, 8, 1, 2, 3, 4, 5, 6, 7, 8],
-        &[154, 1, 0],
-        &[221, 2, 255, 0],
-    ];
-    for option in rows {
-        let octets = datagram(&[&[12, 1, b'a'], option, &[255]].concat());
-        let error = Message::decode(&octets).expect_err("illegal length");
-        assert_eq!((error.offset, error.reason), (243, R::OptionLength), "{option:?}");
-        assert_eq!(error.option, Some(OptionCode(option[0])));
+    let query = |option: &[u8]| datagram(&[&[53, 1, 10], option, &[255]].concat());
+    for option in WRONG_LENGTHS {
+        refused(&query(option), 243, R::OptionLength);
     }
-    refused(&datagram(&[82, 3, 1, 2, 9, 255]), 240, R::SubOptionTruncated);
-    refused(&datagram(&[82, 4, 5, 2, 9, 9, 255]), 240, R::SubOptionLength);
-    refused(&datagram(&[82, 4, 151, 2, 255, 9, 255]), 240, R::SubOptionValue);
-    refused(&datagram(&[151, 2, 0, 0, 255]), 240, R::OptionValue);
+    refused(&query(&[154, 1, 0]), 243, R::OptionLength);
+    refused(&query(&[82, 3, 1, 2, 9]), 243, R::SubOptionTruncated);
+    refused(&query(&[82, 4, 5, 2, 9, 9]), 243, R::SubOptionLength);
+    refused(&query(&[82, 4, 151, 2, 255, 9]), 243, R::SubOptionValue);
+    refused(&query(&[151, 2, 0, 0]), 243, R::OptionValue);
+    refused(&datagram(&[53, 0, 255]), 240, R::OptionLength);
+    refused(&datagram(&[53, 2, 1, 1, 255]), 240, R::OptionLength);
+    refused(&datagram(&[53, 1, 3, 54, 3, 1, 2, 3, 255]), 243, R::OptionLength);
+}
+
+#[test]
+fn a_discover_needs_none_of_the_options_of_leasequeries() {
+    for option in WRONG_LENGTHS {
+        let octets = datagram(&[&[53, 1, 1], option, &[255]].concat());
+        assert_eq!(options_of(&octets), [(53, vec![1])], "{option:?}");
+    }
+    let private = datagram(&[53, 1, 1, 156, 2, b'a', b'b', 255]);
+    assert_eq!(options_of(&private), [(53, vec![1]), (156, b"ab".to_vec())]);
+}
+
+// proves [O-01]
+#[test]
+fn a_malformed_option_82_stays_as_it_came_also_in_the_answer_to_a_leasequery() {
+    for (op, message_type) in [(1, 1), (2, 5), (2, 13)] {
+        let mut octets = datagram(&[53, 1, message_type, 82, 3, b'o', b'l', b't', 255]);
+        octets[0] = op;
+        assert_eq!(options_of(&octets), [(53, vec![message_type]), (82, b"olt".to_vec())]);
+    }
 }
 
 #[test]
@@ -236,11 +264,21 @@ fn overload_is_read_as_options_then_file_then_sname() {
 }
 
 #[test]
-fn a_faulty_overload_is_refused() {
-    refused(&datagram(&[52, 1, 0, 255]), 240, R::OptionOverload);
-    refused(&datagram(&[52, 1, 4, 255]), 240, R::OptionOverload);
-    refused(&datagram(&[52, 2, 1, 1, 255]), 240, R::OptionLength);
-    refused(&datagram(&[52, 1, 1, 52, 1, 2, 255]), 243, R::OptionOverload);
+fn of_a_faulty_overload_every_field_is_read_that_it_may_mean() {
+    let rows: [(&[u8], &[u8]); 5] = [
+        (&[52, 0], b""),
+        (&[52, 1, 4], b""),
+        (&[52, 1, 5], b"f"),
+        (&[52, 2, 0, 2], b"s"),
+        (&[52, 1, 1, 52, 1, 2], b"fs"),
+    ];
+    for (overload, expected) in rows {
+        let mut octets = datagram(overload);
+        put(&mut octets, FILE_OFFSET, &[200, 1, b'f', 255]);
+        put(&mut octets, SNAME_OFFSET, &[200, 1, b's', 255]);
+        let message = Message::decode(&octets).expect("valid");
+        assert_eq!(message.option(OptionCode(200)).unwrap_or_default(), expected, "{overload:?}");
+    }
     let mut octets = datagram(&[52, 1, 1, 255]);
     put(&mut octets, FILE_OFFSET, &[52, 1, 2, 255]);
     refused(&octets, FILE_OFFSET, R::OptionOverload);
@@ -264,8 +302,10 @@ fn several_options_in_parts_do_not_mix() {
 }
 
 #[test]
-fn a_part_more_can_make_the_whole_illegal() {
-    refused(&datagram(&[53, 1, 1, 12, 1, b'a', 53, 1, 1, 255]), 240, R::OptionLength);
+fn a_number_that_is_sent_twice_counts_only_if_both_are_equal() {
+    let twice = datagram(&[53, 1, 1, 200, 1, 7, 53, 1, 1, 200, 1, 7, 255]);
+    assert_eq!(options_of(&twice), [(53, vec![1]), (200, vec![7, 7])]);
+    refused(&datagram(&[53, 1, 1, 12, 1, b'a', 53, 1, 10, 255]), 240, R::OptionLength);
 }
 
 #[test]

@@ -8,7 +8,7 @@
 //! A first pass indexes the options by code. Only if a code is repeated, a second pass joins the
 //! parts in a separate buffer. Everything else borrows the datagram. Known options are checked
 //! here, once, against the registry, and the typed accessors of [`Message`](crate::Message) depend
-//! on that.
+//! on that. `tolerance.rs` says what becomes of a malformed one.
 //!
 //! A datagram of 65535 octets may have 32767 options with one code. So both passes must stay
 //! linear, and the datagram limits the memory for joining.
@@ -38,11 +38,13 @@ pub(crate) mod o212_ipv6_rapid_deployment;
 pub mod o221_vss;
 pub mod registry;
 pub(crate) mod structure;
+mod tolerance;
 
 use crate::error::{DecodeError, DecodeReason};
-use crate::v4::message::{FILE_LEN, FILE_OFFSET, FIXED_LEN, SNAME_LEN, SNAME_OFFSET};
+use crate::v4::message::{FILE_LEN, FILE_OFFSET, FIXED_LEN, Op, SNAME_LEN, SNAME_OFFSET};
 use registry::OptionCode;
 use std::ops::Range;
+use tolerance::{Malformed, Tolerance};
 
 /// The number of different options that are indexed without allocating memory. Real messages have 5
 /// to 25.
@@ -69,6 +71,8 @@ pub struct OptionList<'a> {
     /// The values of the options that were split.
     joined: Vec<u8>,
     overload: u8,
+    /// The fault of the first option that reaches past the end of its field.
+    cut: Option<DecodeError>,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -92,6 +96,7 @@ impl<'a> OptionList<'a> {
             count: 0,
             joined: Vec::new(),
             overload: 0,
+            cut: None,
         }
     }
 
@@ -109,16 +114,25 @@ impl<'a> OptionList<'a> {
         }
         if repeated {
             self.join();
+            self.drop_repetitions();
+        }
+        let message_type = self.get(OptionCode::DHCP_MESSAGE_TYPE).and_then(<[u8]>::first).copied();
+        let tolerance = Tolerance { message_type, is_reply: octets[0] == Op::BootReply as u8 };
+        if let Some(cut) = self.cut
+            && !cut.option.is_some_and(|code| tolerance.permits_cut(code))
+        {
+            return Err(cut);
         }
         let mut malformed = OptionSet::default();
         for entry in self.entries() {
-            let code = OptionCode(entry.code);
-            match registry::check_received(code, self.value(entry)) {
-                Ok(()) => {}
-                Err(reason) if code.is_essential() => {
+            let (code, value) = (OptionCode(entry.code), self.value(entry));
+            let Err(reason) = registry::check_received(code, value) else { continue };
+            match tolerance.of_value(code, value) {
+                Malformed::RefusesMessage => {
                     return Err(DecodeError::within(entry.option_at.into(), reason, code));
                 }
-                Err(_) => _ = malformed.insert(code),
+                Malformed::IsAbsent => _ = malformed.insert(code),
+                Malformed::IsOpaque => {}
             }
         }
         if !malformed.is_empty() {
@@ -159,7 +173,7 @@ impl<'a> OptionList<'a> {
     pub fn parts(&self, code: OptionCode) -> impl Iterator<Item = Range<usize>> {
         self.fields().into_iter().flat_map(move |(at, end)| {
             let mut scan = FieldScan { octets: &self.octets[..end], at };
-            // `index` has read this without an error.
+            // The field ends at an option that is cut, as in `index`.
             std::iter::from_fn(move || scan.next_part().ok().flatten())
                 .filter(move |part| part.code == code.0)
                 .map(|part| part.option_at()..part.at + part.len)
@@ -190,7 +204,15 @@ impl<'a> OptionList<'a> {
     fn index_field(&mut self, at: usize, end: usize, main: bool) -> Result<bool, DecodeError> {
         let mut repeated = false;
         let mut scan = FieldScan { octets: &self.octets[..end], at };
-        while let Some(part) = scan.next_part()? {
+        loop {
+            let part = match scan.next_part() {
+                Ok(Some(part)) => part,
+                Ok(None) => break,
+                Err(cut) => {
+                    self.cut.get_or_insert(cut);
+                    break;
+                }
+            };
             if part.code == OptionCode::OPTION_OVERLOAD.0 {
                 self.set_overload(&part, main)?;
                 continue;
@@ -209,19 +231,32 @@ impl<'a> OptionList<'a> {
         Ok(repeated)
     }
 
+    /// Reads option 52. Of a malformed one, each bit counts that any server might act on. Otherwise
+    /// a client could hide a forged option 82 from a relay agent.
     fn set_overload(&mut self, part: &Part, main: bool) -> Result<(), DecodeError> {
-        let code = OptionCode::OPTION_OVERLOAD;
-        let fault = |reason| Err(DecodeError::within(part.option_at(), reason, code));
-        if part.len != 1 {
-            return fault(DecodeReason::OptionLength);
+        // In one of the fields that it names, it would change what was read before.
+        if !main {
+            let (reason, code) = (DecodeReason::OptionOverload, OptionCode::OPTION_OVERLOAD);
+            return Err(DecodeError::within(part.option_at(), reason, code));
         }
-        // If the option were repeated, or in one of the fields that it names, it would change what
-        // was read before.
-        match self.octets[part.at] {
-            value @ 1..=3 if main && self.overload == 0 => self.overload = value,
-            _ => return fault(DecodeReason::OptionOverload),
+        for octet in &self.octets[part.at..part.at + part.len] {
+            self.overload |= octet & (OVERLOAD_FILE | OVERLOAD_SNAME);
         }
         Ok(())
+    }
+
+    /// Keeps one value of a number or an address that was sent several times, always the same.
+    fn drop_repetitions(&mut self) {
+        for index in 0..self.count {
+            let entry = *self.entry(index);
+            let (value, len) = (self.value(&entry), self.octets[usize::from(entry.option_at) + 1]);
+            let is_repeated = (1..=4).contains(&len)
+                && registry::check_received(OptionCode(entry.code), value).is_err()
+                && value.chunks(len.into()).all(|part| part == &value[..len.into()]);
+            if is_repeated {
+                self.entry_mut(index).value_len = len.into();
+            }
+        }
     }
 
     /// Copies the parts of repeated options together. `value_len` has the sums already.
@@ -238,7 +273,7 @@ impl<'a> OptionList<'a> {
         self.joined = vec![0; usize::from(total)];
         for (at, end) in self.fields() {
             let mut scan = FieldScan { octets: &self.octets[..end], at };
-            // The first pass has read this without an error.
+            // The field ends at an option that is cut, as in the first pass.
             while let Ok(Some(part)) = scan.next_part() {
                 let slot = usize::from(self.slots[usize::from(part.code)]);
                 let Some(index) = slot.checked_sub(1) else { continue };
@@ -336,7 +371,7 @@ impl OptionSet {
     }
 
     /// Returns the codes in ascending order.
-    pub fn iter(&self) -> impl Iterator<Item = OptionCode> {
+    pub fn iter(&self) -> impl Iterator<Item = OptionCode> + use<> {
         let set = *self;
         (0..=u8::MAX).map(OptionCode).filter(move |code| set.contains(*code))
     }

@@ -134,8 +134,9 @@ impl<'a> RelayAgentInformation<'a> {
         Ok(Self { raw })
     }
 
-    /// Takes a value that [`RelayAgentInformation::decode`] has accepted before.
-    pub(crate) const fn already_checked(raw: &'a [u8]) -> Self {
+    /// Takes any value. Its sub-options end at one that exceeds it, and those with a length or value
+    /// that is not permitted are absent.
+    pub const fn new(raw: &'a [u8]) -> Self {
         Self { raw }
     }
 
@@ -144,15 +145,16 @@ impl<'a> RelayAgentInformation<'a> {
         self.raw
     }
 
-    /// Returns codes and values in their order.
+    /// Returns codes and values in their order, also those that are not permitted.
     pub fn iter(&self) -> impl Iterator<Item = (SubOptionCode, &'a [u8])> + use<'a> {
         let mut reader = Reader::new(self.raw);
         std::iter::from_fn(move || read_sub_option(&mut reader))
     }
 
-    /// Returns the value of the first sub-option with this code.
+    /// Returns the value of the first well-formed sub-option with this code.
     pub fn get(&self, code: SubOptionCode) -> Option<&'a [u8]> {
-        self.iter().find(|(found, _)| *found == code).map(|(_, value)| value)
+        let mut values = self.iter().filter(|(found, _)| *found == code).map(|(_, value)| value);
+        values.find(|value| check_sub_option(code, value).is_ok())
     }
 
     /// Returns sub-option 1. It is opaque, and unique only at one relay agent.
@@ -239,12 +241,15 @@ impl<'a> RelayAgentInformation<'a> {
     /// supports VSS does not return 152. If it has not used the VPN, it does not return 151 either
     /// (RFC 6607 section 7.2). If nothing is left, nothing is appended, and the option is left out.
     pub fn raw_without(&self, codes: &[SubOptionCode], out: &mut Vec<u8>) {
-        let mut writer = SubOptionWriter::new(out);
-        for (code, value) in self.iter().filter(|(code, _)| !codes.contains(code)) {
-            // The value was decoded, so it has at most 255 octets.
-            let written = writer.put(code, value);
-            debug_assert!(written.is_some());
+        let mut rest = self.raw;
+        for (code, value) in self.iter() {
+            let (whole, after) = rest.split_at(2 + value.len());
+            if !codes.contains(&code) {
+                out.extend_from_slice(whole);
+            }
+            rest = after;
         }
+        out.extend_from_slice(rest);
     }
 
     fn address(&self, code: SubOptionCode) -> Option<Ipv4Addr> {
@@ -437,6 +442,17 @@ mod tests {
         let mut out = Vec::new();
         information.raw_without(&[SubOptionCode::VSS, SubOptionCode::VSS_CONTROL], &mut out);
         assert_eq!(out, [1, 1, 7, 2, 0]);
+    }
+
+    #[test]
+    fn of_any_value_the_well_formed_sub_options_count_and_all_is_echoed() {
+        let raw = [12, 0, 152, 4, 10, 0, 0, 1, 1, 1, 7, 151, 1, 255, 2, 9, 8];
+        let information = RelayAgentInformation::new(&raw);
+        assert_eq!((information.relay_id(), information.vss_control()), (None, false));
+        assert_eq!((information.circuit_id(), information.remote_id()), (Some(&[7][..]), None));
+        let mut out = Vec::new();
+        information.raw_without(&[SubOptionCode::VSS], &mut out);
+        assert_eq!(out, [12, 0, 152, 4, 10, 0, 0, 1, 1, 1, 7, 2, 9, 8]);
     }
 
     #[test]

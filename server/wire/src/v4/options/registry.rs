@@ -47,31 +47,10 @@ impl OptionCode {
         DEFINITIONS.iter().find(|row| row.name == name).map(|row| row.code)
     }
 
-    /// True if a message is refused when this option is malformed. Without it, a server would take
-    /// the client for another one, or for one on another network, or grant something that was not
-    /// requested. Leasequeries and their answers need all of their own options.
-    pub(crate) const fn is_essential(self) -> bool {
-        matches!(
-            self,
-            Self::REQUESTED_IP_ADDRESS
-                | Self::IP_ADDRESS_LEASE_TIME
-                | Self::DHCP_MESSAGE_TYPE
-                | Self::SERVER_IDENTIFIER
-                | Self::CLIENT_IDENTIFIER
-                | Self::RELAY_AGENT_INFORMATION
-                | Self::AUTHENTICATION
-                | Self::CLIENT_LAST_TRANSACTION_TIME
-                | Self::ASSOCIATED_IP
-                | Self::SUBNET_SELECTION
-                | Self::STATUS_CODE
-                | Self::BASE_TIME
-                | Self::START_TIME_OF_STATE
-                | Self::QUERY_START_TIME
-                | Self::QUERY_END_TIME
-                | Self::DHCP_STATE
-                | Self::DATA_SOURCE
-                | Self::VSS
-        )
+    /// True for 151 to 157. They have their standard meaning only in leasequeries, and phones used
+    /// these codes before they were assigned.
+    pub const fn is_private_for_clients(self) -> bool {
+        Self::STATUS_CODE.0 <= self.0 && self.0 <= Self::DATA_SOURCE.0
     }
 
     /// Returns the name, if the option is known.
