@@ -77,7 +77,8 @@ impl Definitions {
             return false;
         }
         if new.space == Space::Options {
-            if let Some(known) = OptionCode(new.code).name() {
+            let code = OptionCode(new.code);
+            if let Some(known) = code.name().filter(|_| !code.is_private_for_clients()) {
                 item.fail(format!("option {} is known as {known}; use that name", new.code));
                 return false;
             }
@@ -102,7 +103,6 @@ fn read(item: &ConfigValue<'_>) -> Option<Definition> {
         Some(name.to_owned())
     });
     let code = section.need("code", "write the number of the option, 1 to 254");
-    let code = code.and_then(|item| item.integer(1..=254));
     let format = section
         .need("format", "write for example \"text\" or \"addresses\"")
         .and_then(|item| item.parse(format));
@@ -119,7 +119,8 @@ fn read(item: &ConfigValue<'_>) -> Option<Definition> {
         None if vendor => Space::Vendor,
         None => Space::Options,
     };
-    // The upper bound is that of an octet.
+    // Only options have a Pad. The upper bound is that of an octet.
+    let code = code.and_then(|item| item.integer(u64::from(space == Space::Options)..=254));
     Some(Definition { name: name?, space, code: code? as u8, format: format? })
 }
 

@@ -52,7 +52,7 @@ fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u
 fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -> Vec<u8> {
     let mut found: BTreeMap<u8, Vec<u8>> = BTreeMap::new();
     for (name, item) in section.entries() {
-        let number = name.parse::<u8>().ok().filter(|code| (1..=254).contains(code));
+        let number = name.parse::<u8>().ok().filter(|code| *code < u8::MAX);
         let known = definitions
             .by_name(space, name)
             .or_else(|| number.and_then(|code| definitions.by_code(space, code)));
@@ -157,6 +157,14 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
         return None;
     };
     refuse_set_by_server(code, item)?;
+    if code.is_private_for_clients() {
+        item.fail(format!(
+            "option {code} belongs to leasequeries; for clients write a name of your own = {{ code \
+             = {}, value = \"…\" }}",
+            code.0
+        ));
+        return None;
+    }
     let data = match code {
         VENDOR if item.is_table() => sub_options(&item.section()?, Space::Vendor, definitions),
         ENTERPRISES if item.is_table() => enterprises(&item.section()?, definitions)?,
@@ -183,7 +191,9 @@ fn by_code(
                 return None;
             }
         },
-        None if code.definition().is_some() => encode(code, given)?.into(),
+        None if code.definition().is_some() && !code.is_private_for_clients() => {
+            encode(code, given)?.into()
+        }
         None => match definitions.by_code(Space::Options, code.0) {
             Some(own) => encode_as(own.format, &own.name, given)?.into(),
             None => given.text()?.as_bytes().into(),
@@ -216,7 +226,7 @@ fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> 
         51 | 58 | 59 => "use the section lease",
         54 => "it is server_id of member.toml",
         12 => "use the key hostname of a reservation",
-        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 151..=157 | 221 => {
+        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
             "it is written by the protocol itself; remove it"
         }
         _ => return Some(()),

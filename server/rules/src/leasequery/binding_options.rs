@@ -60,6 +60,11 @@ impl PermittedOptions {
         // [O-47] Option 90 authenticates one exchange over UDP, and only `Seal` writes it. It is
         // never sent over TCP.
         permitted.remove(OptionCode::AUTHENTICATION);
+        // A requestor would read the site's values of these as the status and the times.
+        permitted
+            .iter()
+            .filter(|code| code.is_private_for_clients())
+            .for_each(|code| permitted.remove(code));
         PermittedOptions(permitted)
     }
 
