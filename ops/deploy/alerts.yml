@@ -171,6 +171,13 @@ groups:
           summary: "Clients get no address because their pools are full"
           action: "`leasehold why` names the clients. Add a pool to their subnet."
           page: docs/operate/monitoring.md#leaseholdnoaddress
+      - alert: LeaseholdDefaultLimitRefuses
+        expr: sum by (cluster, key) (increase(leasehold_dhcp_default_limit_refusals_total[15m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The default of {{ $labels.key }} leaves clients without an address"
+          action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+          page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
       - alert: LeaseholdLeaseConflict
         expr: max by (cluster) (increase(leasehold_lease_conflicts_total[5m])) > 0
         labels: { severity: critical }

@@ -163,3 +163,37 @@ fn a_neighbour_cannot_give_up_an_address_or_change_its_line() -> Result<()> {
     ensure!(lease.circuit_id.as_ref() == Some(&circuit_id), "{lease:?}");
     Ok(())
 }
+
+#[test]
+fn a_default_limit_says_whom_it_refuses_and_its_advice_helps() -> Result<()> {
+    let small = NETWORK.replace("10.16.0.249", "10.16.0.49");
+    for keys in ["", "clients = { addresses_per_circuit_id = 0 }"] {
+        let cluster = Cluster::start_with(1, false, &format!("{small}{keys}"))?;
+        let (member, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
+        for number in 0..20 {
+            abuser(number, true).obtain(&relay)?;
+        }
+        if !keys.is_empty() {
+            abuser(20, true).obtain(&relay)?;
+            continue;
+        }
+        relay.stays_silent(&abuser(20, true).discover())?;
+        let event = wait::until("the event", TIMEOUT, || {
+            member
+                .log()
+                .lines()
+                .find(|line| line.contains("default_limit_reached"))
+                .map(String::from)
+        })?;
+        ensure!(
+            event.contains("addresses_per_circuit_id") && event.contains("remote_id="),
+            "{event}"
+        );
+        wait::until("the counter", TIMEOUT, || {
+            let (_, metrics) = member.get("/metrics").ok()?;
+            let mut counted = metrics.lines().filter(|line| !line.ends_with(" 0"));
+            counted.any(|line| line.contains("{key=\"addresses_per_circuit_id\"}")).then_some(())
+        })?;
+    }
+    Ok(())
+}

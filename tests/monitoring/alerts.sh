@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # alerts.sh: every alert of ops/deploy/alerts.yml is fired by its fault, seen by a real Prometheus.
-# LeaseholdMemberFarAway and LeaseholdLinkSlow need a bad link, so only rules_test.yml has them.
+# LeaseholdMemberFarAway and LeaseholdLinkSlow need a bad link, so only rules_test.yml has them. It also has
+# LeaseholdDefaultLimitRefuses, whose counter the suite `abuse` raises.
 #
 # Usage: alerts.sh
 # A pair with a witness, clients, an access concentrator and Prometheus run in network namespaces.

@@ -94,3 +94,20 @@ tests:
               action: "`leasehold dns list` shows the names, and the log of the leader says why."
               page: docs/operate/monitoring.md#leaseholddnsupdatesfail
       - { eval_time: 100m, alertname: LeaseholdDnsUpdatesFail, exp_alerts: *no_zone }
+
+  - name: one refusal by a default limit is enough
+    interval: 15s
+    input_series:
+      - series: leasehold_dhcp_default_limit_refusals_total{cluster="c", key="addresses_per_circuit_id"}
+        values: 0x8 1x32
+      - series: leasehold_dhcp_default_limit_refusals_total{cluster="c", key="addresses_per_mac"}
+        values: 0x40
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: LeaseholdDefaultLimitRefuses
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: c, key: addresses_per_circuit_id }
+            exp_annotations:
+              summary: The default of addresses_per_circuit_id leaves clients without an address
+              action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+              page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses

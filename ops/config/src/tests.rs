@@ -384,3 +384,44 @@ fn the_examples_of_the_page_of_configuration_load() {
     }
     assert!(counts.0 >= 1 && counts.1 >= 1, "{counts:?}");
 }
+
+#[test]
+fn options_of_leasequeries_and_sub_option_0_can_be_sent_to_clients() {
+    let text = r#"
+        [[option_definition]]
+        name = "call-server"
+        code = 151
+        format = "address"
+        [[option_definition]]
+        name = "image"
+        code = 0
+        vendor = true
+        format = "text"
+        [options]
+        call-server = "10.0.0.5"
+        phones = { code = 156, value = "country=7" }
+        vendor-specific-information = { image = "a", 1 = "b" }
+        vi-vendor-specific = { 2636 = { 0 = "c" } }
+    "#;
+    let settings = crate::network("n.toml", text).expect("valid");
+    let options: Vec<_> = settings.options.iter().map(|it| (it.code, &it.data[..])).collect();
+    let expected: [(u8, &[u8]); 4] = [
+        (43, b"\x00\x01a\x01\x01b"),
+        (125, b"\x00\x00\x0a\x4c\x03\x00\x01c"),
+        (151, &[10, 0, 0, 5]),
+        (156, b"country=7"),
+    ];
+    assert_eq!(options, expected);
+    for refused in ["[options]\ndhcp-state = 1", &text.replace("code = 151", "code = 0")] {
+        assert!(crate::network("n.toml", refused).is_err(), "{refused}");
+    }
+}
+
+#[test]
+fn a_limit_for_hardware_addresses_is_hard_also_if_it_has_the_value_of_the_default() {
+    let is_default = |keys: &str| {
+        let text = format!("[[subnet]]\nprefix = \"10.0.0.0/24\"\nclients = {{ {keys} }}");
+        crate::network("n.toml", &text).expect("valid").subnets[0].clients.has_default_mac_limit()
+    };
+    assert!(is_default("") && !is_default("addresses_per_mac = 4"));
+}

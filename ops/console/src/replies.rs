@@ -25,7 +25,6 @@ pub const UNSERVED: &[&str] = &[
     "bootp",
     "circuit_id_limit",
     "class_limit",
-    "decline_limit",
     "hardware_limit",
     "no_address",
     "no_pool",

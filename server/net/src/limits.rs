@@ -50,6 +50,9 @@ pub const DECLINE_BURST: u32 = 16;
 /// The time between two events about senders beyond their rate, at least.
 pub const RATE_EVENT_EVERY: Duration = Duration::from_secs(1);
 
+/// The time after which a line that a default limit still refuses is logged again.
+pub const LIMIT_EVENT_AGAIN: Duration = Duration::from_secs(3600);
+
 /// Octets of a request, at most. Longer ones are dropped.
 pub const REQUEST_LEN_MAX: usize = 4096;
 

@@ -4,7 +4,7 @@ use crate::v4::prober::ProbeResult;
 use metrics::{Counter, Histogram, counter, describe_counter, describe_gauge, describe_histogram};
 use metrics::{Unit, gauge, histogram};
 use replication_ledger::{LeasequeryDialect, LeasequeryKind};
-use server_rules::{DropReason, drop_labels, leasequery};
+use server_rules::{DefaultLimit, DropReason, drop_labels, leasequery};
 use server_wire::MessageType;
 use std::time::Duration;
 
@@ -12,6 +12,10 @@ use std::time::Duration;
 pub fn describe() {
     describe_counter!("leasehold_dhcp_messages_total", "DHCP messages received and sent");
     describe_counter!("leasehold_dhcp_drops_total", "DHCP messages not answered, by reason");
+    describe_counter!(
+        "leasehold_dhcp_default_limit_refusals_total",
+        "DHCP messages refused by a limit on addresses that is not configured, by the key that sets it"
+    );
     describe_histogram!(
         "leasehold_dhcp_reply_seconds",
         Unit::Seconds,
@@ -48,6 +52,11 @@ pub fn describe() {
     for reason in drop_labels() {
         counter!("leasehold_dhcp_drops_total", "reason" => reason).absolute(0);
     }
+    DefaultLimit::ALL.iter().for_each(|limit| refusals_by(limit).absolute(0));
+}
+
+fn refusals_by(limit: &DefaultLimit) -> Counter {
+    counter!("leasehold_dhcp_default_limit_refusals_total", "key" => limit.key())
 }
 
 /// Counts a probe that has ended or was skipped.
@@ -68,6 +77,7 @@ pub(crate) struct ThreadCounters {
     received: CountsByLabel<Option<MessageType>>,
     sent: CountsByLabel<Option<MessageType>>,
     drops: CountsByLabel<DropReason>,
+    default_limits: CountsByLabel<DefaultLimit>,
     queries: CountsByLabel<(&'static str, &'static str, &'static str)>,
     omitted: CountsByLabel<()>,
     seconds: Vec<(Option<MessageType>, Histogram)>,
@@ -102,6 +112,10 @@ impl ThreadCounters {
         self.drops.add(reason, count);
     }
 
+    pub(crate) fn refused_by_default(&mut self, limit: DefaultLimit) {
+        self.default_limits.add(limit, 1);
+    }
+
     /// Counts an answered leasequery over UDP.
     pub(crate) fn answered_query(
         &mut self,
@@ -130,6 +144,7 @@ impl ThreadCounters {
         self.sent.flush(|message_type| messages(message_type, "sent"));
         self.drops
             .flush(|reason| counter!("leasehold_dhcp_drops_total", "reason" => reason.as_str()));
+        self.default_limits.flush(refusals_by);
         self.queries.flush(|(dialect, query, result)| {
             counter!(
                 "leasehold_leasequery_total",
@@ -251,7 +266,8 @@ mod tests {
         };
         assert_eq!(drops("no_address"), Some(1));
         assert_eq!(drops("client_rate"), Some(0));
-        assert_eq!(recorded.len(), drop_labels().count(), "the drop has no second series");
+        let series = drop_labels().count() + DefaultLimit::ALL.len();
+        assert_eq!(recorded.len(), series, "the drop has no second series");
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Everything beside the message that a decision depends on.
 
+use crate::allocation::admission::DefaultLimit;
 use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use replication_ledger::{
@@ -58,6 +59,8 @@ pub struct DecisionContext<'a, V> {
 pub struct Findings {
     pub(crate) subnet: Option<(VpnNumber, Prefix)>,
     pub(crate) classes: ClassSet,
+    /// The limit that has refused the client, if the operator has not set it.
+    pub default_limit: Option<DefaultLimit>,
 }
 
 impl<'a, V: LedgerView> DecisionContext<'a, V> {
@@ -72,6 +75,11 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// Stores the subnet and the classes of the client.
     pub(crate) fn found(&self, subnet: Option<&Subnet>, classes: ClassSet) {
         let subnet = subnet.map(|subnet| (subnet.vpn.number(), subnet.prefix));
-        self.findings.set(Findings { subnet, classes });
+        self.findings.set(Findings { subnet, classes, default_limit: None });
+    }
+
+    /// Stores the default limit that has refused the client.
+    pub(crate) fn refused_by(&self, default_limit: Option<DefaultLimit>) {
+        self.findings.set(Findings { default_limit, ..self.findings.get() });
     }
 }

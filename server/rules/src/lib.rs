@@ -29,6 +29,7 @@ pub mod limits;
 mod network_index;
 mod policy;
 mod records;
+mod sightings;
 mod v4;
 mod why;
 
@@ -37,6 +38,8 @@ mod fixture;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 
+pub use allocation::admission::DefaultLimit;
+pub use allocation::infrastructure::routers;
 pub use allocation::offers::{OfferLimits, Offers};
 pub use allocation::probe::{Probe, quarantine};
 pub use context::{Arrival, DecisionContext, Findings, MemberFacts};

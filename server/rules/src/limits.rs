@@ -11,8 +11,8 @@ pub const OFFERS_MAX: usize = 200_000;
 /// of the link's pools on offer.
 pub const OFFERS_PER_CIRCUIT_MAX: usize = 32;
 
-/// The most addresses in quarantine because one client declined them. Its further DHCPDECLINEs are
-/// dropped.
+/// The most addresses in quarantine because one client declined them. Its further DHCPDECLINEs end
+/// the lease without a quarantine.
 pub const DECLINED_BY_CLIENT_MAX: usize = 4;
 
 /// The most addresses in quarantine because clients of one line declined them. It is at most a
@@ -27,6 +27,18 @@ pub const ADDRESSES_PER_LINE_MIN: u32 = 16;
 
 /// The most addresses in the same case.
 pub const ADDRESSES_PER_LINE_MAX: u32 = 128;
+
+/// The most addresses of one hardware address on a link if `addresses_per_mac` is not set, while at
+/// least a fifth of the pools is free.
+pub const ADDRESSES_PER_MAC_WITH_ROOM: usize = 64;
+
+/// The number of places for clients that wait for another server, and of those for addresses that
+/// were declined without a quarantine. Each takes 16 bytes.
+pub const SIGHTINGS: usize = 1 << 15;
+
+/// A client that waits for another server is forgotten this many seconds after `cluster.takeover`.
+/// That is twice the longest interval between its messages (RFC 2131 section 4.1).
+pub const WAITING_SECONDS_MAX: u32 = 128;
 
 /// The most records with one hardware address that are read to count those on one link.
 pub const SAME_HARDWARE_MAX: usize = 256;

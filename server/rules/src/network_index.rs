@@ -4,6 +4,7 @@
 //! The index has positions in `Settings::subnets` and `Subnet::reservations`, and no references. So
 //! it can be stored beside the view. It is valid only for the revision from which it was built.
 
+use crate::allocation::infrastructure::routers_in_pools;
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
@@ -11,7 +12,7 @@ use replication_ledger::{
     HardwareAddress, LeasequerySecret, MessageRates, Reservation, ReservationKey, Settings, Subnet,
     VpnAddress, VpnNumber,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A position in `Settings::subnets`.
 pub(crate) type SubnetPosition = usize;
@@ -27,6 +28,8 @@ type ByOctets = BTreeMap<Box<[u8]>, Vec<ReservationPosition>>;
 pub struct NetworkIndex {
     revision: u64,
     relays: BTreeMap<VpnAddress, SubnetPosition>,
+    /// The routers and relay agents whose addresses are in pools.
+    routers: BTreeSet<VpnAddress>,
     /// For each subnet, the subnets of its link: itself first, then the others in order.
     links: Vec<Vec<SubnetPosition>>,
     /// For each subnet, the number of addresses in all pools of its link.
@@ -82,6 +85,7 @@ impl NetworkIndex {
             .collect();
         let len_of = |link: &Vec<SubnetPosition>| link.iter().map(|subnet| own_lens[*subnet]).sum();
         index.pool_lens = index.links.iter().map(len_of).collect();
+        index.routers = routers_in_pools(settings);
         index
     }
 
@@ -117,6 +121,11 @@ impl NetworkIndex {
     /// Returns the subnet whose `relays` have this giaddr.
     pub(crate) fn subnet_of_relay(&self, giaddr: VpnAddress) -> Option<SubnetPosition> {
         self.relays.get(&giaddr).copied()
+    }
+
+    /// True if the settings name this address of a pool as a router or a relay agent.
+    pub(crate) fn is_router(&self, address: VpnAddress) -> bool {
+        self.routers.contains(&address)
     }
 
     /// Returns the subnets on the link of this one, with itself first.

@@ -175,6 +175,12 @@ pub const EVENTS: &[(&str, &str)] = &[
          leasehold_dhcp_drops_total. The event is written once, when this starts.",
     ),
     (
+        "default_limit_reached",
+        "A line or a hardware address has as many addresses as it may have by default, so a client \
+         gets none. If the line is a whole network, or the machine needs more, set `key` in \
+         `[clients]` of its subnet; 0 is no limit. The event is written once an hour for each.",
+    ),
+    (
         "member_found",
         "An operator has set the address of another member (`leasehold cluster address`), and it \
          answers there. This member uses the address until the cluster has recorded a new one.",

@@ -8,6 +8,7 @@ use crate::leasequery::flood::FloodGuard;
 use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
 use crate::targets;
+use crate::v4::limit_events::LimitEvents;
 use crate::v4::outbox::{Datagram, Outbox};
 use crate::v4::prober::ProbeResult;
 use crate::v4::rate::RateGuard;
@@ -18,8 +19,8 @@ use replication_ledger::{Command, LedgerView, Octets, Settings, VpnAddress};
 use replication_member::RepeatFacts;
 use server_link::LinkAddress;
 use server_rules::{
-    Arrival, ClientMessage, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, Offers,
-    ParsedMessage, PendingReply, Repeated, ReplyPlan, address_of_link, check_relay, decide,
+    Arrival, ClientMessage, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, NetworkIndex,
+    Offers, ParsedMessage, PendingReply, Repeated, ReplyPlan, address_of_link, check_relay, decide,
     encode_reply, leasequery, message_rates, repeat,
 };
 use server_wire::{Message, MessageType, OptionCode, OptionSet};
@@ -57,6 +58,8 @@ pub(crate) struct BatchOutput {
     pub(crate) flood: FloodGuard,
     /// Keeps its state from batch to batch.
     pub(crate) rates: RateGuard,
+    /// Keeps its state from batch to batch.
+    pub(crate) limit_events: LimitEvents,
 }
 
 /// The socket that has received a batch of datagrams.
@@ -85,7 +88,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     let (at_millis, keys) = (service.recent.now_millis(), &service.recent.keys);
     (output.standing, ()) = with_context(service, |context, offers| {
         let settings = &context.view.globals().settings;
-        let revision = settings.revision;
+        let (network, revision) = ((settings, context.index), settings.revision);
         for datagram in datagrams {
             let source = *datagram.source.ip();
             // A message is large, so it stays where it was decoded.
@@ -109,7 +112,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                     continue;
                 }
             };
-            let admitted = admit(received_on, &datagram, message, settings, output, counters);
+            let admitted = admit(received_on, &datagram, message, network, output, counters);
             let (shared, parsed) = ((service, sockets, received_on), ParsedMessage::new(message));
             let result = admitted.and_then(|message_type| {
                 let received = (&datagram, &parsed, message_type);
@@ -120,6 +123,10 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 counters.dropped(reason);
             }
             let findings = context.findings.take();
+            if let (Some(limit), Err(_)) = (findings.default_limit, &result) {
+                counters.refused_by_default(limit);
+                output.limit_events.refused(limit, &parsed, Instant::now());
+            }
             let mut recent = ClientMessage::new(&parsed, findings, revision, at_millis, keys);
             match result {
                 Ok(MessageResult::Replied { message_type, yiaddr, reason, has_lease }) => {
@@ -204,7 +211,7 @@ fn admit(
     received_on: &ReceivedOn,
     datagram: &Datagram<'_>,
     message: &mut Message<'_>,
-    settings: &Settings,
+    network @ (settings, _): (&Settings, &NetworkIndex),
     output: &mut BatchOutput,
     counters: &mut ThreadCounters,
 ) -> Result<Option<MessageType>, DropReason> {
@@ -224,7 +231,7 @@ fn admit(
         matches!(message_type, Some(MessageType::LeaseQuery | MessageType::DraftLeaseQuery));
     if !is_query {
         // Leasequeries are checked against `leasequery.permitted`.
-        check_relay(message, *datagram.source.ip(), received_on.trusts_option_82, settings)?;
+        check_relay(message, *datagram.source.ip(), received_on.trusts_option_82, network)?;
     }
     Ok(message_type)
 }
@@ -328,6 +335,9 @@ fn process<P: LeaseBackend>(
                 Command::Decline { address, .. } => Some(address),
                 _ => None,
             };
+            if declined.is_none() && message_type == Some(MessageType::Decline) {
+                counters.dropped(DropReason::DeclineLimit);
+            }
             output.commands.push(command);
             output.pending_outcomes.push(PendingOutcome::Record { declined });
             Ok(MessageResult::Proposed)

@@ -3,6 +3,7 @@
 mod direct_link;
 mod dispatch;
 mod echo;
+mod limit_events;
 mod link_watch;
 mod outbox;
 pub(crate) mod prober;

@@ -4,16 +4,43 @@ use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers};
 use crate::context::DecisionContext;
 use crate::limits::{
-    ADDRESSES_PER_LINE_MAX, ADDRESSES_PER_LINE_MIN, OFFERS_PER_CIRCUIT_MAX, SAME_HARDWARE_MAX,
+    ADDRESSES_PER_LINE_MAX, ADDRESSES_PER_LINE_MIN, ADDRESSES_PER_MAC_WITH_ROOM,
+    OFFERS_PER_CIRCUIT_MAX, SAME_HARDWARE_MAX,
 };
 use crate::records::recent;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
+use crate::v4::subnet_selection::{self, Link};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Binding, BindingState, BootpService, Class, ClientKey, LedgerView, Line, Subnet, VpnAddress,
 };
 use replication_member::Mode;
+
+/// A limit on addresses that applies although the operator has not set it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DefaultLimit {
+    /// The limit for one hardware address.
+    Hardware,
+    /// The limit for a line with a circuit-id and a remote-id.
+    Circuit,
+    /// The limit for a line with only a remote-id.
+    RemoteId,
+}
+
+impl DefaultLimit {
+    /// All of them, for metrics.
+    pub const ALL: [DefaultLimit; 3] = [Self::Hardware, Self::Circuit, Self::RemoteId];
+
+    /// Returns the key of `[clients]` that replaces the limit.
+    pub fn key(self) -> &'static str {
+        match self {
+            DefaultLimit::Hardware => "addresses_per_mac",
+            DefaultLimit::Circuit => "addresses_per_circuit_id",
+            DefaultLimit::RemoteId => "addresses_per_remote_id",
+        }
+    }
+}
 
 /// True if this subnet serves the client.
 // [H-31] Administrative policy: a subnet may serve only known clients. Others are ignored.
@@ -60,6 +87,7 @@ pub(crate) fn within_limit<V: LedgerView>(
     let subnet = choice.subnet;
     let rules = &subnet.clients;
     if has_hardware_enough(subnet, request, context) {
+        context.refused_by(rules.has_default_mac_limit().then_some(DefaultLimit::Hardware));
         return Err(DropReason::HardwareLimit);
     }
     let of_class = |max: fn(&Class) -> Option<u32>| classes.of(context.settings()).find_map(max);
@@ -73,13 +101,15 @@ pub(crate) fn within_limit<V: LedgerView>(
     }
     let by_circuit_id = of_class(|class| class.addresses_per_circuit_id_max);
     let by_circuit_id = by_circuit_id.or(rules.addresses_per_circuit_id_max);
-    let max = match (relay.remote_id, relay.circuit_id) {
-        (_, Some(_)) if by_circuit_id.is_some() => by_circuit_id,
-        (Some(_), _) if by_remote_id.is_none() => Some(usual_line_limit(subnet, context)),
+    let (max, default_limit) = match (relay.remote_id, relay.circuit_id, by_circuit_id) {
+        (_, Some(_), Some(max)) => (max, None),
+        (Some(_), circuit_id, _) if by_remote_id.is_none() => {
+            let limit = circuit_id.map_or(DefaultLimit::RemoteId, |_| DefaultLimit::Circuit);
+            (usual_line_limit(subnet, context), Some(limit))
+        }
         // Without a remote-id, the circuit may be the interface of a whole network.
-        _ => None,
+        _ => return Ok(()),
     };
-    let Some(max) = max else { return Ok(()) };
     let giaddr = request.message.header.giaddr;
     let line = Line::new(giaddr, relay.remote_id, relay.circuit_id);
     let pool_len = context.index.pool_len(context.settings(), subnet);
@@ -87,11 +117,14 @@ pub(crate) fn within_limit<V: LedgerView>(
     let is_new = |(address, client): &(VpnAddress, &ClientKey)| {
         **client != request.client && !has(client, *address, context)
     };
-    let offered = offers.on_circuit(circuit).filter(is_new).count();
     // These are at most the few offers of one circuit.
-    let is_full =
-        offered >= OFFERS_PER_CIRCUIT_MAX || is_full(line, max.saturating_sub(offered as u32));
-    if is_full { Err(DropReason::CircuitIdLimit) } else { Ok(()) }
+    let offered = offers.on_circuit(circuit).filter(is_new).count();
+    if is_full(line, max.saturating_sub(offered as u32)) {
+        context.refused_by(default_limit);
+        return Err(DropReason::CircuitIdLimit);
+    }
+    // Offers end within seconds, so the operator need not hear of this.
+    if offered >= OFFERS_PER_CIRCUIT_MAX { Err(DropReason::CircuitIdLimit) } else { Ok(()) }
 }
 
 /// True if the address is promised to the client.
@@ -134,7 +167,22 @@ fn has_hardware_enough<V: LedgerView>(
     };
     let held = first_active(context.view.bindings_of_hardware(&request.hardware), context.mode);
     let others = held.filter(|b| b.client != request.client && on_link(b.address));
-    others.take(max).count() >= max
+    if !subnet.clients.has_default_mac_limit() {
+        return others.take(max).count() >= max;
+    }
+    // A live system has a new identifier at each boot, and so has each container of a machine.
+    let count = others.take(ADDRESSES_PER_MAC_WITH_ROOM).count();
+    count >= ADDRESSES_PER_MAC_WITH_ROOM || count >= max && is_nearly_full(subnet, context)
+}
+
+/// True if less than a fifth of the pools on the subnet's link is free.
+fn is_nearly_full<V: LedgerView>(subnet: &Subnet, context: &DecisionContext<'_, V>) -> bool {
+    let subnets = subnet_selection::link_of(subnet, context).into_iter().flat_map(Link::subnets);
+    let free_in = |pool| {
+        context.globals().servers().map(move |(server, _)| context.view.free_count(server, pool))
+    };
+    let free: u64 = subnets.flat_map(Subnet::pool_ranges).flat_map(free_in).sum();
+    5 * free < context.index.pool_len(context.settings(), subnet)
 }
 
 /// Returns the promises among the records of a hardware address, without reading its history.

@@ -1,7 +1,7 @@
 //! Chooses the address that a client is offered.
 
-use crate::allocation::admission;
 use crate::allocation::offers::Offers;
+use crate::allocation::{admission, infrastructure};
 use crate::context::DecisionContext;
 use crate::records::recent;
 use crate::v4::identity;
@@ -150,6 +150,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         if !view.may_offer(address, &request.client, now) {
             return None;
         }
+        let is_unfit = self.has_declined(address, offers)
+            || reservation.is_none() && infrastructure::has(address, request, self.context);
+        // A lease that runs stays with its client, or the client would get a second one.
+        if is_unfit && view.binding(address).is_none_or(|it| it.state != BindingState::Active) {
+            return None;
+        }
         let owned = view.is_free(address)
             && view.globals().ownership.of(address) == Some(Ownership::Owned(me.id));
         let leaves = || offers.leaving_with(address, now).is_some();
@@ -161,6 +167,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         }
         let held = offers.is_offered_to_another(address, &request.client, now);
         (!held).then_some(Choice { address, subnet, reservation })
+    }
+
+    /// True if the client has found another host at this address, which is in no quarantine.
+    fn has_declined(&self, address: VpnAddress, offers: &Offers) -> bool {
+        let until = offers.declined.get((address, &self.request.client));
+        until.is_some_and(|until| self.context.now < until)
     }
 
     fn serves(&self, subnet: &Subnet) -> bool {
@@ -259,7 +271,11 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                     true => Some(part.part((u32::from(passed) + 1).into(), part.last)),
                     false => parts.next(),
                 };
-                if leaving.is_none() && !offers.is_offered(address, now) {
+                if leaving.is_none()
+                    && !offers.is_offered(address, now)
+                    && !self.has_declined(address, offers)
+                    && !infrastructure::has(address, self.request, self.context)
+                {
                     return Some(address);
                 }
             }

@@ -3,8 +3,8 @@
 //!
 //! An offer keeps one address for one client. All offers last equally long, so they end in the
 //! order in which they were made. Only the member that owns the address knows them, in memory
-//! [AV-Q2]. This table also has the position of the allocator in each pool. Every call gets the
-//! time as an argument.
+//! [AV-Q2]. This table also has the position of the allocator in each pool, and what this member has
+//! seen of clients without a lease. Every call gets the time as an argument.
 //!
 //! Consider before a change:
 //! - A restart loses all offers. If two clients then have the same offer, the ledger refuses the
@@ -14,6 +14,7 @@
 //!   most [`OFFERS_PER_CIRCUIT_MAX`] offers, and beyond that its own oldest offer is dropped.
 
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
+use crate::sightings::Sightings;
 use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange};
 use std::collections::btree_map::Entry;
@@ -59,6 +60,10 @@ pub struct Offers {
     cursors: BTreeMap<VpnAddress, Ipv4Addr>,
     /// The state of the random generator.
     drawn: u64,
+    /// Since when each client has waited for another server.
+    pub(crate) waiting: Sightings,
+    /// Until when a client is not offered an address that it declined without a quarantine.
+    pub(crate) declined: Sightings,
 }
 
 #[derive(Debug)]
@@ -137,7 +142,8 @@ impl Offers {
 
     /// Sets the seed for random choices.
     pub fn seeded(self, seed: u64) -> Offers {
-        Offers { drawn: seed, ..self }
+        let (waiting, declined) = (Sightings::seeded(seed), Sightings::seeded(seed));
+        Offers { drawn: seed, waiting, declined, ..self }
     }
 
     /// Returns the next random number.

@@ -4,6 +4,7 @@ pub(crate) mod answer;
 pub(crate) mod identity;
 pub(crate) mod messages;
 pub(crate) mod origin;
+pub(crate) mod other_key;
 pub(crate) mod parsed_message;
 pub(crate) mod reply;
 pub(crate) mod request;

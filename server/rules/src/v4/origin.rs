@@ -13,6 +13,7 @@
 //! neighbour on the same link can forge everything that a client sends.
 
 use crate::context::DecisionContext;
+use crate::network_index::NetworkIndex;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection;
 use crate::why::drop_reason::DropReason;
@@ -32,7 +33,7 @@ pub fn check_relay(
     message: &mut Message<'_>,
     source: Ipv4Addr,
     trusts_option_82: bool,
-    settings: &Settings,
+    (settings, index): (&Settings, &NetworkIndex),
 ) -> Result<(), DropReason> {
     if message.header.giaddr.is_unspecified() {
         if !trusts_option_82 {
@@ -42,8 +43,11 @@ pub fn check_relay(
     }
     let permitted = &settings.packet_rules.permitted_relays;
     let is_permitted = match permitted.is_empty() {
-        // Addresses in pools belong to clients, and not to relay agents.
-        true => !source.is_unspecified() && !settings.in_pool(VpnAddress::global(source)),
+        true => {
+            // Addresses in pools belong to clients, which could otherwise invent lines.
+            let address = VpnAddress::global(source);
+            !source.is_unspecified() && (!settings.in_pool(address) || index.is_router(address))
+        }
         false => permitted.iter().any(|prefix| prefix.contains(source)),
     };
     if is_permitted { Ok(()) } else { Err(DropReason::RelayNotPermitted) }
@@ -84,7 +88,8 @@ mod tests {
             let octets = ask.relay(b"\x02\x07modem-7").encode();
             let mut message = Message::decode(&octets).expect("a message");
             let source = message.header.giaddr;
-            assert_eq!(check_relay(&mut message, source, trusted, &settings()), Ok(()));
+            let network = (&settings(), &NetworkIndex::default());
+            assert_eq!(check_relay(&mut message, source, trusted, network), Ok(()));
             assert_eq!(message.option(OptionCode::RELAY_AGENT_INFORMATION), expected);
             let codes: Vec<_> = message.options().iter().map(|(code, _)| code).collect();
             let is_listed = codes.contains(&OptionCode::RELAY_AGENT_INFORMATION);
@@ -101,15 +106,18 @@ mod tests {
         let check = |permitted: &[Prefix], source: &str, expected| {
             let mut settings = settings();
             settings.packet_rules.permitted_relays = permitted.to_vec();
+            settings.subnets[0].relays = vec![ip("10.0.0.11")];
             let octets = Ask::discover(1).encode();
             let mut message = Message::decode(&octets).expect("a message");
             assert_eq!(message.header.giaddr, RELAY);
-            let checked = check_relay(&mut message, ip(source), false, &settings);
+            let network = (&settings, &NetworkIndex::new(&settings));
+            let checked = check_relay(&mut message, ip(source), false, network);
             assert_eq!(checked, expected, "{source}");
         };
         let refused = Err(DropReason::RelayNotPermitted);
         check(&[], "10.0.0.1", Ok(()));
         check(&[], "192.0.2.77", Ok(()));
+        check(&[], "10.0.0.11", Ok(()));
         // The first source is the address of a client, the second is unspecified.
         check(&[], "10.0.0.10", refused);
         check(&[], "0.0.0.0", refused);

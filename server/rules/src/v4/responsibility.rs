@@ -1,9 +1,13 @@
-//! Decides which member answers: by client bucket, by `secs`, and by option 54 [AV-Q7].
+//! Decides which member answers: by client bucket, by the time that the client has waited, and by
+//! option 54 [AV-Q7].
 
+use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
+use crate::limits::WAITING_SECONDS_MAX;
+use crate::records::recent;
 use crate::v4::identity;
 use crate::v4::request::Request;
-use replication_ledger::{LedgerView, MemberId};
+use replication_ledger::{Binding, LedgerView, MemberId};
 use server_wire::Message;
 use std::net::Ipv4Addr;
 
@@ -18,6 +22,31 @@ pub(crate) fn answers<V: LedgerView>(
     let serves_instead = |owner| owner != context.me.id && context.serving.contains(&owner);
     message.header.secs >= context.settings().takeover_secs
         || !owner(message, context).is_some_and(serves_instead)
+}
+
+/// Does the same as [`answers`] for a message that its client repeats until it has a reply.
+// [AV-Q7] [O-40] Small devices always send `secs` = 0, so this member counts the time itself.
+pub(crate) fn answers_repeated<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+    offers: &mut Offers,
+) -> bool {
+    if answers(request.message, context) {
+        return true;
+    }
+    let (now, takeover) = (context.now, u32::from(context.settings().takeover_secs));
+    let since = offers.waiting.note((request.vpn, &request.client), now);
+    if now < since.plus_seconds(takeover) {
+        return false;
+    }
+    // The other server may have had the first message a little earlier.
+    let was_served = |binding: &Binding| binding.cltt.plus_seconds(1) >= *since;
+    let waits = now < since.plus_seconds(takeover + WAITING_SECONDS_MAX)
+        && !recent(context.view.bindings_of_client(&request.client)).any(was_served);
+    if !waits {
+        *since = now;
+    }
+    waits
 }
 
 /// True if this member has the client's bucket.

@@ -83,8 +83,7 @@ table! {
     /// Another server answers this client.
     NotMyBucket => "not_my_bucket",
         "Another member answers this client. Look at the line of that member. If it does not \
-         answer, this member takes over when the client's field `secs` reaches \
-         `cluster.takeover`.";
+         answer, this member takes over when the client has tried for `cluster.takeover`.";
     /// The client has chosen another server.
     OtherServer => "other_server",
         "The client has chosen another DHCP server, or renews with one. If that is not one of \
@@ -178,17 +177,18 @@ table! {
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
         "This hardware address has as many addresses under other client identifiers as \
-         `clients.addresses_per_mac` allows. If it is one machine, set \
-         `clients.ignore_client_id`.";
+         `clients.addresses_per_mac` allows; without that limit 64, or 4 while less than a fifth of \
+         the pools is free. If it is one machine, set `clients.ignore_client_id`. Otherwise set a \
+         higher limit.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
         "The clients of its class have as many addresses as `addresses` of the class allows. End \
          one of their leases, or raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit",
-        "The client, or its line, has declined as many addresses as it may: it found other hosts \
-         at them. Find out which hosts use addresses without a lease, or whether the client is \
-         faulty.";
+        "The client, or its line, has put as many addresses into quarantine as it may: it found \
+         other hosts at them. It gets another address, but other clients may get this one. Find out \
+         which hosts use addresses without a lease, or whether the client is faulty.";
     /// One client sent too many messages.
     ClientRate => "client_rate",
         "The client sends more messages than `rates.client` of its subnet or its server allows. \
@@ -278,6 +278,9 @@ table! {
         "The address is in a pool for other classes. The client got a DHCPNAK and now requests a \
          new address. If it should keep this one, compare `classes` of the pool with the classes \
          shown here.";
+    "the address belongs to a router or a server",
+        "The client requested an address that is in a pool, but is that of a router, a relay agent \
+         or a member. It got a DHCPNAK and now requests a new address. Nothing to do.";
     "the offer has run out",
         "The client took so long that its address was offered to another one. It got a DHCPNAK \
          and now starts again. If this happens often, look for delays between client and server.";
@@ -327,8 +330,8 @@ table! {
     /// The message has a giaddr, but its sender is no permitted relay agent.
     RelayNotPermitted => "relay_not_permitted",
         "The message names a relay agent, but came from an address that may be none: it is not in \
-         `clients.permitted_relays`, or is an address of a pool. Add the relay agent there, or \
-         find out who forges messages.";
+         `clients.permitted_relays`, or is an address of a pool that neither `routers` nor `relays` \
+         names. Add the relay agent there, or find out who forges messages.";
     /// This member has no interface on the link to which the reply must go.
     NoPath => "no_path",
         "The reply needs a link on which this member has no interface. Add the interface to \

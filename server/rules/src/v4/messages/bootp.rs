@@ -16,7 +16,7 @@ use crate::v4::answer::RequestState;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
-use crate::v4::{responsibility, subnet_selection};
+use crate::v4::{other_key, responsibility, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{Binding, BindingState, BootpService, LedgerView, Timestamp};
 
@@ -31,9 +31,10 @@ pub(super) fn bootp<'m, V: LedgerView>(
     if link.subnets().all(|subnet| subnet.clients.bootp == BootpService::Refused) {
         return Err(DropReason::Bootp);
     }
-    if !responsibility::answers(request.message, context) {
+    if !responsibility::answers_repeated(request, context, offers) {
         return Err(DropReason::NotMyBucket);
     }
+    other_key::recognize(request, context, offers);
     let relay = request.relay;
     request.locate(context, link.subnets().next(), &relay)?;
     if request.is_blocked() {

@@ -8,7 +8,7 @@ use crate::limits::{DECLINED_BY_CLIENT_MAX, DECLINED_PER_LINE_MAX};
 use crate::records::recent;
 use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
-use crate::v4::{origin, subnet_selection};
+use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Binding, BindingState, ClientRules, Command, LedgerView, Line, VpnAddress,
@@ -24,15 +24,11 @@ pub(crate) fn quarantine_seconds<V: LedgerView>(
     subnet.map_or(ClientRules::default().quarantine_seconds, |s| s.clients.quarantine_seconds)
 }
 
-/// Checks whether the client may put one more address into quarantine. If not, it keeps this
-/// address.
+/// True if the client may put one more address into quarantine.
 ///
 /// Without the limit one client could empty a pool, by accepting and declining one address after
 /// another.
-fn within_limits<V: LedgerView>(
-    binding: &Binding,
-    context: &DecisionContext<'_, V>,
-) -> Result<(), DropReason> {
+fn is_within_limits<V: LedgerView>(binding: &Binding, context: &DecisionContext<'_, V>) -> bool {
     let vpn = binding.address.vpn;
     let is_declined = |b: &&Binding| b.state == BindingState::Declined && b.address.vpn == vpn;
     let own = recent(context.view.bindings_of_client(&binding.client)).filter(is_declined);
@@ -46,10 +42,7 @@ fn within_limits<V: LedgerView>(
         _ => share.min(DECLINED_PER_LINE_MAX),
     };
     let of_line = u64::from(context.view.counts_of_line(vpn, line).declined);
-    match own.count() >= DECLINED_BY_CLIENT_MAX || of_line >= line_max {
-        true => Err(DropReason::DeclineLimit),
-        false => Ok(()),
-    }
+    own.count() < DECLINED_BY_CLIENT_MAX && of_line < line_max
 }
 
 /// Puts the address into quarantine. There is no reply.
@@ -69,6 +62,7 @@ pub(super) fn decline<'m, V: LedgerView>(
         }
         Addressee::Several | Addressee::Me => {}
     }
+    other_key::recognize(request, context, offers);
     let vpn = subnet_selection::vpn_of_holder(request, address, context);
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
     let binding = context.view.binding(address).filter(|binding| {
@@ -76,13 +70,14 @@ pub(super) fn decline<'m, V: LedgerView>(
     });
     let binding = binding.ok_or(DropReason::UnknownClient)?;
     origin::check_place(binding, request, context)?;
-    within_limits(binding, context)?;
-    let base_index = binding.changed_index;
-    offers.release(address.vpn, &request.client);
-    Ok(Intent::Record(Command::Decline {
-        address,
-        client: request.client.clone(),
-        base_index,
-        quarantine_seconds: quarantine_seconds(address, context),
-    }))
+    let (client, base_index) = (request.client.clone(), binding.changed_index);
+    let quarantine_seconds = quarantine_seconds(address, context);
+    offers.release(address.vpn, &client);
+    if !is_within_limits(binding, context) {
+        // [H-53] Other clients may try the address, but this one would only decline it again.
+        let until = context.now.plus_seconds(quarantine_seconds);
+        *offers.declined.note((address, &client), until) = until;
+        return Ok(Intent::Record(Command::Release { address, client, base_index }));
+    }
+    Ok(Intent::Record(Command::Decline { address, client, base_index, quarantine_seconds }))
 }

@@ -13,7 +13,7 @@ use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::options::prevents_auto_configuration;
 use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
-use crate::v4::{responsibility, subnet_selection};
+use crate::v4::{other_key, responsibility, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{BindingState, LedgerView, Reserved, VpnAddress};
 use server_wire::{Message, OptionCode};
@@ -29,11 +29,12 @@ pub(super) fn discover<'m, V: LedgerView>(
     offers: &mut Offers,
 ) -> Decided<'m> {
     let message = request.message;
-    if !responsibility::answers(message, context) {
+    if !responsibility::answers_repeated(request, context, offers) {
         return Err(DropReason::NotMyBucket);
     }
     let relay = request.relay;
     context.view.prefetch(&request.client, &request.hardware, relay.remote_id);
+    other_key::recognize(request, context, offers);
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     request.locate(context, link.subnets().next(), &relay)?;
     if request.is_blocked() {

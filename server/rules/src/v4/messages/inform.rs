@@ -18,10 +18,10 @@ use server_wire::MessageType;
 pub(super) fn inform<'m, V: LedgerView>(
     request: &mut Request<'m>,
     context: &DecisionContext<'m, V>,
-    _offers: &mut Offers,
+    offers: &mut Offers,
 ) -> Decided<'m> {
     let message = request.message;
-    if request.came_to_several() && !responsibility::answers(message, context) {
+    if request.came_to_several() && !responsibility::answers_repeated(request, context, offers) {
         return Err(DropReason::NotMyBucket);
     }
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;

@@ -172,6 +172,8 @@ mod classes_tests;
 #[cfg(test)]
 mod direct_tests;
 #[cfg(test)]
+mod field_tests;
+#[cfg(test)]
 mod hosts_tests;
 #[cfg(test)]
 mod neighbours_tests;

@@ -40,14 +40,18 @@ fn a_client_has_one_address_on_a_link() {
 
 #[test]
 fn a_hardware_address_has_few_addresses_on_a_link() {
-    let taken = |max: Option<u32>| {
+    let taken = |max: Option<u32>, of_others: u8| {
         let mut fixture = large(|settings| {
             if let Some(max) = max {
-                settings.subnets[2].clients.addresses_per_mac_max = max;
+                let rules = &mut settings.subnets[2].clients;
+                (rules.addresses_per_mac_max, rules.confirms_mac_limit) = (max, max == 4);
             }
         });
+        for other in 0..of_others {
+            take(&mut fixture, |ask| ask, 100 + other).expect("an address");
+        }
         let named = |name: u8| move |ask: Ask| ask.with(61, &[0, name]);
-        let taken = (0..20).filter(|name| match take(&mut fixture, named(*name), 1) {
+        let taken = (0..80).filter(|name| match take(&mut fixture, named(*name), 1) {
             Ok(reply) => reply.message_type == Ack,
             Err(reason) => {
                 assert_eq!(reason, DropReason::HardwareLimit);
@@ -59,9 +63,12 @@ fn a_hardware_address_has_few_addresses_on_a_link() {
         assert!(take(&mut fixture, |ask| ask, 2).is_ok(), "others are served");
         count
     };
-    assert_eq!(taken(None), 4);
-    assert_eq!(taken(Some(7)), 7);
-    assert_eq!(taken(Some(u32::MAX)), 20);
+    assert_eq!(taken(None, 0), 64);
+    assert_eq!(taken(None, 50), 23, "17 of 90 stay free");
+    assert_eq!(taken(None, 80), 4);
+    assert_eq!(taken(Some(4), 0), 4);
+    assert_eq!(taken(Some(7), 0), 7);
+    assert_eq!(taken(Some(u32::MAX), 0), 80);
 }
 
 // proves [O-08]

@@ -199,25 +199,19 @@ fn a_device_has_no_more_addresses_than_it_may() {
     assert_eq!(fate(&mut fixture, discover(3)), Ok(Offer), "one was given back");
 }
 
-/// Takes an address and declines it. Returns whether that was recorded.
+/// Takes an address and declines it. Returns whether it is in quarantine.
 fn declines_one(fixture: &mut Fixture, number: u8, words: &[u8]) -> bool {
     let through = |ask: Ask| ask.giaddr(ip("10.9.0.1")).relay(words);
     let offer = fixture.serve(&through(Ask::discover(number))).expect("an offer");
     let address = offer.header.yiaddr;
     assert_eq!(fate(fixture, through(Ask::selecting(number, OUR_ID, address))), Ok(Ack));
     let decline = Ask::new(MessageType::Decline, number).address(54, OUR_ID).address(50, address);
-    match fixture.see(&through(decline)) {
-        Seen::Recorded(command) => {
-            fixture.commit(1, command);
-            true
-        }
-        Seen::Dropped(DropReason::DeclineLimit) => {
-            let again = fixture.serve(&through(Ask::discover(number))).expect("an offer");
-            assert_eq!(again.header.yiaddr, address, "it keeps what it has");
-            false
-        }
-        other => panic!("{other:?}"),
-    }
+    let Seen::Recorded(command) = fixture.see(&through(decline)) else { panic!("not recorded") };
+    let is_quarantine = matches!(command, Command::Decline { .. });
+    fixture.commit(1, command);
+    let again = fixture.serve(&through(Ask::discover(number))).expect("an offer");
+    assert_ne!(again.header.yiaddr, address, "it is offered what it has declined");
+    is_quarantine
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
-use crate::v4::{origin, subnet_selection};
+use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{BindingState, Command, LedgerView, VpnAddress};
 
@@ -36,6 +36,7 @@ pub(super) fn release<'m, V: LedgerView>(
         }
         Addressee::Several | Addressee::Me => {}
     }
+    other_key::recognize(request, context, offers);
     // The message is a unicast, usually without a relay agent that would name the VPN.
     let vpn = subnet_selection::vpn_of_holder(request, address, context);
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };

@@ -14,9 +14,9 @@
 //!   unknown. It gets no reply, instead of a DHCPNAK.
 
 use super::{Decided, Grant, promise, server_identifier};
-use crate::allocation::admission;
 use crate::allocation::allocator::{self, Choice};
 use crate::allocation::offers::{CircuitKey, Offers};
+use crate::allocation::{admission, infrastructure};
 use crate::context::DecisionContext;
 use crate::intent::Intent;
 use crate::policy::granted_times::{granted, granted_again};
@@ -27,7 +27,7 @@ use crate::v4::parsed_message::RelayOptions;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
-use crate::v4::subnet_selection;
+use crate::v4::{other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Authoritative, Binding, BindingState, LedgerView, Ownership, Refusal, Subnet, VpnAddress,
@@ -40,6 +40,7 @@ const WRONG_ADDRESS: &str = "the client has another address";
 const UNKNOWN_CLIENT: &str = "the client has no address here";
 const NOT_FOR_CLASS: &str = "the address is not for clients of this class";
 const OWN_ADDRESS: &str = "an address of its own waits for the client";
+const NOT_FOR_CLIENTS: &str = "the address belongs to a router or a server";
 const BLOCKED: &str = "the client is blocked";
 const OFFER_OVER: &str = "the offer has run out";
 
@@ -57,9 +58,10 @@ pub(super) fn request<'m, V: LedgerView>(
     }
     // [H-49] A renewal is sent to one member, which answers, whatever the client's bucket is. If
     // several members receive the message, one of them answers.
-    if request.came_to_several() && !responsibility::answers(request.message, context) {
+    if request.came_to_several() && !responsibility::answers_repeated(request, context, offers) {
         return Err(DropReason::NotMyBucket);
     }
+    other_key::recognize(request, context, offers);
     verify(request, state, address, context, offers)
 }
 
@@ -96,22 +98,20 @@ fn select<'m, V: LedgerView>(
     let addressee = responsibility::addressee(named, request, context);
     let vpn = request.vpn.ok_or(DropReason::NoSubnet)?;
     let address = VpnAddress { vpn, ip: address };
-    let ours = offers.client_of(address, context.now) == Some(&request.client);
-    match addressee {
-        Addressee::Other => {
-            // [H-41] The client has accepted another server's offer, so ours is dropped.
-            offers.release(vpn, &request.client);
-            return Err(DropReason::OtherServer);
-        }
-        // Several members share the identifier. The one that made the offer answers, or else the
-        // one with the client's bucket [AV-Q7].
-        Addressee::Several if !ours && !responsibility::answers(message, context) => {
-            return Err(DropReason::NotMyBucket);
-        }
-        Addressee::Several | Addressee::Me => {}
+    if addressee == Addressee::Other {
+        // [H-41] The client has accepted another server's offer, so ours is dropped.
+        offers.release(vpn, &request.client);
+        return Err(DropReason::OtherServer);
     }
     let relay = request.relay;
     context.view.prefetch(&request.client, &request.hardware, relay.remote_id);
+    other_key::recognize(request, context, offers);
+    let ours = offers.client_of(address, context.now) == Some(&request.client);
+    // Several members share the identifier. The one that made the offer answers, or else the one
+    // with the client's bucket [AV-Q7].
+    if addressee == Addressee::Several && !ours && !responsibility::answers(message, context) {
+        return Err(DropReason::NotMyBucket);
+    }
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let settings = context.settings();
     request.locate(context, link.subnets().next(), &relay)?;
@@ -135,6 +135,9 @@ fn select<'m, V: LedgerView>(
     }
     if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
         return not_for_class(context, nak);
+    }
+    if reservation.is_none() && is_infrastructure(address, binding, request, context) {
+        return not_for_clients(context, nak);
     }
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let (times, asked) = (&parameters.lease_times(), message.lease_time_seconds());
@@ -238,6 +241,9 @@ fn verify<'m, V: LedgerView>(
         // [H-44] There is no record of the client, but another server may have one.
         return Err(DropReason::UnknownClient);
     }
+    if reservation.is_none() && is_infrastructure(address, binding, request, context) {
+        return not_for_clients(context, nak);
+    }
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let grant = Grant {
         state,
@@ -326,6 +332,29 @@ fn blocked<'m, V: LedgerView>(
     match context.mode {
         Mode::Isolated => Err(DropReason::Blocked),
         _ => nak(BLOCKED),
+    }
+}
+
+/// True if the address is not for clients. A lease that runs is renewed all the same: its client
+/// may be the router.
+fn is_infrastructure<V: LedgerView>(
+    address: VpnAddress,
+    binding: Option<&Binding>,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    binding.is_none_or(|binding| binding.state != BindingState::Active)
+        && infrastructure::has(address, request, context)
+}
+
+/// Decides about a client that requests the address of a router or a server.
+fn not_for_clients<'m, V: LedgerView>(
+    context: &DecisionContext<'_, V>,
+    nak: impl FnOnce(&'static str) -> Decided<'m>,
+) -> Decided<'m> {
+    match context.mode {
+        Mode::Isolated => Err(DropReason::Refused(Refusal::NotWhileIsolated)),
+        _ => nak(NOT_FOR_CLIENTS),
     }
 }
 

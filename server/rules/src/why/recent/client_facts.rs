@@ -1,6 +1,7 @@
 //! The identity of a client, its subnet and its classes, in a fixed number of bytes.
 
 use crate::context::Findings;
+use crate::policy::classes::ClassSet;
 use crate::v4::parsed_message::ParsedMessage;
 use replication_ledger::{Class, HardwareAddress, Prefix, Settings, VpnNumber};
 use std::hash::{DefaultHasher, Hasher};
@@ -38,7 +39,8 @@ pub struct ClientFacts {
     /// Its hardware address. Empty if the message could not be decoded.
     pub hardware: HardwareAddress,
     identifiers: Identifiers,
-    findings: Findings,
+    subnet: Option<(VpnNumber, Prefix)>,
+    classes: ClassSet,
     /// The revision of the configuration that has the classes.
     revision: u64,
 }
@@ -56,7 +58,8 @@ impl ClientFacts {
             relay.remote_id.unwrap_or_default(),
             relay.subscriber_id.unwrap_or_default(),
         ]);
-        ClientFacts { hardware, identifiers, findings, revision }
+        let Findings { subnet, classes, .. } = findings;
+        ClientFacts { hardware, identifiers, subnet, classes, revision }
     }
 
     /// Returns the identifier of this kind, if the client or its relay agent sent one.
@@ -79,14 +82,14 @@ impl ClientFacts {
     /// Returns the subnet of the client's link, or the first one if there are several. `None` if it
     /// was not searched, or if there is none.
     pub fn subnet(&self) -> Option<(VpnNumber, Prefix)> {
-        self.findings.subnet
+        self.subnet
     }
 
     /// Returns the classes of the client. `None` if the configuration has changed since its last
     /// message, or if its link is not known.
     pub fn classes<'s>(&self, settings: &'s Settings) -> Option<impl Iterator<Item = &'s Class>> {
-        let is_known = self.findings.subnet.is_some() && self.revision == settings.revision;
-        is_known.then(|| self.findings.classes.of(settings))
+        let is_known = self.subnet.is_some() && self.revision == settings.revision;
+        is_known.then(|| self.classes.of(settings))
     }
 
     /// Updates the facts with a newer message of the same client. A renewal by unicast has no
@@ -96,8 +99,9 @@ impl ClientFacts {
         if newer.identifiers.has_relay() || !self.identifiers.has_relay() {
             self.identifiers = newer.identifiers;
         }
-        if newer.findings.subnet.is_some() {
-            (self.findings, self.revision) = (newer.findings, newer.revision);
+        if newer.subnet.is_some() {
+            (self.subnet, self.classes, self.revision) =
+                (newer.subnet, newer.classes, newer.revision);
         }
     }
 }
