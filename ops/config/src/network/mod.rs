@@ -10,6 +10,7 @@ mod key_secret;
 mod layer;
 mod lease;
 mod leasequery;
+mod mistakes;
 mod names;
 pub(crate) mod options;
 mod pools;
@@ -111,6 +112,7 @@ fn read(mut root: Section<'_>, refused: &BTreeMap<VpnAddress, String>) -> Settin
         subnets.into_iter().filter_map(|item| read_subnet(item, &cluster, &networks)).collect();
     layer::check_used(&networks, &drafts);
     validate::subnets(&mut drafts);
+    mistakes::warn(&drafts, &settings);
     for (reservation, item, vpn) in drafts.iter().flat_map(SubnetDraft::reservations) {
         if let Some(reason) = refused.get(&VpnAddress { vpn, ip: reservation.address }) {
             item.fail(reason);

@@ -111,7 +111,8 @@ fn what_is_not_written_is_as_the_documents_have_it() {
 fn requestors_that_can_be_clients_are_warned_about() {
     let check = |text: &str, expected: &[&str]| {
         let (_, warnings) = network_with_warnings("n.toml", text).expect(text);
-        let found: Vec<String> = warnings.iter().map(ToString::to_string).collect();
+        let own = warnings.iter().filter(|warning| warning.key.starts_with("leasequery"));
+        let found: Vec<String> = own.map(ToString::to_string).collect();
         assert_eq!(found.len(), expected.len(), "{found:?}");
         for (found, expected) in found.iter().zip(expected) {
             assert!(found.starts_with(expected), "{found}");

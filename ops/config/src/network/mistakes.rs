@@ -1,0 +1,136 @@
+//! Warnings about subnets that are valid, but whose clients probably cannot reach other networks.
+
+use super::SubnetDraft;
+use replication_ledger::{OptionValue, Prefix, Sending, Settings};
+use server_rules::routers;
+use server_wire::{ClasslessRoutes, OptionCode};
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+/// Warns about each subnet. `settings` has the global options and the classes.
+pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
+    let mut links: BTreeMap<&str, Vec<Prefix>> = BTreeMap::new();
+    for (name, draft) in drafts.iter().filter_map(|d| Some((d.network.as_deref()?, d))) {
+        links.entry(name).or_default().push(draft.prefix);
+    }
+    let classes = settings.classes.iter().map(|class| &class.options);
+    let mut of_classes = classes.chain(settings.vendor_classes.iter().map(|class| &class.options));
+    let classes_have_routers = of_classes.any(|options| names_router(options));
+    for draft in drafts {
+        let alone = [draft.prefix];
+        let link = draft.network.as_deref().and_then(|name| links.get(name));
+        let in_force = |code: OptionCode| {
+            draft.options.iter().chain(&settings.options).find(|option| option.code == code.0)
+        };
+        let own = in_force(OptionCode::ROUTERS).map_or(&[][..], std::slice::from_ref);
+        let routes = in_force(OptionCode::CLASSLESS_STATIC_ROUTES);
+        let routes = routes.filter(|option| option.sending != Sending::Never);
+        let of_pools = draft.pools.rules.iter().map(|rules| &rules.options);
+        for router in routers(own).chain(of_pools.clone().flat_map(|options| routers(options))) {
+            // A classless route may put a router of another subnet on the link.
+            let is_on_link =
+                link.map_or(&alone[..], Vec::as_slice).iter().any(|p| p.contains(router));
+            if !is_on_link && routes.is_none() {
+                let prefix = draft.prefix;
+                draft.item.warn(format!(
+                    "the router {router} is outside {prefix}, so its clients cannot reach it; \
+                     correct routers"
+                ));
+            }
+            warn_if_in_pool(draft, "router", router);
+        }
+        for (relay, _) in &draft.relays {
+            warn_if_in_pool(draft, "relay agent", *relay);
+        }
+        match (routers(own).next(), routes) {
+            (Some(router), Some(routes)) if !has_default_route(routes) => draft.item.warn(format!(
+                "clients that get classless-static-routes ignore routers, so those of {} have no \
+                 default route; add \"0.0.0.0/0 {router}\" to the routes",
+                draft.prefix
+            )),
+            (None, None) if own.is_empty() && !classes_have_routers => {
+                let of_reservations = draft.reservations.iter().map(|(it, _)| &it.options);
+                let has_one = of_pools.chain(of_reservations).any(|options| names_router(options));
+                if !has_one && !draft.pools.ranges.is_empty() {
+                    draft.item.warn(format!(
+                        "the clients of {} get no router; set routers in its options, or routers \
+                         = {{ send = \"never\" }} if the network has none",
+                        draft.prefix
+                    ));
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn names_router(options: &[OptionValue]) -> bool {
+    let codes = [OptionCode::ROUTERS.0, OptionCode::CLASSLESS_STATIC_ROUTES.0];
+    options.iter().any(|option| codes.contains(&option.code))
+}
+
+fn has_default_route(routes: &OptionValue) -> bool {
+    ClasslessRoutes::decode(&routes.data).is_ok_and(|mut routes| routes.any(|it| it.width == 0))
+}
+
+fn warn_if_in_pool(draft: &SubnetDraft<'_>, what: &str, address: Ipv4Addr) {
+    let is_excluded = draft.pools.excluded.iter().any(|(range, _)| range.contains(address));
+    let is_reserved = || draft.reservations.iter().any(|(it, _)| it.address == address);
+    if let Some((pool, item)) = draft.pools.ranges.iter().find(|(pool, _)| pool.contains(address))
+        && !is_excluded
+        && !is_reserved()
+    {
+        item.warn(format!(
+            "{pool} has the {what} {address}, which no client gets; write exclude = \
+             [\"{address}\"], and exclude other devices with fixed addresses, too"
+        ));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::network_with_warnings;
+
+    fn warnings(subnet: &str) -> Vec<String> {
+        let text = format!(
+            "[[subnet]]\nprefix = \"10.30.0.0/24\"\npools = [\"10.30.0.2-10.30.0.9\"]\n{subnet}"
+        );
+        let (_, warnings) = network_with_warnings("n.toml", &text).expect(&text);
+        warnings.into_iter().map(|warning| warning.reason).collect()
+    }
+
+    #[test]
+    fn each_mistake_is_named_and_its_advice_ends_the_warning() {
+        let check = |mistake: &str, said: &str, mended: &str| {
+            let found = warnings(mistake);
+            assert!(matches!(&found[..], [only] if only.contains(said)), "{mistake}: {found:?}");
+            assert_eq!(warnings(mended), [""; 0], "{mended}");
+        };
+        let router = |address| format!("options.routers = [\"{address}\"]\n");
+        let (good, in_pool) = (router("10.30.0.1"), router("10.30.0.2"));
+        let exclude = "exclude = [\"10.30.0.2\"]";
+        check("", "get no router", "options.routers = { send = \"never\" }");
+        check(&router("10.3.0.1"), "10.3.0.1 is outside 10.30.0.0/24", &good);
+        check(&in_pool, exclude, &format!("{in_pool}{exclude}"));
+        let relay = format!("{good}relays = [\"10.30.0.2\"]\n");
+        check(&relay, "has the relay agent 10.30.0.2", &format!("{relay}{exclude}"));
+        let routes = |more| {
+            format!("{good}options.classless-static-routes = [\"172.20.0.0/16 10.30.0.1\"{more}]")
+        };
+        check(&routes(""), "\"0.0.0.0/0 10.30.0.1\"", &routes(", \"0.0.0.0/0 10.30.0.1\""));
+    }
+
+    #[test]
+    fn a_router_may_be_in_another_subnet_of_the_link_or_come_from_another_level() {
+        let other = "[[subnet]]\nprefix = \"10.31.0.0/24\"\nnetwork = \"a\"";
+        let quiet = [
+            &format!("network = \"a\"\noptions.routers = [\"10.31.0.1\"]\n{other}"),
+            "[options]\nrouters = [\"10.30.0.1\"]",
+            "[[class]]\nname = \"a\"\nmatch = \"known\"\noptions.routers = [\"10.30.0.1\"]",
+            "options.classless-static-routes = [\"0.0.0.0/0 10.30.0.1\"]",
+        ];
+        for text in quiet {
+            assert_eq!(warnings(text), [""; 0], "{text}");
+        }
+    }
+}
