@@ -9,7 +9,7 @@ use crate::metrics;
 use parking_lot::{Condvar, Mutex, RwLock};
 use rocksdb::DB;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// State that the store and its flusher share.
 pub(crate) struct Shared {
@@ -18,6 +18,8 @@ pub(crate) struct Shared {
     pub(crate) state: RwLock<State>,
     pub(crate) queue: Mutex<Queue>,
     pub(crate) wake: Condvar,
+    /// Notified when [`Queue::failed`] is set.
+    pub(crate) has_failed: Condvar,
     pub(crate) durable: DurableIndex,
     pub(crate) listeners: RwLock<Vec<DurableListener>>,
     pub(crate) syncs_total: AtomicU64,
@@ -61,6 +63,19 @@ pub(crate) fn sync(shared: &Shared) -> Result<(), StorageError> {
     Ok(())
 }
 
+/// Returns the error of the sync if a write was refused only because that has just failed. RocksDB
+/// does not repeat the cause, such as a full disk, and the operator needs it.
+pub(crate) fn cause_of(shared: &Shared, refusal: &rocksdb::Error) -> Option<StorageError> {
+    const AFTER_FAILED_SYNC: &str = "Seen error";
+    const SYNC_ENDS_WITHIN: Duration = Duration::from_secs(1);
+    if !refusal.as_ref().contains(AFTER_FAILED_SYNC) {
+        return None;
+    }
+    let mut queue = shared.queue.lock();
+    shared.has_failed.wait_while_for(&mut queue, |queue| queue.failed.is_none(), SYNC_ENDS_WITHIN);
+    queue.failed.clone()
+}
+
 pub(crate) fn flush_until_stopped(shared: &Shared) {
     while let Some(taken) = take_waiting(shared) {
         let failed_before = shared.queue.lock().failed.clone();
@@ -74,7 +89,10 @@ pub(crate) fn flush_until_stopped(shared: &Shared) {
                 metrics::log_group(taken.len());
                 publish_durable(shared, &taken);
             }
-            Err(failure) => shared.queue.lock().failed = Some(failure.clone()),
+            Err(failure) => {
+                shared.queue.lock().failed = Some(failure.clone());
+                shared.has_failed.notify_all();
+            }
         }
         for waiting in taken {
             (waiting.on_durable)(outcome.clone());

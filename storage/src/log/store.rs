@@ -16,7 +16,7 @@
 use crate::StorageError;
 use crate::format::layout;
 use crate::format::schema::log as schema;
-use crate::log::flusher::{QueuedOperation, Shared, flush_until_stopped, sync};
+use crate::log::flusher::{QueuedOperation, Shared, cause_of, flush_until_stopped, sync};
 use crate::log::format;
 use crate::log::side_files::SideFiles;
 use crate::log::state::{DurableIndex, State, complete, read_entries};
@@ -231,6 +231,7 @@ impl RocksLogStore {
             listeners: RwLock::default(),
             syncs_total: AtomicU64::new(0),
             purge_durable: AtomicU64::new(0),
+            has_failed: Condvar::new(),
             writing_since: Mutex::new(None),
         });
         // The last recovered bytes may not have been synced before the crash.
@@ -274,7 +275,10 @@ impl RocksLogStore {
         *self.shared.writing_since.lock() = Some(Instant::now());
         let written = self.shared.db.write_opt(batch, &WriteOptions::default());
         *self.shared.writing_since.lock() = None;
-        written.map_err(|source| StorageError::write("log", operation, source))
+        written.map_err(|source| {
+            let cause = cause_of(&self.shared, &source);
+            cause.unwrap_or_else(|| StorageError::write("log", operation, source))
+        })
     }
 
     /// Queues an operation. The caller has locked the state, so the queue has the order of the
