@@ -6,15 +6,18 @@ use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use tests::client::Client;
 use tests::cluster::{Cluster, status};
+use tests::load::{self, LoadOptions};
 use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait::{self, TIMEOUT};
 
-use crate::{is_long, machine_shared};
+use crate::{is_long, machine_alone, machine_shared};
 
 #[derive(Clone, Copy, Debug)]
 enum Damage {
@@ -305,6 +308,44 @@ fn a_server_with_a_repaired_log_serves_alone_again() -> Result<()> {
     Ok(())
 }
 
+// proves [AV-F5]
+#[test]
+fn a_backup_that_finds_the_damage_in_a_history_waits_for_its_repair() -> Result<()> {
+    let _machine = machine_alone();
+    let network = r#"
+        lease.default = "2s"
+        [[subnet]]
+        prefix = "10.16.0.0/16"
+        pools = ["10.16.1.0-10.16.255.0"]
+        relays = ["127.0.1.1"]
+    "#;
+    let mut cluster = Cluster::start_with(2, false, network)?;
+    // The member's own check needs more than a second for a history of this size.
+    let mut options = LoadOptions::new(cluster.servers(), cluster.relay_address(1));
+    (options.count, options.duration) = (Some(40_000), TIMEOUT);
+    load::run(&options, &AtomicBool::new(false))?;
+    wait::hold(Duration::from_secs(4));
+    // After a restart, the history has table files.
+    let member = &mut cluster.members[0];
+    member.stop()?;
+    member.start()?;
+    member.stop()?;
+    for file in fs::read_dir(folder_of(member, "history")?)?.flatten() {
+        let mut bytes = fs::read(file.path())?;
+        if file.path().extension().is_some_and(|end| end == "sst") && bytes.len() > 100_000 {
+            let place = bytes.len() * 3 / 4;
+            bytes[place] ^= 2;
+            fs::write(file.path(), bytes)?;
+        }
+    }
+    member.start()?;
+    let member = &cluster.members[0];
+    let path = cluster.folder().join("backup").display().to_string();
+    member.succeed(&["cluster", "backup", &path, "--no-password"])?;
+    member.succeed(&["cluster", "restore", &path, "--check"])?;
+    wait::until("the repair", TIMEOUT, || (history_repairs_of(member) > 0).then_some(()))
+}
+
 /// Kills a server, and cuts its write-ahead log back to this length.
 fn lose_the_end(member: &mut MemberProcess, len: u64) -> Result<()> {
     member.kill()?;
@@ -318,7 +359,7 @@ fn wal_len(member: &MemberProcess) -> Result<u64> {
 }
 
 fn takes_no_new_client(cluster: &Cluster, at: usize) -> Result<()> {
-    let patience = std::time::Duration::from_secs(1);
+    let patience = Duration::from_secs(1);
     let offer = cluster.relay(1, at)?.exchange(&Client::new(9_000).discover(), patience);
     ensure!(offer.is_err(), "{offer:?}");
     Ok(())

@@ -1,5 +1,6 @@
 //! The running member, as the admin API and the consumers of events use it.
 
+use crate::history::repair::again_after_repair;
 use crate::questions::ServerQuestion;
 use crate::restore;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
@@ -353,7 +354,9 @@ impl RunningMember {
             program: env!("CARGO_PKG_VERSION").to_owned(),
             keys: has_keys.then(|| self.member.backup_keys()).transpose()?,
         };
-        Ok(self.member.ledger().backup(&origin, &self.journaled(), has_history)?)
+        let ledger = self.member.ledger();
+        let write = || ledger.backup(&origin, &self.journaled(), has_history);
+        Ok(again_after_repair(ledger.archive(), write)?)
     }
 
     /// Returns the leases that only this member's journal has.
