@@ -58,10 +58,10 @@ fn in_a_pair(observed: &mut Observed) -> Result<()> {
     flood(&cluster)?;
 
     fs::write(&step, "")?;
-    logs(&cluster, "clock_skewed")?;
+    all_log(&cluster, "clock_skewed")?;
     observed.stepped_metrics = cluster.members[1].get("/metrics")?.1;
     fs::remove_file(&step)?;
-    logs(&cluster, "clock_skew_ended")?;
+    all_log(&cluster, "clock_skew_ended")?;
 
     let leader = &cluster.members[cluster.leader()?];
     for command in ["drain", "undrain"] {
@@ -189,4 +189,11 @@ fn has_logged(cluster: &Cluster, event: &str) -> bool {
 fn logs(cluster: &Cluster, event: &str) -> Result<()> {
     wait::until(event, TIMEOUT, || has_logged(cluster, event).then_some(()))
         .with_context(|| cluster.last_words())
+}
+
+/// Waits until each member has written this event.
+fn all_log(cluster: &Cluster, event: &str) -> Result<()> {
+    let field = format!("\"event\":\"{event}\"");
+    let have_all = || cluster.members.iter().all(|member| member.log().contains(&field));
+    wait::until(event, TIMEOUT, || have_all().then_some(())).with_context(|| cluster.last_words())
 }
