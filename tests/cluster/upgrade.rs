@@ -3,12 +3,13 @@
 //! release is this one, which pretends to read only format 6. `make upgrade` has the real one.
 
 use anyhow::{Context, Result, ensure};
-use tests::cluster::{Cluster, has_its_share, status};
+use tests::client::Client;
+use tests::cluster::{Cluster, NETWORK, has_its_share, status};
 use tests::wait;
 
 use crate::formation::refused;
-use crate::machine_alone;
 use crate::maintenance::{Load, away_and_back, join};
+use crate::{machine_alone, machine_shared};
 
 /// The version of the release before, and that of this one.
 const VERSIONS: [u64; 2] = [6, 7];
@@ -39,7 +40,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     // The third server joins after the upgrade of all others.
     let late = cluster.members.remove(2);
     cluster.form()?;
-    cluster.apply(tests::cluster::NETWORK)?;
+    cluster.apply(NETWORK)?;
     cluster.wait_ready()?;
     for id in [1, 2] {
         has_its_share(&cluster.members[0], id)?;
@@ -101,4 +102,27 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     has_its_share(&cluster.members[0], 3)?;
     cluster.wait_level()?;
     in_force(&cluster, new)
+}
+
+#[test]
+fn a_limit_for_hardware_addresses_stays_hard_through_an_upgrade() -> Result<()> {
+    let [old, new] = VERSIONS;
+    let _machine = machine_shared();
+    let mut cluster = Cluster::unformed(1, false)?;
+    runs(&mut cluster, 0, old);
+    cluster.members[0].start()?;
+    cluster.form()?;
+    cluster.apply(NETWORK)?;
+    cluster.apply(&format!("{NETWORK}[clients]\naddresses_per_mac = 4\n"))?;
+    cluster.members[0].stop()?;
+    runs(&mut cluster, 0, new);
+    cluster.members[0].start()?;
+    cluster.wait_ready()?;
+    wait::until("version to rise", wait::TIMEOUT, || in_force(&cluster, new).ok())?;
+    let relay = cluster.relay(1, 0)?;
+    let boot = |number: u8| Client { client_id: Some(vec![0, number]), ..Client::new(1) };
+    (0..4).try_for_each(|number| boot(number).obtain(&relay).map(drop))?;
+    relay.stays_silent(&boot(4).discover())?;
+    cluster.apply(NETWORK)?;
+    boot(4).obtain(&relay).map(drop)
 }

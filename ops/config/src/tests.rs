@@ -421,7 +421,7 @@ fn options_of_leasequeries_and_sub_option_0_can_be_sent_to_clients() {
 fn a_limit_for_hardware_addresses_is_hard_also_if_it_has_the_value_of_the_default() {
     let is_default = |keys: &str| {
         let text = format!("[[subnet]]\nprefix = \"10.0.0.0/24\"\nclients = {{ {keys} }}");
-        crate::network("n.toml", &text).expect("valid").subnets[0].clients.has_default_mac_limit()
+        crate::network("n.toml", &text).expect("valid").subnets[0].clients.has_default_mac_limit
     };
     assert!(is_default("") && !is_default("addresses_per_mac = 4"));
 }

@@ -63,7 +63,7 @@ fields! {
             6 quarantine_seconds, 7 ping_check_millis, 8 auto_configure,
             9 addresses_per_remote_id_max, 10 addresses_per_circuit_id_max,
             11 addresses_per_mac_max, 12 rates, 13 fqdn, 14 name_suffix, 15 names;
-        since 7: 16 confirms_mac_limit;
+        since 7: 16 has_default_mac_limit;
     }
     MessageRates { since 6: 1 client, 2 circuit, 3 relay; }
     NameRules {

@@ -123,7 +123,7 @@ impl ClientKeys {
             addresses_per_remote_id_max: self.addresses_per_remote_id,
             addresses_per_circuit_id_max: self.addresses_per_circuit_id,
             addresses_per_mac_max: self.addresses_per_mac.unwrap_or(usual.addresses_per_mac_max),
-            confirms_mac_limit: self.addresses_per_mac == Some(usual.addresses_per_mac_max),
+            has_default_mac_limit: self.addresses_per_mac.is_none(),
             fqdn: self.fqdn.unwrap_or(usual.fqdn),
             name_suffix: self.name_suffix.clone().unwrap_or_default(),
             ping_check_millis: self.ping_check_millis.unwrap_or(usual.ping_check_millis),

@@ -8,10 +8,10 @@ use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::tls::certificates::Certificates;
 use metrics_exporter_prometheus::PrometheusHandle;
-use replication_ledger::{Command, Outcome, Timestamp};
+use replication_ledger::{Command, LedgerView, Outcome, Timestamp, Version};
 use replication_raft::{ProposeError, ReplicationError};
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
 
 /// The state that all handlers share.
@@ -50,6 +50,23 @@ pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send 
     match tokio::task::spawn_blocking(work).await {
         Ok(done) => done,
         Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    }
+}
+
+/// Returns the version in force. If all members read a newer one, as in a new cluster, this waits a
+/// moment for the leader to raise it.
+pub(crate) async fn version_in_force(api: &Api) -> Version {
+    const TIMEOUT: Duration = Duration::from_secs(1);
+    const LOOK_EVERY: Duration = Duration::from_millis(20);
+    let until = Instant::now() + TIMEOUT;
+    loop {
+        let version = api.backend.read(|view| view.globals().version);
+        let members = api.backend.status().members;
+        let common = members.iter().map(|member| member.newest).min().flatten();
+        if common <= Some(version) || Instant::now() >= until {
+            return version;
+        }
+        tokio::time::sleep(LOOK_EVERY).await;
     }
 }
 

@@ -71,8 +71,9 @@ pub struct ClientRules {
     /// The most addresses that one hardware address may have on a link under different client
     /// identifiers.
     pub addresses_per_mac_max: u32,
-    /// The operator has set `addresses_per_mac_max` to the value of its default.
-    pub confirms_mac_limit: bool,
+    /// The operator has not set `addresses_per_mac_max`, so it applies only to pools that are nearly
+    /// full.
+    pub has_default_mac_limit: bool,
     /// The most messages a second of one sender.
     pub rates: MessageRates,
     /// Replies answer the option 81 of a client (RFC 4702 section 4).
@@ -82,18 +83,6 @@ pub struct ClientRules {
     pub name_suffix: String,
     /// Rules for the DNS names of these clients.
     pub names: NameRules,
-}
-
-/// The default of [`ClientRules::addresses_per_mac_max`]. A machine that starts from the network has
-/// two or three identifiers.
-const ADDRESSES_PER_MAC: u32 = 4;
-
-impl ClientRules {
-    /// True if the operator has set no limit for hardware addresses. The default applies only to
-    /// pools that are nearly full.
-    pub fn has_default_mac_limit(&self) -> bool {
-        self.addresses_per_mac_max == ADDRESSES_PER_MAC && !self.confirms_mac_limit
-    }
 }
 
 impl Default for ClientRules {
@@ -109,8 +98,9 @@ impl Default for ClientRules {
             auto_configure: true,
             addresses_per_remote_id_max: None,
             addresses_per_circuit_id_max: None,
-            addresses_per_mac_max: ADDRESSES_PER_MAC,
-            confirms_mac_limit: false,
+            // A machine that starts from the network has two or three identifiers.
+            addresses_per_mac_max: 4,
+            has_default_mac_limit: false,
             rates: MessageRates::default(),
             fqdn: true,
             name_suffix: String::new(),

@@ -10,8 +10,8 @@ pub(crate) mod revisions;
 
 use crate::{
     Allocation, Boot, Class, ClientRules, ConfigChange, ConfigRevision, DnsSettings, Hook,
-    LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation, VendorClass, Vpn,
-    VpnAddress, VpnNumber, VpnRange,
+    LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation, VendorClass,
+    Version, Vpn, VpnAddress, VpnNumber, VpnRange,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -283,6 +283,13 @@ impl Settings {
     pub fn as_revision(&self) -> ConfigRevision {
         let (change, source) = (self.change.clone(), self.source.clone());
         ConfigRevision { number: self.revision, change, source }
+    }
+
+    /// Replaces the defaults that this version cannot store by those of its release.
+    pub fn fit_defaults_to(&mut self, version: Version) {
+        if version == Version::FIRST {
+            self.subnets.iter_mut().for_each(|subnet| subnet.clients.has_default_mac_limit = false);
+        }
     }
 
     /// The position in [`Settings::subnets`] of the subnet that contains the address.

@@ -87,7 +87,7 @@ pub(crate) fn within_limit<V: LedgerView>(
     let subnet = choice.subnet;
     let rules = &subnet.clients;
     if has_hardware_enough(subnet, request, context) {
-        context.refused_by(rules.has_default_mac_limit().then_some(DefaultLimit::Hardware));
+        context.refused_by(rules.has_default_mac_limit.then_some(DefaultLimit::Hardware));
         return Err(DropReason::HardwareLimit);
     }
     let of_class = |max: fn(&Class) -> Option<u32>| classes.of(context.settings()).find_map(max);
@@ -167,7 +167,7 @@ fn has_hardware_enough<V: LedgerView>(
     };
     let held = first_active(context.view.bindings_of_hardware(&request.hardware), context.mode);
     let others = held.filter(|b| b.client != request.client && on_link(b.address));
-    if !subnet.clients.has_default_mac_limit() {
+    if !subnet.clients.has_default_mac_limit {
         return others.take(max).count() >= max;
     }
     // A live system has a new identifier at each boot, and so has each container of a machine.

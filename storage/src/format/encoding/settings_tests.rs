@@ -64,7 +64,7 @@ pub(crate) fn clients() -> Settings {
             addresses_per_remote_id_max: Some(3),
             addresses_per_circuit_id_max: Some(4),
             addresses_per_mac_max: 6,
-            confirms_mac_limit: false,
+            has_default_mac_limit: false,
             rates: MessageRates { client: Some(5), circuit: None, relay: Some(0) },
             fqdn: false,
             name_suffix: "n".into(),

@@ -42,10 +42,9 @@ fn a_client_has_one_address_on_a_link() {
 fn a_hardware_address_has_few_addresses_on_a_link() {
     let taken = |max: Option<u32>, of_others: u8| {
         let mut fixture = large(|settings| {
-            if let Some(max) = max {
-                let rules = &mut settings.subnets[2].clients;
-                (rules.addresses_per_mac_max, rules.confirms_mac_limit) = (max, max == 4);
-            }
+            let rules = &mut settings.subnets[2].clients;
+            rules.addresses_per_mac_max = max.unwrap_or(rules.addresses_per_mac_max);
+            rules.has_default_mac_limit = max.is_none();
         });
         for other in 0..of_others {
             take(&mut fixture, |ask| ask, 100 + other).expect("an address");

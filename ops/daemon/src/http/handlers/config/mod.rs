@@ -12,7 +12,7 @@ use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
 use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking, commit};
+use crate::http::state::{Api, blocking, commit, version_in_force};
 use crate::process::{events, targets};
 use crate::secrets::{encrypt_secrets, with_secrets};
 use axum::extract::State;
@@ -151,6 +151,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOut
         false => new.text,
     };
     let mut settings = ops_config::network(FILE, &text).map_err(ApiError::Invalid)?;
+    settings.fit_defaults_to(version_in_force(api).await);
     check_reservations(api, &text, &settings)?;
     let tag = ops_config::revision_tag(&before);
     if new.dry_run {
