@@ -829,4 +829,20 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: "i64::try_from(millis).unwrap_or(i64::MAX).min(0)",
         noticed: Noticed::Test(&["--package", "replication-member", "a_large_message_has_time"]),
     },
+    Mutation {
+        name: "McltFallsAtOnce",
+        breaks: "AV-Q12: the largest MCLT falls before the servers have settled the smaller one",
+        file: "replication/ledger/src/apply/mclt.rs",
+        text: "index if reuse::settled_everywhere(globals, index) => {",
+        by: "index if reuse::settled_everywhere(globals, index) || true => {",
+        noticed: Noticed::Test(&["--package", "replication-member", "the_largest_mclt_falls"]),
+    },
+    Mutation {
+        name: "SmallerMcltIgnored",
+        breaks: "AV-Q12: a smaller MCLT in the end of the log does not shorten the authority",
+        file: "replication/member/src/authority_terms.rs",
+        text: "self.mclt_seconds.min(other.mclt_seconds)",
+        by: "self.mclt_seconds.max(other.mclt_seconds)",
+        noticed: Noticed::Story("SmallerMcltForgotten"),
+    },
 ];

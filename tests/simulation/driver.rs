@@ -11,8 +11,8 @@ use replication_ledger::{
     Command, LedgerView, MemberId, Outcome, Proposal, VpnAddress, merged_sequence,
 };
 use replication_member::{
-    Action, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Proposer, RaftFacts, Standing,
-    Ticket, Unconfirmed, plan_merges,
+    Action, AuthorityTerms, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Proposer,
+    RaftFacts, Standing, Ticket, Unconfirmed, plan_merges,
 };
 
 /// Number of consecutive turns that may change the phase.
@@ -418,6 +418,10 @@ impl Node {
             _ => None,
         });
         let losses: std::collections::BTreeSet<MemberId> = losses.collect();
+        let terms = self.unapplied().filter_map(|command| match command {
+            Command::Configure { settings, .. } => Some(AuthorityTerms::of(settings)),
+            _ => None,
+        });
         RaftFacts {
             term: self.term,
             leader: self.leader.map(|leader| MemberId(leader as u64 + 1)),
@@ -432,6 +436,7 @@ impl Node {
             matched: matched.unwrap_or_default(),
             is_writing_loss: leading.is_some() && !losses.is_empty(),
             losses,
+            unapplied_terms: terms.collect(),
             uncommitted_bytes: 0,
             unknown_commands: self.proposals.unknown_commands_len(),
             oldest_promise_millis: self.proposals.oldest_promise_millis(self.boot(now)),

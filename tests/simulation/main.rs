@@ -20,7 +20,7 @@
 //! Every promise that still runs must be in the ledger or be a recorded conflict.
 //!
 //! The seed draws most of a run. Sequences that it would draw too rarely are scripted as stories
-//! (stories.rs, failure_stories.rs, long_stories.rs). `make mutations` breaks each rule, and checks
+//! (stories.rs, and the other files with this ending). `make mutations` breaks each rule, and checks
 //! that this simulation or another test fails.
 //!
 //! A seed gives another run after every change that draws more or fewer random numbers. So
@@ -54,6 +54,7 @@ mod oracle;
 mod packets;
 mod raft;
 mod stories;
+mod wait_stories;
 mod workload;
 mod world;
 

@@ -99,10 +99,12 @@ pub(crate) enum Story {
     ImportThenLossy,
     /// Hosts change while a server is cut off.
     HostsChangeWhileAway,
+    /// A server settles a smaller MCLT, and starts isolated from an image that has the larger one.
+    SmallerMcltForgotten,
 }
 
 impl Story {
-    pub(crate) const ALL: [Story; 39] = [
+    pub(crate) const ALL: [Story; 40] = [
         Story::CrashBeforeOutcome,
         Story::ReturnFarBehind,
         Story::HastyFree,
@@ -142,6 +144,7 @@ impl Story {
         Story::ImportBesideCut,
         Story::ImportThenLossy,
         Story::HostsChangeWhileAway,
+        Story::SmallerMcltForgotten,
     ];
 
     pub(crate) fn named(name: &str) -> Option<Story> {
@@ -197,6 +200,7 @@ impl World {
             Story::ImportBesideCut => self.import_beside_cut(),
             Story::ImportThenLossy => self.import_then_lossy(),
             Story::HostsChangeWhileAway => self.hosts_change_while_away(),
+            Story::SmallerMcltForgotten => self.smaller_mclt_forgotten(),
         };
         trace!(
             self,

@@ -35,6 +35,7 @@ mod epoch;
 mod events;
 mod hosts;
 mod import;
+mod mclt;
 mod members;
 mod merge;
 mod record;
@@ -51,6 +52,7 @@ pub fn apply(table: &mut impl LedgerTable, index: u64, batch: Batch) -> Vec<Vec<
         table.globals_mut().wall_clock.step(time);
     }
     import::drop_old_announcements(table);
+    mclt::lower_largest(table);
     let checksum = Mixer(table.globals().checksum.value);
     let mut applying = Applying { table, index, now: time.at, checksum };
     let outcomes = batch.proposals.into_iter().map(|proposal| applying.proposal(proposal));

@@ -99,9 +99,10 @@ pub trait LedgerView {
         true
     }
 
-    /// True if an ended binding or disowned space waits until servers have settled it.
+    /// True if an ended binding, disowned space or a lower MCLT waits until servers have settled it.
     fn awaits_settling(&self) -> bool {
         !self.ended(1).is_empty()
+            || self.globals().awaits_lower_mclt()
             || self
                 .globals()
                 .ownership

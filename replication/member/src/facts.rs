@@ -2,6 +2,7 @@
 //! its surroundings.
 
 use crate::authority::BootTime;
+use crate::authority_terms::AuthorityTerms;
 use replication_ledger::{MemberId, Timestamp, VpnAddress, VpnRange};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,6 +53,8 @@ pub struct RaftFacts {
     /// Members whose loss or removal is in the log, but not applied. Empty while this member serves
     /// with a quorum: the driver then saves the work of decoding the log's end.
     pub losses: BTreeSet<MemberId>,
+    /// The terms of the configurations that are in the log, but not applied. Empty like `losses`.
+    pub unapplied_terms: Vec<AuthorityTerms>,
     /// This member is writing an entry with a loss or a removal, and has not applied it yet.
     pub is_writing_loss: bool,
     /// The size of the largest entry that this leader has written and not committed, in bytes.

@@ -126,8 +126,8 @@ impl Isolated {
         now: PromiseTime,
         limit: PromiseLimit,
     ) -> Result<JournaledPromise, Refusal> {
-        let settings = &applied.globals().settings;
-        let lease = limit.lease_seconds_max(now.boot, settings.mclt_seconds);
+        let mclt_seconds = self.narrowing.mclt_seconds(&applied.globals().settings);
+        let lease = limit.lease_seconds_max(now.boot, mclt_seconds);
         let lease_max = lease.ok_or(Refusal::NoAuthority)?;
         if !self.narrowing.allows(bind.address, &bind.client, applied) {
             return Err(Refusal::NotWhileIsolated);
@@ -347,7 +347,7 @@ impl Isolated {
     /// Sets the limit that offers have to follow. To be called when the limit changes, and at least
     /// once a second.
     pub fn limit(&mut self, limit: PromiseLimit, now: BootTime) {
-        let mclt_seconds = self.globals.settings.mclt_seconds;
+        let mclt_seconds = self.narrowing.mclt_seconds(&self.globals.settings);
         // The client may request an offered lease up to 2 s later.
         let later = now.plus_millis(limits::OFFER_AHEAD_MILLIS);
         self.lease_limit_seconds = limit.lease_seconds_max(later, mclt_seconds).unwrap_or(0);

@@ -17,6 +17,7 @@
 mod ack_permit;
 mod alarms;
 mod authority;
+mod authority_terms;
 mod balance;
 mod blocks;
 mod distance;
@@ -52,6 +53,7 @@ pub use authority::{
     Authority, BootTime, EchoBook, PAUSE_MAX_MILLIS, PromiseLimit, SendTime, StoredAuthority,
     VotingPosition, may_be_lost, voting_position,
 };
+pub use authority_terms::AuthorityTerms;
 pub use balance::{
     DrainLeft, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees, plan_grants,
 };

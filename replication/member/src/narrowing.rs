@@ -149,6 +149,13 @@ impl Narrowing {
         &self.let_go
     }
 
+    /// The smallest MCLT of the applied configuration and the unconfirmed ones, in seconds.
+    // [AV-Q12]
+    pub(crate) fn mclt_seconds(&self, applied: &Settings) -> u32 {
+        let unconfirmed = self.settings.iter().map(|settings| settings.mclt_seconds);
+        unconfirmed.fold(applied.mclt_seconds, u32::min)
+    }
+
     /// True if there is an unconfirmed configuration.
     pub(crate) fn has_settings(&self) -> bool {
         !self.settings.is_empty()

@@ -15,7 +15,7 @@
 
 use crate::clock::Clocks;
 use crate::consensus::RaftHandle;
-use crate::consensus::log_tail::LogTail;
+use crate::consensus::log_tail::{Curbs, LogTail};
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{Metrics, voter_sets};
 use crate::lifecycle::Lifecycle;
@@ -197,6 +197,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
         all_sets.sort_unstable();
         all_sets.dedup();
         let serves = self.member.phase() == Phase::Serving;
+        let curbs = if serves { Curbs::default() } else { self.tail.curbs() };
         let matched = metrics.replication.iter().flatten();
         let matched = matched.filter_map(|(id, matched)| matched.map(|log_id| (id, log_id.index)));
         RaftFacts {
@@ -212,7 +213,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             voter_sets: all_sets,
             members: metrics.membership_config.nodes().map(|(id, _)| MemberId(*id)).collect(),
             matched: matched.map(|(id, index)| (MemberId(*id), index)).collect::<BTreeMap<_, _>>(),
-            losses: if serves { Default::default() } else { self.tail.losses() },
+            losses: curbs.losses,
+            unapplied_terms: curbs.terms,
             is_writing_loss: self.builder.is_writing_loss(),
             uncommitted_bytes: self.builder.uncommitted_bytes(),
             unknown_commands: self.proposals.unknown_commands_len(),

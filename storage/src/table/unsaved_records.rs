@@ -60,8 +60,8 @@ pub(super) struct UnsavedRecords {
     revisions: Vec<ConfigRevision>,
     /// Changes of hosts, by log index and name.
     host_revisions: BTreeMap<(u64, Box<str>), HostRevision>,
-    /// Revision of the settings in the last image.
-    settings_revision: u64,
+    /// Revision and largest MCLT of the settings in the last image.
+    saved_settings: (u64, u32),
 }
 
 /// State of one slot in [`UnsavedRecords`].
@@ -122,7 +122,8 @@ pub(crate) enum Replaces {
 impl UnsavedRecords {
     /// Returns the list for a table that was loaded from an image with these settings.
     pub(super) fn after_image(settings: &Settings) -> UnsavedRecords {
-        UnsavedRecords { settings_revision: settings.revision, ..UnsavedRecords::default() }
+        let saved_settings = (settings.revision, settings.mclt_max_seconds);
+        UnsavedRecords { saved_settings, ..UnsavedRecords::default() }
     }
 
     pub(super) fn globals_changed(&mut self) {
@@ -231,8 +232,8 @@ impl Table {
             let settings = std::mem::take(&mut globals.settings);
             beginning.globals = Some(crate::format::encoding::encode_globals(globals));
             globals.settings = settings;
-            let Settings { revision, .. } = globals.settings;
-            if std::mem::replace(&mut unsaved.settings_revision, revision) != revision {
+            let present = (globals.settings.revision, globals.settings.mclt_max_seconds);
+            if std::mem::replace(&mut unsaved.saved_settings, present) != present {
                 let settings =
                     crate::format::encoding::encode_settings(globals.version, &globals.settings);
                 beginning.settings = Some(settings);

@@ -9,8 +9,8 @@ use crate::BindingState;
 use crate::hosts::reserved::reserved_for;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    EventId, Globals, HostTable, MemberId, Ownership, Prefix, Reservation, Settings, VpnAddress,
-    VpnNumber, VpnRange, reserved_in, waits_for_unseen,
+    EventId, Globals, HostTable, MemberId, Ownership, Prefix, Reservation, Settings, Version,
+    VpnAddress, VpnNumber, VpnRange, reserved_in, waits_for_unseen,
 };
 use std::collections::BTreeSet;
 
@@ -90,12 +90,20 @@ fn reserved_within(
 pub(super) fn configure<T: LedgerTable>(applying: &mut Applying<'_, T>, mut settings: Settings) {
     let before = &applying.table.globals().settings;
     settings.revision = before.revision + 1;
-    // An isolated member may still use an older MCLT, so waits use the largest one.
-    settings.mclt_max_seconds =
-        settings.mclt_seconds.max(settings.mclt_max_seconds).max(before.mclt_max_seconds);
+    // [AV-Q12] An isolated member may still use an older MCLT, so waits use the largest one. Before
+    // the first configuration there was no address to promise.
+    let may_fall = applying.table.globals().version > Version::FIRST;
+    settings.mclt_max_seconds = match may_fall && before.revision == 0 {
+        true => settings.mclt_seconds,
+        false => settings.mclt_seconds.max(settings.mclt_max_seconds).max(before.mclt_max_seconds),
+    };
+    let has_new_mclt = may_fall && settings.mclt_seconds != before.mclt_seconds;
     let has_new_places = has_other_places(before, &settings);
     let ends = ConfigEnds::new(applying.table, &settings);
     let globals = applying.table.globals_mut();
+    if has_new_mclt {
+        globals.mclt_index = applying.index;
+    }
     for vpn in settings.subnets.iter().map(|subnet| &subnet.vpn) {
         // Two identifiers may have the same number. The identifier that is configured now replaces
         // the earlier one.

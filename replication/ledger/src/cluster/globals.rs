@@ -123,6 +123,8 @@ pub struct Globals {
     pub has_legacy_output: bool,
     /// The lease imports that are announced [AV-Q11].
     pub imports: Vec<AnnouncedImport>,
+    /// A log index from which on the MCLT has not changed; 0 if none is known [AV-Q12].
+    pub mclt_index: u64,
 }
 
 impl Globals {
@@ -130,6 +132,12 @@ impl Globals {
     pub fn set_checksum(&mut self, checksum: Checksum) {
         self.checksum = checksum;
         self.published_checksum = checksum.published(self.published_checksum);
+    }
+
+    /// True if waits count with a larger MCLT than the configured one, until the servers have
+    /// settled that.
+    pub fn awaits_lower_mclt(&self) -> bool {
+        self.version > Version::FIRST && self.settings.mclt_max_seconds > self.settings.mclt_seconds
     }
 
     /// The servers in contact, ascending.

@@ -213,8 +213,8 @@ pub struct Settings {
     pub source: Octets,
     /// Maximum client lead time, in seconds.
     pub mclt_seconds: u32,
-    /// The largest MCLT of this and all earlier revisions, in seconds. A member may still use an
-    /// earlier one.
+    /// The largest MCLT that a member may still use, in seconds. It may be that of an earlier
+    /// revision, and falls without a new one [AV-Q12].
     pub mclt_max_seconds: u32,
     /// The time that is added to every wait for another member's authority, in seconds.
     pub margin_seconds: u32,

@@ -2,6 +2,7 @@
 
 use super::Member;
 use crate::authority::{BootTime, PromiseLimit, VotingPosition, voting_position};
+use crate::authority_terms::AuthorityTerms;
 use crate::event::{Action, LogEvent, Ticket};
 use crate::facts::Facts;
 use crate::limits;
@@ -109,7 +110,7 @@ impl Member {
             || facts.boot.millis_since(self.started_at) >= limits::ISOLATION_DELAY_MILLIS;
         let is_enrolled = globals.members.get(&self.me).is_some_and(|own| !own.removed);
         let limit = self.limit(facts, globals);
-        let mclt_seconds = globals.settings.mclt_seconds;
+        let mclt_seconds = terms(facts, globals).mclt_seconds;
         self.role == Role::Server
             && has_waited
             // [AV-F2]
@@ -127,7 +128,7 @@ impl Member {
         let is_lost = own.is_none_or(|own| own.lost.is_some() || own.removed)
             || facts.raft.losses.contains(&self.me);
         let position = self.voting_position(facts);
-        self.authority.limit(position, is_lost, globals.settings.mclt_seconds)
+        self.authority.limit(position, is_lost, terms(facts, globals).mclt_seconds)
     }
 
     /// This member's position in the voter sets: it decides whether others can outvote the member.
@@ -283,4 +284,10 @@ impl Member {
         actions.push(Action::Propose(ticket, commands));
         ticket
     }
+}
+
+/// Returns the strictest terms of the applied configuration and of those after it.
+fn terms(facts: &Facts<'_>, globals: &Globals) -> AuthorityTerms {
+    let unapplied = facts.raft.unapplied_terms.iter().copied();
+    unapplied.fold(AuthorityTerms::of(&globals.settings), AuthorityTerms::and)
 }

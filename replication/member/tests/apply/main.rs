@@ -21,6 +21,7 @@ mod recovery;
 mod repeat;
 mod stored_log;
 mod vpns;
+mod waits;
 
 const A: MemberId = MemberId(1);
 const B: MemberId = MemberId(2);

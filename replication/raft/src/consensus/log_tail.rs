@@ -11,7 +11,7 @@ use crate::error::Malformed;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use replication_ledger::{Command, MemberId, VpnAddress};
-use replication_member::Narrowing;
+use replication_member::{AuthorityTerms, Narrowing};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,14 +32,23 @@ pub(crate) struct LogTail {
 /// The part of an entry that restricts an isolated member.
 enum TailEntry {
     Blank,
-    /// The members that it marks as lost or removed are read when they are first needed.
+    /// Its curbs are read when they are first needed.
     Batch {
         bytes: Bytes,
-        losses: OnceCell<Vec<MemberId>>,
+        curbs: OnceCell<Curbs>,
         /// The addresses whose leases it ends, also read when needed. `None` if it is unreadable.
         ends: OnceCell<Option<Vec<VpnAddress>>>,
     },
     Voters(Vec<BTreeSet<MemberId>>),
+}
+
+/// The commands that may limit the authority of a member.
+#[derive(Debug, Default)]
+pub(crate) struct Curbs {
+    /// The members that are marked as lost or removed.
+    pub(crate) losses: BTreeSet<MemberId>,
+    /// The terms of the configurations.
+    pub(crate) terms: Vec<AuthorityTerms>,
 }
 
 impl LogTail {
@@ -103,15 +112,18 @@ impl LogTail {
         Ok(())
     }
 
-    /// Returns the members that an entry marks as lost or removed. This decodes new entries, so the
-    /// driver calls it only while this member does not serve with a quorum.
-    pub(crate) fn losses(&self) -> BTreeSet<MemberId> {
-        let entries = self.entries.lock();
-        let losses = entries.values().map(|entry| match entry {
-            TailEntry::Batch { bytes, losses, .. } => &losses.get_or_init(|| losses_in(bytes))[..],
-            _ => &[],
-        });
-        losses.flatten().copied().collect()
+    /// Returns the curbs of all entries. This decodes new entries, so the driver calls it only while
+    /// this member does not serve with a quorum.
+    pub(crate) fn curbs(&self) -> Curbs {
+        let mut all = Curbs::default();
+        for entry in self.entries.lock().values() {
+            if let TailEntry::Batch { bytes, curbs, .. } = entry {
+                let curbs = curbs.get_or_init(|| curbs_in(bytes));
+                all.losses.extend(&curbs.losses);
+                all.terms.extend(&curbs.terms);
+            }
+        }
+        all
     }
 
     /// False if no entry ends the lease of this address. True also if the entries are too long to
@@ -144,7 +156,7 @@ impl TailEntry {
             Payload::Blank => TailEntry::Blank,
             Payload::Normal(batch) => TailEntry::Batch {
                 bytes: batch.0.clone(),
-                losses: OnceCell::new(),
+                curbs: OnceCell::new(),
                 ends: OnceCell::new(),
             },
             Payload::Membership(membership) => TailEntry::Voters(voter_sets(membership)),
@@ -152,18 +164,22 @@ impl TailEntry {
     }
 }
 
-/// Returns the members that a batch marks as lost or removed. A batch that cannot be decoded marks
-/// none.
-fn losses_in(batch: &[u8]) -> Vec<MemberId> {
+/// Returns the curbs of a batch. A batch that cannot be decoded has none.
+fn curbs_in(batch: &[u8]) -> Curbs {
     #[cfg(test)]
     tests::DECODED.set(tests::DECODED.get() + 1);
-    let Ok(batch) = encoding::decode_batch(batch) else { return Vec::new() };
-    let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
-    let losses = commands.filter_map(|command| match command {
-        Command::ContactLost { member } | Command::Remove { member } => Some(*member),
-        _ => None,
-    });
-    losses.collect()
+    let mut curbs = Curbs::default();
+    let Ok(batch) = encoding::decode_batch(batch) else { return curbs };
+    for command in batch.proposals.iter().flat_map(|proposal| &proposal.commands) {
+        match command {
+            Command::ContactLost { member } | Command::Remove { member } => {
+                curbs.losses.insert(*member);
+            }
+            Command::Configure { settings, .. } => curbs.terms.push(AuthorityTerms::of(settings)),
+            _ => {}
+        }
+    }
+    curbs
 }
 
 fn ends_in(batch: &[u8]) -> Option<Vec<VpnAddress>> {
@@ -195,7 +211,7 @@ mod tests {
             let bytes = encoding::encode_batch(Version::FIRST, &batch).expect("encodes").into();
             let entry = TailEntry::from_payload(&Payload::Normal(EncodedBatch(bytes)));
             tail.entries.lock().insert(index, entry);
-            assert_eq!(tail.losses(), (1..=index).map(MemberId).collect());
+            assert_eq!(tail.curbs().losses, (1..=index).map(MemberId).collect());
         }
         assert_eq!(DECODED.get(), 100);
     }
