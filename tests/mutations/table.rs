@@ -845,4 +845,20 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: "self.mclt_seconds.max(other.mclt_seconds)",
         noticed: Noticed::Story("SmallerMcltForgotten"),
     },
+    Mutation {
+        name: "RenewedIsVacated",
+        breaks: "AV-W1: a promise ends that was made after the operator looked",
+        file: "replication/ledger/src/apply/vacate.rs",
+        text: "if known.cltt != cltt {",
+        by: "if known.cltt != cltt && false {",
+        noticed: Noticed::Test(&["--package", "replication-member", "a_promise_that_the_operator"]),
+    },
+    Mutation {
+        name: "NewerLeaseIsLeft",
+        breaks: "AV-W2: a late renewal of the old address ends the new lease",
+        file: "server/rules/src/allocation/left_address.rs",
+        text: "old.cltt < renewed.state_since",
+        by: "old.address != renewed.address",
+        noticed: Noticed::Test(&["--package", "server-rules", "no_newer_lease_ends"]),
+    },
 ];

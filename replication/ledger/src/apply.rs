@@ -39,6 +39,7 @@ mod mclt;
 mod members;
 mod merge;
 mod record;
+mod vacate;
 
 pub use config_preview::ConfigPreview;
 pub use import::{may_announce_import, may_import};
@@ -168,6 +169,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.end_for_client(address, &client, base_index, BindingEvent::Decline, quarantine)
             }
             Command::Reset { address } => self.reset(address),
+            Command::Vacate { address, client, cltt } => self.vacate(address, &client, cltt),
             Command::Expire { addresses } => Ok(self.each(&addresses, Self::expire)),
             Command::Free { addresses } => Ok(self.each(&addresses, Self::free)),
             Command::Disown { range } => self.disown(sender, session, range),

@@ -60,7 +60,8 @@ impl Narrowing {
             }
             Command::Release { address, .. }
             | Command::Decline { address, .. }
-            | Command::Reset { address } => {
+            | Command::Reset { address }
+            | Command::Vacate { address, .. } => {
                 self.ended.insert(*address);
             }
             Command::Expire { addresses } | Command::Free { addresses } => {

@@ -210,7 +210,8 @@ fn set_aside_unknown(
         }
         Command::Release { address, .. }
         | Command::Decline { address, .. }
-        | Command::Reset { address } => ended.push(*address),
+        | Command::Reset { address }
+        | Command::Vacate { address, .. } => ended.push(*address),
         Command::Disown { range } | Command::Grant { range, .. } => set_aside.push(*range),
         _ => {}
     }

@@ -1,6 +1,7 @@
 //! Everything beside the message that a decision depends on.
 
 use crate::allocation::admission::DefaultLimit;
+use crate::allocation::left_address::LeftAddress;
 use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use replication_ledger::{
@@ -50,17 +51,19 @@ pub struct DecisionContext<'a, V> {
     pub now: Timestamp,
     /// The other members that are reachable and serve clients.
     pub serving: &'a [MemberId],
-    /// The results for `leasehold why`. The caller takes them after each message.
+    /// What the decision found. The caller takes them after each message.
     pub findings: Cell<Findings>,
 }
 
-/// The subnet and the classes that a decision found for its client, for `leasehold why`.
+/// What a decision found beside its result: for `leasehold why`, and for work that follows it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Findings {
     pub(crate) subnet: Option<(VpnNumber, Prefix)>,
     pub(crate) classes: ClassSet,
     /// The limit that has refused the client, if the operator has not set it.
     pub default_limit: Option<DefaultLimit>,
+    /// The address that the client has left.
+    pub left_address: Option<LeftAddress>,
 }
 
 impl<'a, V: LedgerView> DecisionContext<'a, V> {
@@ -75,7 +78,12 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// Stores the subnet and the classes of the client.
     pub(crate) fn found(&self, subnet: Option<&Subnet>, classes: ClassSet) {
         let subnet = subnet.map(|subnet| (subnet.vpn.number(), subnet.prefix));
-        self.findings.set(Findings { subnet, classes, default_limit: None });
+        self.findings.set(Findings { subnet, classes, ..Findings::default() });
+    }
+
+    /// Stores the address that the client has left.
+    pub(crate) fn has_left(&self, left_address: LeftAddress) {
+        self.findings.set(Findings { left_address: Some(left_address), ..self.findings.get() });
     }
 
     /// Stores the default limit that has refused the client.

@@ -356,6 +356,32 @@ impl Fixture {
         }
     }
 
+    /// Calls `body` with the context of a decision.
+    pub(crate) fn with_context<R>(
+        &mut self,
+        body: impl FnOnce(&DecisionContext<'_, ReferenceTable>, &mut Offers) -> R,
+    ) -> R {
+        let index = NetworkIndex::new(&self.table.globals().settings);
+        let context = DecisionContext {
+            view: &self.table,
+            index: &index,
+            me: &self.me,
+            mode: self.mode,
+            now: self.now,
+            serving: &self.serving,
+            findings: Default::default(),
+        };
+        body(&context, &mut self.offers)
+    }
+
+    /// Returns what the decision about a relayed message finds.
+    pub(crate) fn findings(&mut self, ask: &Ask) -> crate::Findings {
+        self.with_relayed(ask, |message, arrival, context, offers| {
+            drop(decide(message, arrival, context, offers));
+            context.findings.take()
+        })
+    }
+
     /// Returns the reply to a client that exceeds its rate, or else the address whose promise must
     /// pass a gate. Both members have applied everything, and have it on their disks.
     pub(crate) fn repeat(&mut self, ask: &Ask) -> Option<Result<Reply, Ipv4Addr>> {
@@ -386,7 +412,7 @@ impl Fixture {
         })
     }
 
-    fn with_relayed<R>(
+    pub(crate) fn with_relayed<R>(
         &mut self,
         ask: &Ask,
         body: impl for<'m> FnOnce(

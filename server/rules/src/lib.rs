@@ -40,6 +40,7 @@ pub mod fuzz;
 
 pub use allocation::admission::DefaultLimit;
 pub use allocation::infrastructure::routers;
+pub use allocation::left_address::LeftAddress;
 pub use allocation::offers::{OfferLimits, Offers};
 pub use allocation::probe::{Probe, quarantine};
 pub use context::{Arrival, DecisionContext, Findings, MemberFacts};

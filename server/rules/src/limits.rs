@@ -3,6 +3,10 @@
 /// The time for which an offered address is kept for its client, in seconds.
 pub const OFFER_SECONDS: u32 = 10;
 
+/// The wait for the answer to a probe that a rule demands although `ping_check` is off, in
+/// milliseconds.
+pub const DEMANDED_PROBE_MILLIS: u16 = 500;
+
 /// The most offers of one member at one time. Beyond that, the oldest is dropped.
 pub const OFFERS_MAX: usize = 200_000;
 

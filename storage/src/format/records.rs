@@ -28,7 +28,7 @@ fields! {
         since 6: 1 applied_index, 2 log_time, 3 epoch, 4 members, 5 buckets, 6 settings,
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
-        since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index;
+        since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated;
     }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
     FirstTransaction { since 7: 1 at, 2 off_millis; }
@@ -140,7 +140,8 @@ variants! {
             24 RemoveTokens(hashes),
             25 RecordTokenUses(uses),
             26 SetLegacyOutput(is_on),
-            27 AnnounceImport(ranges);
+            27 AnnounceImport(ranges),
+            28 Vacate { address, client, cltt };
     }
     TokenRole { since 7: 0 Read, 1 Operate, 2 Admin; }
     Role { since 6: 0 Server, 1 Witness; }

@@ -3,7 +3,7 @@
 
 use crate::{
     AnnouncedImport, Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets,
-    OwnershipMap, Session, Settings, Timestamp, Tokens, Version, VpnNumber, WallClock,
+    OwnershipMap, Session, Settings, Timestamp, Tokens, Version, VpnAddress, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -125,6 +125,8 @@ pub struct Globals {
     pub imports: Vec<AnnouncedImport>,
     /// A log index from which on the MCLT has not changed; 0 if none is known [AV-Q12].
     pub mclt_index: u64,
+    /// Addresses whose promise or quarantine was ended before its time, with that time [AV-W1].
+    pub vacated: BTreeMap<VpnAddress, Timestamp>,
 }
 
 impl Globals {
@@ -138,6 +140,11 @@ impl Globals {
     /// settled that.
     pub fn awaits_lower_mclt(&self) -> bool {
         self.version > Version::FIRST && self.settings.mclt_max_seconds > self.settings.mclt_seconds
+    }
+
+    /// True if a device may still use this address, although its promise was ended.
+    pub fn was_vacated(&self, address: VpnAddress) -> bool {
+        self.vacated.get(&address).is_some_and(|until| *until > self.log_time.at)
     }
 
     /// The servers in contact, ascending.

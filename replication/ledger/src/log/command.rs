@@ -216,6 +216,15 @@ pub enum Command {
     SetLegacyOutput(bool),
     /// Keeps free addresses from isolated servers: the first step of an import.
     AnnounceImport(Vec<VpnRange>),
+    /// Ends a promise or a quarantine now, because nobody uses the address any more.
+    Vacate {
+        /// The address.
+        address: VpnAddress,
+        /// The client that has the address or had it last.
+        client: ClientKey,
+        /// [`crate::Binding::cltt`] as the sender saw it. Another promise does not end.
+        cltt: Timestamp,
+    },
 }
 
 impl Command {
@@ -227,6 +236,7 @@ impl Command {
             Command::Release { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
+            | Command::Vacate { address, .. }
             | Command::RecordDnsResult { address, .. } => Some(*address),
             _ => None,
         }
@@ -237,7 +247,8 @@ impl Command {
         match self {
             Command::Release { address, .. }
             | Command::Decline { address, .. }
-            | Command::Reset { address } => Some(*address),
+            | Command::Reset { address }
+            | Command::Vacate { address, .. } => Some(*address),
             Command::Merge(merge) if merge.record.kind != JournalKind::Promise => {
                 Some(merge.record.address)
             }

@@ -60,3 +60,46 @@ fn a_new_cluster_has_the_mclt_of_its_first_configuration() {
     cluster.configure_mclt(8);
     assert_eq!(cluster.table.globals().settings.mclt_max_seconds, 8);
 }
+
+impl Cluster {
+    /// The command for the present promise of an address.
+    fn vacating(&self, address: &str) -> Command {
+        let Binding { address, client, cltt, .. } = self.table.binding(ip(address)).expect("one");
+        Command::Vacate { address: *address, client: client.clone(), cltt: *cltt }
+    }
+}
+
+// proves [AV-W1]
+#[test]
+fn a_vacated_address_is_free_as_soon_as_every_server_knows() {
+    let address = ip("10.0.0.1");
+    let decline =
+        Command::Decline { address, client: client(1), base_index: 99, quarantine_seconds: 9000 };
+    for before in [None, Some(Command::Reset { address }), Some(decline)] {
+        let mut cluster = cluster();
+        assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+        before.into_iter().for_each(|command| cluster.done(A, command));
+        let vacate = cluster.vacating("10.0.0.1");
+        cluster.done(B, vacate.clone());
+        cluster.settle(&[A]);
+        cluster.housekeeping();
+        assert_eq!(cluster.bind(A, "10.0.0.1", 2), refused(Refusal::NotYetFree), "B may renew");
+        cluster.settle(&[B]);
+        cluster.housekeeping();
+        assert!(is_bound(cluster.bind(A, "10.0.0.1", 2)));
+        assert_eq!(cluster.command(B, vacate), refused(Refusal::NoSuchBinding), "a late copy");
+        assert_eq!(invariants::events_follow_leases(&cluster.table), Ok(()));
+    }
+}
+
+// proves [AV-W1]
+#[test]
+fn a_promise_that_the_operator_was_not_shown_is_not_vacated() {
+    let mut cluster = cluster();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+    let vacate = cluster.vacating("10.0.0.1");
+    cluster.now += 1;
+    assert!(is_bound(cluster.bind(B, "10.0.0.1", 1)));
+    assert_eq!(cluster.command(A, vacate), refused(Refusal::PromisedSince));
+    assert_eq!(cluster.state("10.0.0.1"), Some(BindingState::Active));
+}

@@ -96,6 +96,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::Release { .. }
         | Command::Decline { .. }
         | Command::Reset { .. }
+        | Command::Vacate { .. }
         | Command::Disown { .. }
         | Command::Configure { .. }
         | Command::Merge(_)

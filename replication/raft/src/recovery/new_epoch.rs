@@ -388,7 +388,8 @@ fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<VpnAddress>, R
                 Command::Merge(merge) => named.extend([merge.record.address]),
                 Command::Release { address, .. }
                 | Command::Decline { address, .. }
-                | Command::Reset { address } => named.extend([*address]),
+                | Command::Reset { address }
+                | Command::Vacate { address, .. } => named.extend([*address]),
                 Command::Expire { addresses } | Command::Free { addresses } => {
                     named.extend(addresses);
                 }

@@ -127,6 +127,9 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 counters.refused_by_default(limit);
                 output.limit_events.refused(limit, &parsed, Instant::now());
             }
+            if let Some(left) = findings.left_address {
+                service.prober.add_left(left);
+            }
             let mut recent = ClientMessage::new(&parsed, findings, revision, at_millis, keys);
             match result {
                 Ok(MessageResult::Replied { message_type, yiaddr, reason, has_lease }) => {

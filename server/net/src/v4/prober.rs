@@ -2,7 +2,8 @@
 //!
 //! A receiving thread stores the client's message with [`Prober::add`] and continues. One thread
 //! sends the requests, receives the replies and checks the timeouts. After the probe, it processes
-//! the message again, as a batch of one.
+//! the message again, as a batch of one. An address that its client has left is probed without a
+//! message.
 //!
 //! If the system permits no ICMP socket, offers are sent without a probe.
 
@@ -22,7 +23,7 @@ use nix::sys::time::TimeVal;
 use parking_lot::{Condvar, Mutex};
 use replication_ledger::{Outcome, VpnAddress};
 use replication_member::GatedOutcome;
-use server_rules::{Probe, quarantine};
+use server_rules::{LeftAddress, Probe, quarantine};
 use socket2::{Domain, Protocol, Socket, Type};
 use std::collections::BTreeMap;
 use std::io;
@@ -49,10 +50,19 @@ struct ProberState {
     is_disabled: bool,
 }
 
-/// A message that waits for the end of its probe.
+/// The work that waits for the end of a probe.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Sequel {
+    /// The message is processed again.
+    Message(DeferredMessage),
+    /// The lease ends if no host answers.
+    Left(LeftAddress),
+}
+
+/// A probe that has not ended.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct PendingProbe {
-    message: DeferredMessage,
+    sequel: Sequel,
     sequence: u16,
     timeout: Duration,
     /// The time at which the timeout ends. `None` until the request is sent.
@@ -95,10 +105,6 @@ impl Prober {
     /// Adds a probe and stores the datagram until it has ended. Returns false if there are too many
     /// probes, or none are possible.
     pub(crate) fn add(&self, probe: Probe, datagram: &Datagram<'_>, socket_id: SocketId) -> bool {
-        let mut state = self.state.lock();
-        if state.is_disabled || state.pending.len() >= PROBES_IN_FLIGHT_MAX {
-            return false;
-        }
         let message = DeferredMessage {
             octets: datagram.octets.into(),
             source: datagram.source,
@@ -106,10 +112,25 @@ impl Prober {
             received_at: Instant::now(),
             probes: datagram.probes + 1,
         };
+        self.add_with(probe, Sequel::Message(message))
+    }
+
+    /// Adds the probe of an address that its client has left. Without room, the lease stays.
+    pub(crate) fn add_left(&self, left: LeftAddress) {
+        self.add_with(left.probe(), Sequel::Left(left));
+    }
+
+    fn add_with(&self, probe: Probe, sequel: Sequel) -> bool {
+        let mut state = self.state.lock();
+        let yields =
+            matches!(sequel, Sequel::Left(_)) && state.pending.contains_key(&probe.address);
+        if state.is_disabled || state.pending.len() >= PROBES_IN_FLIGHT_MAX || yields {
+            return false;
+        }
         let sequence = state.next_sequence;
         state.next_sequence = sequence.wrapping_add(1);
         let timeout = Duration::from_millis(probe.wait_millis.into());
-        state.pending.insert(probe.address, PendingProbe { message, sequence, timeout, due: None });
+        state.pending.insert(probe.address, PendingProbe { sequel, sequence, timeout, due: None });
         self.added.notify_one();
         true
     }
@@ -135,20 +156,20 @@ impl Prober {
         started.collect()
     }
 
-    /// Ends the probe that this reply answers. Returns its message.
-    fn take_answered(&self, address: VpnAddress, sequence: u16) -> Option<DeferredMessage> {
+    /// Ends the probe that this reply answers. Returns its sequel.
+    fn take_answered(&self, address: VpnAddress, sequence: u16) -> Option<Sequel> {
         let mut state = self.state.lock();
         state.pending.get(&address).filter(|pending| pending.sequence == sequence)?;
-        state.pending.remove(&address).map(|pending| pending.message)
+        state.pending.remove(&address).map(|pending| pending.sequel)
     }
 
-    /// Ends the probes whose timeout is over. Returns their messages.
-    fn take_silent(&self, now: Instant) -> Vec<(VpnAddress, DeferredMessage)> {
+    /// Ends the probes whose timeout is over. Returns their sequels.
+    fn take_silent(&self, now: Instant) -> Vec<(VpnAddress, Sequel)> {
         let mut state = self.state.lock();
         let is_over = |pending: &PendingProbe| pending.due.is_some_and(|due| due <= now);
         let over = state.pending.iter().filter(|(_, pending)| is_over(pending));
         let over: Vec<VpnAddress> = over.map(|(address, _)| *address).collect();
-        let removed = |address| Some((address, state.pending.remove(&address)?.message));
+        let removed = |address| Some((address, state.pending.remove(&address)?.sequel));
         over.into_iter().filter_map(removed).collect()
     }
 
@@ -159,12 +180,12 @@ impl Prober {
         }
     }
 
-    /// Permits no more probes. Returns the messages of those that ran.
-    pub(crate) fn disable(&self) -> Vec<(VpnAddress, DeferredMessage)> {
+    /// Permits no more probes. Returns the sequels of those that ran.
+    pub(crate) fn disable(&self) -> Vec<(VpnAddress, Sequel)> {
         let mut state = self.state.lock();
         state.is_disabled = true;
         let all = std::mem::take(&mut state.pending);
-        all.into_iter().map(|(address, pending)| (address, pending.message)).collect()
+        all.into_iter().map(|(address, pending)| (address, pending.sequel)).collect()
     }
 }
 
@@ -182,8 +203,8 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
             Ok(socket) => open.insert(socket),
             Err(error) => {
                 tracing::warn!(target: targets::PROBER, event = "ping_check_impossible", %error);
-                for (address, message) in prober.disable() {
-                    second.dispatch(address, &message, ProbeResult::Skipped);
+                for (address, sequel) in prober.disable() {
+                    second.dispatch(address, &sequel, ProbeResult::Skipped);
                 }
                 continue;
             }
@@ -198,12 +219,12 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
         if let Some((address, sequence)) = socket.receive()
             // Only addresses of the global VPN are probed.
             && let address = VpnAddress::global(address)
-            && let Some(message) = prober.take_answered(address, sequence)
+            && let Some(sequel) = prober.take_answered(address, sequence)
         {
-            second.dispatch(address, &message, ProbeResult::Answered);
+            second.dispatch(address, &sequel, ProbeResult::Answered);
         }
-        for (address, message) in prober.take_silent(Instant::now()) {
-            second.dispatch(address, &message, ProbeResult::Silent);
+        for (address, sequel) in prober.take_silent(Instant::now()) {
+            second.dispatch(address, &sequel, ProbeResult::Silent);
         }
     }
 }
@@ -217,11 +238,24 @@ struct SecondDispatch<'s, P: LeaseBackend> {
 
 impl<P: LeaseBackend> SecondDispatch<'_, P> {
     /// Drops the message if it causes a panic. Its client repeats it, and the other probes go on.
-    fn dispatch(&mut self, address: VpnAddress, message: &DeferredMessage, result: ProbeResult) {
-        let dispatched = AssertUnwindSafe(|| self.dispatch_unguarded(address, message, result));
+    fn dispatch(&mut self, address: VpnAddress, sequel: &Sequel, result: ProbeResult) {
+        count_probe(result);
+        let dispatched = AssertUnwindSafe(|| match sequel {
+            Sequel::Message(message) => self.dispatch_unguarded(address, message, result),
+            Sequel::Left(left) if result == ProbeResult::Silent => self.end_lease(*left),
+            Sequel::Left(_) => {}
+        });
         if catch_unwind(dispatched).is_err() {
             tracing::error!(target: targets::PROBER, %address, "dhcp.probe_panicked");
             self.output.clear();
+        }
+    }
+
+    fn end_lease(&self, left: LeftAddress) {
+        let service = &self.dispatcher.service;
+        if let (standing, Some(end)) = with_context(service, |context, _| left.end(context)) {
+            // If this fails, the lease ends at its time.
+            service.backend.propose_many(standing, vec![end], Box::new(drop));
         }
     }
 
@@ -231,7 +265,6 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
         message: &DeferredMessage,
         result: ProbeResult,
     ) {
-        count_probe(result);
         let service = &self.dispatcher.service;
         let (standing, commands) = with_context(service, |context, offers| match result {
             ProbeResult::Answered => quarantine(address, context, offers),
@@ -370,7 +403,9 @@ mod tests {
         // Replies for an address without a probe, and with another sequence number.
         assert_eq!(prober.take_answered(address(12), 0), None);
         assert_eq!(prober.take_answered(address(10), 1), None);
-        let answered = prober.take_answered(address(10), 0).expect("it waits");
+        let Some(Sequel::Message(answered)) = prober.take_answered(address(10), 0) else {
+            panic!("it waits");
+        };
         assert_eq!((&answered.octets[..], answered.probes), (&[10][..], 1));
         assert_eq!(prober.take_answered(address(10), 0), None);
         let timeout = Duration::from_millis(TIMEOUT_MILLIS.into());

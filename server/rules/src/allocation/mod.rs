@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 pub(crate) mod allocator;
 pub(crate) mod infrastructure;
+pub(crate) mod left_address;
 pub(crate) mod no_address;
 pub(crate) mod offers;
 pub(crate) mod probe;

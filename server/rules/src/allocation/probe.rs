@@ -4,7 +4,7 @@
 //! address has to notice that and decline. A probe before the offer avoids it. But a probe takes
 //! time, and other clients must not wait for it.
 //!
-//! If the subnet has `ping_check`, a new address is kept for the client as for an offer, and the
+//! If the subnet has `ping_check`, or the ledger may lack a lease of the address, a new address is kept for the client as for an offer, and the
 //! decision is [`Intent::Probe`] instead of the offer. `server-net` sends the probe, writes the
 //! result into [`Offers`], and decides about the same message again. Now the address is offered. If
 //! a host answered, [`quarantine`] returns the commands that put the address into quarantine, and
@@ -28,6 +28,7 @@
 use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers, ProbeState};
 use crate::context::DecisionContext;
+use crate::limits::DEMANDED_PROBE_MILLIS;
 use crate::v4::messages::quarantine_seconds;
 use crate::v4::request::Request;
 use crate::why::drop_reason::DropReason;
@@ -51,14 +52,19 @@ pub struct Probe {
 ///
 /// # Errors
 /// The probe has not ended.
-// [H-34] Only new or reused addresses are probed, and only where the administrator has enabled it.
+// [H-34] Only new or reused addresses are probed, and only where the administrator has enabled it
+// or there is a doubt.
 pub(crate) fn needed<V: LedgerView>(
     choice: &Choice<'_>,
     request: &Request<'_>,
     context: &DecisionContext<'_, V>,
     offers: &mut Offers,
 ) -> Result<Option<Probe>, DropReason> {
-    let (address, wait_millis) = (choice.address, choice.subnet.clients.ping_check_millis);
+    let address = choice.address;
+    let wait_millis = match choice.subnet.clients.ping_check_millis {
+        0 if is_in_doubt(address, context) => DEMANDED_PROBE_MILLIS,
+        configured => configured,
+    };
     // Probes are sent in the global VPN, where another host may have the address.
     if wait_millis == 0 || address.vpn != VpnNumber::GLOBAL {
         return Ok(None);
@@ -76,6 +82,12 @@ pub(crate) fn needed<V: LedgerView>(
             Ok(Some(Probe { address, wait_millis }))
         }
     }
+}
+
+/// True if a client may use this free address by a promise that the ledger lacks.
+// [AV-W1]
+fn is_in_doubt<V: LedgerView>(address: VpnAddress, context: &DecisionContext<'_, V>) -> bool {
+    context.globals().was_vacated(address)
 }
 
 /// Records that a host answered at the address. From now on, the address is offered to nobody. The

@@ -188,4 +188,6 @@ mod tests;
 #[cfg(test)]
 mod vss_tests;
 #[cfg(test)]
+mod waits_tests;
+#[cfg(test)]
 mod without_ipv4_tests;

@@ -15,6 +15,7 @@
 
 use super::{Decided, Grant, promise, server_identifier};
 use crate::allocation::allocator::{self, Choice};
+use crate::allocation::left_address::LeftAddress;
 use crate::allocation::offers::{CircuitKey, Offers};
 use crate::allocation::{admission, infrastructure};
 use crate::context::DecisionContext;
@@ -243,6 +244,10 @@ fn verify<'m, V: LedgerView>(
     }
     if reservation.is_none() && is_infrastructure(address, binding, request, context) {
         return not_for_clients(context, nak);
+    }
+    let renewed = binding.filter(|_| state != RequestState::InitReboot);
+    if let Some(left) = renewed.and_then(|renewed| LeftAddress::by(renewed, subnet, context)) {
+        context.has_left(left);
     }
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
     let grant = Grant {

@@ -1,0 +1,56 @@
+//! Ends a promise or a quarantine before its time, because nobody uses the address any more.
+
+use super::{Applied, Applying};
+use crate::cluster::partner_down::finite_lease_seconds_max;
+use crate::leases::binding::BindingEvent;
+use crate::view::LedgerTable;
+use crate::{BindingState, ClientKey, Outcome, Refusal, Timestamp, VpnAddress};
+
+/// The most vacated addresses that the ledger remembers.
+const VACATED_LEN_MAX: usize = 4096;
+
+impl<T: LedgerTable> Applying<'_, T> {
+    // [AV-W1] Only the promise that the sender saw ends. The second step of AV-Q4 still follows.
+    pub(super) fn vacate(
+        &mut self,
+        address: VpnAddress,
+        client: &ClientKey,
+        cltt: Timestamp,
+    ) -> Applied {
+        let (index, now) = (self.index, self.now);
+        let known = self.table.binding(address).filter(|binding| binding.client == *client);
+        let known = known.ok_or(Refusal::NoSuchBinding)?;
+        if known.cltt != cltt {
+            return Err(Refusal::PromisedSince);
+        }
+        if known.until <= now {
+            return Ok(Outcome::Done { count: 0 });
+        }
+        let (told, was_active) = (known.until, known.state == BindingState::Active);
+        let was_held = was_active && known.has_open_holding();
+        self.table.amend(address, |binding| {
+            if binding.advance(BindingEvent::Reset, now)
+                || binding.advance(BindingEvent::EndQuarantine, now)
+            {
+                binding.end_index = index;
+            }
+            (binding.until, binding.changed_index) = (now, index);
+        });
+        self.remember_vacated(address, told);
+        self.ended(address, was_held, Some(true))
+    }
+
+    /// Remembers until when a device may use the address, if it is there after all.
+    fn remember_vacated(&mut self, address: VpnAddress, told: Timestamp) {
+        let now = self.now;
+        let globals = self.table.globals_mut();
+        let longest = now.plus_seconds(finite_lease_seconds_max(globals));
+        globals.vacated.retain(|_, until| *until > now);
+        if globals.vacated.len() >= VACATED_LEN_MAX {
+            let soonest = globals.vacated.iter().min_by_key(|(_, until)| **until);
+            let soonest = soonest.map(|(address, _)| *address);
+            globals.vacated.retain(|address, _| Some(*address) != soonest);
+        }
+        globals.vacated.insert(address, told.min(longest));
+    }
+}
