@@ -861,4 +861,32 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: "old.address != renewed.address",
         noticed: Noticed::Test(&["--package", "server-rules", "no_newer_lease_ends"]),
     },
+    Mutation {
+        name: "LaterLossResumed",
+        breaks: "AV-W3: a resumption ends the wait for a server that was lost after it",
+        file: "replication/ledger/src/leases/reuse.rs",
+        text: ".filter(|resumed| lost.index <= resumed.base_index);",
+        by: ".filter(|resumed| lost.index <= resumed.base_index || true);",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-member",
+            "a_resumption_ends_the_wait_for",
+        ]),
+    },
+    Mutation {
+        name: "HeardClientDisplaced",
+        breaks: "AV-W4: a client adopts the address of one that was heard since the restore",
+        file: "replication/ledger/src/apply/resume.rs",
+        text: "let is_outdated = known.cltt <= resumed.outdated_until;",
+        by: "let is_outdated = true;",
+        noticed: Noticed::Test(&["--package", "server-rules", "a_client_that_renews_adopts"]),
+    },
+    Mutation {
+        name: "ResumedWithoutProbe",
+        breaks: "AV-W5: after a resumption, addresses are offered without a probe",
+        file: "server/rules/src/allocation/probe.rs",
+        text: "context.globals().resumed_now().is_some()",
+        by: "false",
+        noticed: Noticed::Test(&["--package", "server-rules", "new_clients_get_probed"]),
+    },
 ];

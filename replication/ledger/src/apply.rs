@@ -39,10 +39,12 @@ mod mclt;
 mod members;
 mod merge;
 mod record;
+mod resume;
 mod vacate;
 
 pub use config_preview::ConfigPreview;
 pub use import::{may_announce_import, may_import};
+pub use resume::may_adopt;
 
 /// Applies the log entry at `index`. Returns one list of outcomes for each proposal, with one
 /// outcome for each command.
@@ -54,6 +56,7 @@ pub fn apply(table: &mut impl LedgerTable, index: u64, batch: Batch) -> Vec<Vec<
     }
     import::drop_old_announcements(table);
     mclt::lower_largest(table);
+    resume::forget_displaced(table);
     let checksum = Mixer(table.globals().checksum.value);
     let mut applying = Applying { table, index, now: time.at, checksum };
     let outcomes = batch.proposals.into_iter().map(|proposal| applying.proposal(proposal));
@@ -159,6 +162,11 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.check_session(sender, session)?;
                 self.bind(sender, *bind)
             }
+            Command::Adopt(bind) => {
+                self.check_session(sender, session)?;
+                self.adopt(sender, *bind)
+            }
+            Command::Resume { base_index } => self.resume(base_index),
             Command::Release { address, client, base_index } => {
                 self.check_session(sender, session)?;
                 self.end_for_client(address, &client, base_index, BindingEvent::Release, None)
@@ -231,9 +239,14 @@ impl<T: LedgerTable> Applying<'_, T> {
         Ok(())
     }
 
-    fn bind(&mut self, sender: MemberId, mut bind: Bind) -> Applied {
+    fn bind(&mut self, sender: MemberId, bind: Bind) -> Applied {
         let event =
             may_bind(self.table, sender, bind.address, &bind.client, bind.reservation.as_ref())?;
+        self.promise(sender, bind, event)
+    }
+
+    /// Records a promise that is permitted.
+    fn promise(&mut self, sender: MemberId, mut bind: Bind, event: BindingEvent) -> Applied {
         let until = self.now.lease_end(bind.lease_seconds);
         let (address, cltt, index) = (bind.address, self.now, self.index);
         self.request_names(address, &bind.client, std::mem::take(&mut bind.names));

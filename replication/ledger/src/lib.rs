@@ -32,12 +32,13 @@ mod testing;
 mod types;
 pub mod view;
 
-pub use apply::{ConfigPreview, apply, may_announce_import, may_bind, may_import};
+pub use apply::{ConfigPreview, apply, may_adopt, may_announce_import, may_bind, may_import};
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
 pub use cluster::partner_down::{
     Assertion, LossyRecovery, PartnerDown, lease_seconds_max, waits_for_unseen,
 };
+pub use cluster::resumed::{Displaced, Resumed};
 pub use cluster::tokens::{SecretHash, TOKENS_LEN_MAX, Token, TokenRole, Tokens};
 pub use hosts::reserved::{Reserved, reserved_in, rival_of_hosts};
 pub use hosts::revisions::HostRevision;
@@ -58,6 +59,7 @@ pub use leases::past::{BindingKey, PastUnreadable, PastView};
 pub use leases::reuse::{
     authority_end, authority_over, settled_by, settled_everywhere, unsettled_servers,
 };
+pub use leases::waits::{Wait, WaitKind, cluster_waits, wait_of};
 pub use log::batch::{Batch, Proposal};
 pub use log::checksum::Checksum;
 pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};

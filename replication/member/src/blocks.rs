@@ -58,10 +58,7 @@ impl Blocks {
 
     /// Returns the marks that must be durable before these commands are sent; `None` if they are.
     pub fn mark(&mut self, commands: &[Command], view: &impl LedgerView) -> Option<BlockMarks> {
-        let addresses = commands.iter().filter_map(|command| match command {
-            Command::Bind(bind) => Some(bind.address),
-            _ => None,
-        });
+        let addresses = commands.iter().filter_map(Command::bind).map(|bind| bind.address);
         let new: BTreeSet<u64> = addresses
             .filter(|address| !self.durable.contains(&self.block_of(*address)))
             .filter(|address| view.is_free(*address))

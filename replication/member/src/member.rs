@@ -114,6 +114,8 @@ pub struct Member {
     is_return_refused: bool,
     /// The applied index when the requested return was first seen in the ledger.
     returned_index: Option<u64>,
+    /// The applied index when it began to serve with a quorum last.
+    serving_index: u64,
     /// The pending housekeeping proposal, and when each kind of housekeeping is due again.
     duty: Option<Ticket>,
     settle_at: BootTime,
@@ -171,6 +173,7 @@ impl Member {
             asked_at: None,
             is_return_refused: false,
             returned_index: None,
+            serving_index: 0,
             duty: None,
             settle_at: boot,
             housekeeping_at: boot,

@@ -44,7 +44,7 @@ impl Narrowing {
 
     fn note(&mut self, command: &Command) {
         match command {
-            Command::Bind(bind) => self.name(bind.address, &bind.client),
+            Command::Bind(bind) | Command::Adopt(bind) => self.name(bind.address, &bind.client),
             Command::AnnounceImport(ranges) => self.let_go.extend(ranges),
             Command::ImportLeases(leases) => {
                 leases.iter().for_each(|lease| self.name(lease.bind.address, &lease.bind.client));
@@ -86,6 +86,7 @@ impl Narrowing {
             Command::ContactRestored { .. }
             | Command::Enroll { .. }
             | Command::Settle { .. }
+            | Command::Resume { .. }
             | Command::SetBuckets { .. }
             | Command::Drain { .. }
             | Command::RaiseVersion { .. }

@@ -205,7 +205,7 @@ fn set_aside_unknown(
     ended: &mut Vec<VpnAddress>,
 ) {
     match command {
-        Command::Bind(bind) if all.is_free(bind.address) => {
+        Command::Bind(bind) | Command::Adopt(bind) if all.is_free(bind.address) => {
             set_aside.push(VpnRange::one(bind.address))
         }
         Command::Release { address, .. }

@@ -8,7 +8,7 @@
 //! addresses, and it settles nothing for one MCLT. Until then AV-Q4 and AV-Q5 give no address to
 //! another client or owner (AV-F3).
 
-use replication_ledger::{Command, Globals, MemberId, Ownership, Timestamp, VpnRange};
+use replication_ledger::{Command, Globals, MemberId, Ownership, Resumed, Timestamp, VpnRange};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -53,15 +53,20 @@ impl Repair {
         vpns.into_iter().map(|vpn| Command::Disown { range: all(vpn) }).collect()
     }
 
-    /// Returns the state while the member serves with a quorum; `None` if the repair is over.
-    pub(crate) fn while_serving(self, globals: &Globals) -> Option<Repair> {
+    /// Returns the state while the member serves with a quorum; `None` if the repair is over. Its
+    /// return was applied up to the log index `returned_index`.
+    pub(crate) fn while_serving(self, globals: &Globals, returned_index: u64) -> Option<Repair> {
         let (now, settings) = (globals.log_time.at, &globals.settings);
         match self {
             Repair::Unproven { lacks_journal } => {
                 let wait = settings.mclt_max_seconds.saturating_add(settings.margin_seconds);
                 lacks_journal.then(|| Repair::KeepsBack { until: now.lease_end(wait) })
             }
-            Repair::KeepsBack { until } => (now < until).then_some(self),
+            Repair::KeepsBack { until } => {
+                // [AV-W3]
+                let is_resumed = |resumed: &Resumed| resumed.base_index >= returned_index;
+                (now < until && !globals.resumed.as_ref().is_some_and(is_resumed)).then_some(self)
+            }
         }
     }
 }

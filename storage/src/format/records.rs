@@ -11,15 +11,15 @@ use replication_ledger::{
     ActiveLeasequerySettings, AddressRange, Allocation, AnnouncedImport, Assertion,
     AuthenticationProtocol, Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService,
     BucketMap, Checksum, Class, ClientKey, ClientRules, Command, Condition, ConfigChange, Conflict,
-    ContactLoss, DnsKey, DnsKeyAlgorithm, DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId,
-    EventKind, Field, Fingerprint, FirstTransaction, Globals, HardwareAddress, Hook, Host,
+    ContactLoss, Displaced, DnsKey, DnsKeyAlgorithm, DnsResult, DnsSettings, DnsZone, DraftNumbers,
+    EventId, EventKind, Field, Fingerprint, FirstTransaction, Globals, HardwareAddress, Hook, Host,
     HostChange, ImportedLease, LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect,
     LeasequeryKind, LeasequerySecret, LeasequerySettings, LogTime, LossyRecovery, MemberId,
     MemberRecord, Merge, MessageRates, NameRules, Octets, OptionValue, OwnershipMap, PacketRules,
     Part, PartnerDown, PoolRules, Prefix, Proposal, Question, ReplacedHost, RequestorSettings,
-    Reservation, ReservationKey, Role, RunningTime, SecretHash, Sending, Session, Settings, Step,
-    Subnet, Test, Timestamp, Token, TokenRole, Tokens, VendorClass, Version, Vpn, VpnAddress,
-    VpnNumber, VpnRange, WallClock,
+    Reservation, ReservationKey, Resumed, Role, RunningTime, SecretHash, Sending, Session,
+    Settings, Step, Subnet, Test, Timestamp, Token, TokenRole, Tokens, VendorClass, Version, Vpn,
+    VpnAddress, VpnNumber, VpnRange, WallClock,
 };
 use std::collections::VecDeque;
 
@@ -28,9 +28,12 @@ fields! {
         since 6: 1 applied_index, 2 log_time, 3 epoch, 4 members, 5 buckets, 6 settings,
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
-        since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated;
+        since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated,
+            23 resumed;
     }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
+    Resumed { since 7: 1 at, 2 base_index, 3 until, 4 outdated_until, 5 displaced; }
+    Displaced { since 7: 1 client, 2 until; }
     FirstTransaction { since 7: 1 at, 2 off_millis; }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
     Token { since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds; }
@@ -141,7 +144,9 @@ variants! {
             25 RecordTokenUses(uses),
             26 SetLegacyOutput(is_on),
             27 AnnounceImport(ranges),
-            28 Vacate { address, client, cltt };
+            28 Vacate { address, client, cltt },
+            29 Resume { base_index },
+            30 Adopt(bind);
     }
     TokenRole { since 7: 0 Read, 1 Operate, 2 Admin; }
     Role { since 6: 0 Server, 1 Witness; }

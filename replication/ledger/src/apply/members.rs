@@ -56,6 +56,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let others = globals.servers().filter(|(id, m)| *id != member && !m.removed);
         let (has_others, others_serve) = others
             .fold((false, false), |(_, serve), (_, other)| (true, serve || other.lost.is_none()));
+        let resumed_index = globals.resumed.as_ref().map_or(0, |resumed| resumed.base_index);
         let leaving = globals.members.get_mut(&member).ok_or(Refusal::NoSuchMember)?;
         if leaving.removed {
             return Ok(Outcome::Done { count: 0 });
@@ -66,7 +67,9 @@ impl<T: LedgerTable> Applying<'_, T> {
             return Err(Refusal::LastServer);
         }
         leaving.removed = true;
-        leaving.lost = Some(ContactLoss { at, index });
+        // [AV-W3] A member that was stated to be switched off is not waited for again.
+        let switched_off = leaving.lost.filter(|lost| lost.index <= resumed_index);
+        leaving.lost = switched_off.or(Some(ContactLoss { at, index }));
         globals.draining.remove(&member);
         Ok(Outcome::Done { count: 1 })
     }

@@ -8,9 +8,9 @@ use crate::cluster::partner_down::promised_in_this_epoch;
 use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Binding, BindingState, CONFLICTS_LEN_MAX, CommittedBinding, Conflict, Event, Globals,
-    HeldSince, Holding, JournalKind, JournalRecord, LeaseEnd, Merge, Merged, Octets, Outcome,
-    Ownership, Refusal, Reserved, RunningTime, Timestamp, waits_for_unseen,
+    Binding, BindingState, CommittedBinding, Conflict, Event, Globals, HeldSince, Holding,
+    JournalKind, JournalRecord, LeaseEnd, Merge, Merged, Octets, Outcome, Ownership, Refusal,
+    Reserved, RunningTime, Timestamp, waits_for_unseen,
 };
 
 /// A journal record with its times converted to the log's time.
@@ -135,8 +135,8 @@ impl<T: LedgerTable> Applying<'_, T> {
                 Meeting::Free
             }
             Some(Ownership::Reserved) if is_reserved_for(&*self.table, record) => Meeting::Free,
-            // After a lossy recovery: the new epoch has promised the address to no client.
-            _ if waits_for_unseen(globals) => Meeting::Free,
+            // After a lossy recovery or a resumption: no client was promised the address since.
+            _ if waits_for_unseen(globals) || globals.resumed_now().is_some() => Meeting::Free,
             _ if over => Meeting::Over,
             _ => Meeting::Foreign,
         }
@@ -298,12 +298,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             cltt: arrived.cltt,
             committed,
         };
-        let globals = self.table.globals_mut();
-        globals.conflicts += 1;
-        if globals.conflict_events.len() >= CONFLICTS_LEN_MAX {
-            globals.conflict_events.pop_front();
-        }
-        globals.conflict_events.push_back(conflict);
+        self.table.globals_mut().keep_conflict(conflict);
     }
 }
 
@@ -333,7 +328,9 @@ fn updated(before: Binding, arrived: Arrived) -> Binding {
 /// Promises and declines of the new epoch are not replaced.
 fn overtakes(globals: &Globals, binding: &Binding) -> bool {
     let stands = matches!(binding.state, BindingState::Active | BindingState::Declined);
-    waits_for_unseen(globals) && !(stands && promised_in_this_epoch(globals, binding))
+    let is_outdated = globals.resumed_now().is_some_and(|it| binding.cltt <= it.outdated_until);
+    is_outdated
+        || waits_for_unseen(globals) && !(stands && promised_in_this_epoch(globals, binding))
 }
 
 fn is_reserved_for(view: &impl LedgerView, record: &JournalRecord) -> bool {

@@ -3,7 +3,8 @@
 
 use crate::{
     AnnouncedImport, Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets,
-    OwnershipMap, Session, Settings, Timestamp, Tokens, Version, VpnAddress, VpnNumber, WallClock,
+    OwnershipMap, Resumed, Session, Settings, Timestamp, Tokens, Version, VpnAddress, VpnNumber,
+    WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -127,6 +128,8 @@ pub struct Globals {
     pub mclt_index: u64,
     /// Addresses whose promise or quarantine was ended before its time, with that time [AV-W1].
     pub vacated: BTreeMap<VpnAddress, Timestamp>,
+    /// The newest resumption [AV-W3].
+    pub resumed: Option<Resumed>,
 }
 
 impl Globals {
@@ -145,6 +148,15 @@ impl Globals {
     /// True if a device may still use this address, although its promise was ended.
     pub fn was_vacated(&self, address: VpnAddress) -> bool {
         self.vacated.get(&address).is_some_and(|until| *until > self.log_time.at)
+    }
+
+    /// Counts a conflict, and keeps it in place of the oldest if there is no room.
+    pub(crate) fn keep_conflict(&mut self, conflict: Conflict) {
+        self.conflicts += 1;
+        if self.conflict_events.len() >= crate::CONFLICTS_LEN_MAX {
+            self.conflict_events.pop_front();
+        }
+        self.conflict_events.push_back(conflict);
     }
 
     /// The servers in contact, ascending.

@@ -3,4 +3,5 @@
 pub(crate) mod buckets;
 pub(crate) mod globals;
 pub(crate) mod partner_down;
+pub(crate) mod resumed;
 pub(crate) mod tokens;

@@ -10,3 +10,4 @@ pub(crate) mod line;
 pub(crate) mod ownership;
 pub(crate) mod past;
 pub(crate) mod reuse;
+pub(crate) mod waits;

@@ -29,7 +29,11 @@ pub fn authority_over(globals: &Globals, member: &MemberRecord) -> bool {
 /// The log time from which [`authority_over`] is true. `None` if the member is not lost.
 pub fn authority_end(globals: &Globals, member: &MemberRecord) -> Option<Timestamp> {
     let wait = globals.settings.mclt_max_seconds.saturating_add(globals.settings.margin_seconds);
-    member.lost.map(|lost| lost.at.lease_end(wait))
+    let lost = member.lost?;
+    let end = lost.at.lease_end(wait);
+    // [AV-W3] The operator has stated that the member is switched off.
+    let resumed = globals.resumed.as_ref().filter(|resumed| lost.index <= resumed.base_index);
+    Some(resumed.map_or(end, |resumed| resumed.at.min(end)))
 }
 
 /// True if every server has settled this log index or has no authority left. Always false while a

@@ -225,13 +225,28 @@ pub enum Command {
         /// [`crate::Binding::cltt`] as the sender saw it. Another promise does not end.
         cltt: Timestamp,
     },
+    /// Ends the waits for lost servers and after a lossy recovery, at the operator's risk.
+    Resume {
+        /// The applied index at which the operator was shown the waits. Later ones do not end.
+        base_index: u64,
+    },
+    /// Promises an address to the client that already uses it. It needs a resumption.
+    Adopt(Box<Bind>),
 }
 
 impl Command {
+    /// The promise that this command asks for.
+    pub fn bind(&self) -> Option<&Bind> {
+        match self {
+            Command::Bind(bind) | Command::Adopt(bind) => Some(bind),
+            _ => None,
+        }
+    }
+
     /// The address that the command is about, if it is a single one.
     pub fn address(&self) -> Option<VpnAddress> {
         match self {
-            Command::Bind(bind) => Some(bind.address),
+            Command::Bind(bind) | Command::Adopt(bind) => Some(bind.address),
             Command::Merge(merge) => Some(merge.record.address),
             Command::Release { address, .. }
             | Command::Decline { address, .. }
@@ -249,6 +264,8 @@ impl Command {
             | Command::Decline { address, .. }
             | Command::Reset { address }
             | Command::Vacate { address, .. } => Some(*address),
+            // It may displace the lease of another client.
+            Command::Adopt(bind) => Some(bind.address),
             Command::Merge(merge) if merge.record.kind != JournalKind::Promise => {
                 Some(merge.record.address)
             }

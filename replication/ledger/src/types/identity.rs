@@ -120,6 +120,13 @@ const BY_HARDWARE: u8 = 0;
 const BY_IDENTIFIER: u8 = 1;
 
 impl ClientKey {
+    /// The key of an unknown host that has answered a probe of this address. It is different for each
+    /// address. Otherwise the unknown host would seem to have had other addresses before.
+    pub fn stranger_at(address: crate::VpnAddress) -> ClientKey {
+        // Type 0: no hardware address (RFC 2132 section 9.14).
+        ClientKey::from_identifier(&[&b"\0answers at "[..], &address.ip.octets()].concat())
+    }
+
     /// The key of a client that sent option 61: the whole value of the option.
     pub fn from_identifier(identifier: &[u8]) -> ClientKey {
         ClientKey(ShortOctets::joined(&[BY_IDENTIFIER], identifier))

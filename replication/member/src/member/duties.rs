@@ -30,7 +30,7 @@ impl Member {
 
     pub(super) fn follow_repair(&mut self, globals: &Globals, actions: &mut Vec<Action>) {
         let Some(repair) = self.repair.filter(|_| self.phase == Phase::Serving) else { return };
-        self.repair = repair.while_serving(globals);
+        self.repair = repair.while_serving(globals, self.serving_index);
         if self.repair != Some(repair) {
             actions.push(Action::StoreRepair(self.repair));
         }

@@ -199,6 +199,7 @@ impl Member {
                 if let Some(asked_at) = self.asked_at {
                     self.authority.echoed(asked_at);
                 }
+                self.serving_index = globals.applied_index;
                 actions.push(Action::Returned(self.session));
                 actions.push(Action::OpenProposals(self.number));
             }

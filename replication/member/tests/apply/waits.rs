@@ -1,6 +1,8 @@
 //! Tests of waits that become shorter: by a smaller MCLT, or by an operator.
 
 use super::*;
+use replication_ledger::{LossyRecovery, WaitKind, cluster_waits, wait_of};
+use replication_member::plan_assertion;
 
 /// The usual cluster, in version 7.
 fn cluster() -> Cluster {
@@ -102,4 +104,66 @@ fn a_promise_that_the_operator_was_not_shown_is_not_vacated() {
     assert!(is_bound(cluster.bind(B, "10.0.0.1", 1)));
     assert_eq!(cluster.command(A, vacate), refused(Refusal::PromisedSince));
     assert_eq!(cluster.state("10.0.0.1"), Some(BindingState::Active));
+}
+
+impl Cluster {
+    fn wait(&self, address: &str) -> Option<WaitKind> {
+        wait_of(&self.table, ip(address)).map(|wait| wait.kind)
+    }
+
+    /// Lets the leader do all that it can while only A settles.
+    fn keep_house_alone(&mut self) {
+        for _ in 0..3 {
+            self.settle(&[A]);
+            self.housekeeping();
+        }
+    }
+}
+
+// proves [AV-W3]
+#[test]
+fn a_resumption_ends_the_wait_for_a_server_that_was_lost_before() {
+    let mut cluster = cluster();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+    let shown_before = cluster.index;
+    cluster.done(A, Command::ContactLost { member: B });
+    let release = Command::Release { address: ip("10.0.0.1"), client: client(1), base_index: 99 };
+    cluster.done(A, release);
+    cluster.done(A, Command::Resume { base_index: shown_before });
+    cluster.keep_house_alone();
+    let lost = Some(WaitKind::LostServer(B));
+    assert_eq!(["10.0.0.1", "10.0.0.2", "10.0.0.5"].map(|it| cluster.wait(it)), [lost, None, lost]);
+
+    cluster.done(A, Command::Resume { base_index: cluster.index });
+    cluster.done(A, Command::Remove { member: B });
+    assert_eq!(cluster_waits(cluster.table.globals()).count(), 0);
+    cluster.keep_house_alone();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 2)));
+    assert!(is_bound(cluster.bind(A, "10.0.0.5", 3)));
+}
+
+// proves [AV-W3]
+#[test]
+fn a_resumption_ends_the_wait_after_a_lossy_recovery_but_not_after_a_later_one() {
+    let mut cluster = cluster();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)));
+    let recover = |cluster: &mut Cluster| {
+        let lossy = Some(LossyRecovery { lease_seconds_max: 86_400, authority_over: true });
+        let assertion = plan_assertion(&cluster.table, &cluster.table, A, &[], &[], lossy);
+        cluster.done(A, Command::AssertPartnerDown(Box::new(assertion.expect("A is a server"))));
+        let unseen = Some(WaitKind::UnseenLeases);
+        assert_eq!(["10.0.0.1", "10.0.0.3"].map(|it| cluster.wait(it)), [unseen; 2]);
+    };
+    recover(&mut cluster);
+    let resume = Command::Resume { base_index: cluster.index };
+    cluster.done(A, resume.clone());
+    cluster.keep_house_alone();
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 1)) && is_bound(cluster.bind(A, "10.0.0.8", 2)));
+    cluster.now += 80_000;
+    cluster.settle(&[A]);
+    assert!(cluster.table.globals().resumed_now().is_some());
+
+    recover(&mut cluster);
+    assert_eq!(cluster.command(A, resume), refused(Refusal::EpochChanged), "a late copy");
+    assert_eq!(cluster.table.globals().resumed_now(), None);
 }

@@ -48,7 +48,8 @@ fn with_facts(version: Version, bytes: Bytes, proposal: &Proposal) -> EncodedPro
         )
     });
     let is_of_clients = proposal.commands.iter().all(|command| {
-        matches!(command, Command::Bind(_) | Command::Release { .. } | Command::Decline { .. })
+        command.bind().is_some()
+            || matches!(command, Command::Release { .. } | Command::Decline { .. })
     });
     let commands_len = proposal.commands.len();
     let ends = proposal.commands.iter().filter_map(Command::ended_address).collect();
@@ -97,6 +98,8 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::Decline { .. }
         | Command::Reset { .. }
         | Command::Vacate { .. }
+        | Command::Resume { .. }
+        | Command::Adopt(_)
         | Command::Disown { .. }
         | Command::Configure { .. }
         | Command::Merge(_)

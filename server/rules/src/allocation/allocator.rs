@@ -23,6 +23,9 @@ const SEARCH_STEPS_MAX: usize = 256;
 /// follow the address that was given last, so they were given before all others.
 const CANDIDATES_LEN_MAX: usize = 32;
 
+/// The number of runs of unused addresses that are compared after `cluster resume`.
+const RUNS_LEN_MAX: usize = 8;
+
 /// An address that this member may offer to the client.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Choice<'a> {
@@ -212,6 +215,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         allocation: Allocation,
         offers: &mut Offers,
     ) -> Option<VpnAddress> {
+        // [AV-W5]
+        if self.context.globals().resumed_now().is_some()
+            && let Some(address) = self.least_likely_used(pool, offers)
+        {
+            return Some(address);
+        }
         let (first, addresses) = (pool.first, pool.addresses());
         let cursor = pool.first_address();
         let after_last = || Some(offers.cursor(cursor)).filter(|next| addresses.contains(*next));
@@ -237,6 +246,39 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let next = u32::from(address.ip).wrapping_add(1).into();
         offers.set_cursor(cursor, if addresses.contains(next) { next } else { first });
         Some(address)
+    }
+
+    /// Returns an address at the upper end of a long run without records. Servers give out addresses
+    /// in ascending order, so the leases that the ledger lacks lie at the lower ends.
+    fn least_likely_used(&self, pool: VpnRange, offers: &mut Offers) -> Option<VpnAddress> {
+        let DecisionContext { view, me, .. } = *self.context;
+        let runs = (0..RUNS_LEN_MAX).filter_map(|_| {
+            // A pool has fewer than 2^32 addresses, so the number fits.
+            let drawn = u32::from(pool.first) + (offers.draw() % pool.size()) as u32;
+            let first = view.next_free(me.id, pool.part(drawn.into(), pool.last))?;
+            let (owned, _) =
+                view.globals().ownership.within(pool.part(first.ip, pool.last)).next()?;
+            let used = view.bindings_from(first).next().map(|binding| binding.address);
+            match used.filter(|used| owned.contains(*used)) {
+                Some(used) if used == first => None,
+                Some(used) => Some(pool.part(first.ip, (u32::from(used.ip) - 1).into())),
+                None => Some(owned),
+            }
+        });
+        let longest = runs.max_by_key(VpnRange::size)?;
+        let descending = (u32::from(longest.first)..=u32::from(longest.last)).rev();
+        let candidates = descending.take(SEARCH_STEPS_MAX).chain([longest.first.into()]);
+        let mut candidates = candidates.map(|ip| pool.at(ip.into()));
+        candidates.find(|address| self.is_unheld(*address, offers))
+    }
+
+    /// True if nothing keeps this free address from the client.
+    fn is_unheld(&self, address: VpnAddress, offers: &Offers) -> bool {
+        let now = self.context.now;
+        offers.leaving_with(address, now).is_none()
+            && !offers.is_offered(address, now)
+            && !self.has_declined(address, offers)
+            && !infrastructure::has(address, self.request, self.context)
     }
 
     /// Returns the free addresses of a pool that this member may offer. It begins at `start` and
@@ -271,11 +313,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                     true => Some(part.part((u32::from(passed) + 1).into(), part.last)),
                     false => parts.next(),
                 };
-                if leaving.is_none()
-                    && !offers.is_offered(address, now)
-                    && !self.has_declined(address, offers)
-                    && !infrastructure::has(address, self.request, self.context)
-                {
+                if self.is_unheld(address, offers) {
                     return Some(address);
                 }
             }

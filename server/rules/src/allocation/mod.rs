@@ -1,6 +1,7 @@
 //! Address allocation: admission, the choice of an address, probes and offers.
 
 pub(crate) mod admission;
+pub(crate) mod adoption;
 pub(crate) mod allocator;
 pub(crate) mod infrastructure;
 pub(crate) mod left_address;

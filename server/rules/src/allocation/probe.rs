@@ -85,9 +85,9 @@ pub(crate) fn needed<V: LedgerView>(
 }
 
 /// True if a client may use this free address by a promise that the ledger lacks.
-// [AV-W1]
+// [AV-W1] [AV-W5]
 fn is_in_doubt<V: LedgerView>(address: VpnAddress, context: &DecisionContext<'_, V>) -> bool {
-    context.globals().was_vacated(address)
+    context.globals().was_vacated(address) || context.globals().resumed_now().is_some()
 }
 
 /// Records that a host answered at the address. From now on, the address is offered to nobody. The
@@ -100,7 +100,7 @@ pub fn quarantine<V: LedgerView>(
     context: &DecisionContext<'_, V>,
     offers: &mut Offers,
 ) -> Vec<Command> {
-    let stranger = stranger_at(address);
+    let stranger = ClientKey::stranger_at(address);
     // The address is kept until the ledger has the commands.
     offers.insert(address, &stranger, CircuitKey::NONE, context.now);
     if context.view.binding(address).is_some_and(|b| b.state == BindingState::Active) {
@@ -129,11 +129,4 @@ pub fn quarantine<V: LedgerView>(
         quarantine_seconds,
     };
     vec![Command::Bind(Box::new(bind)), decline]
-}
-
-/// Returns the client key of an unknown host at this address. It is different for each address.
-/// Otherwise the unknown host would seem to have had other addresses before.
-fn stranger_at(address: VpnAddress) -> ClientKey {
-    // Type 0: no hardware address (RFC 2132 section 9.14).
-    ClientKey::from_identifier(&[&b"\0answers at "[..], &address.ip.octets()].concat())
 }

@@ -26,7 +26,10 @@ use crate::v4::reply::ReplyPlan;
 use crate::v4::reply::lease_ack::LeaseAck;
 use crate::v4::request::{Request, type_of};
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Bind, Class, Command, LedgerView, Octets, Reserved, Subnet, VpnAddress};
+use replication_ledger::{
+    Bind, Binding, BindingState, Class, Command, LedgerView, Octets, Reserved, Resumed, Subnet,
+    VpnAddress,
+};
 use replication_member::Mode;
 use server_wire::{MESSAGE_LEN_MIN_BOOTP, Message, MessageType};
 use std::net::Ipv4Addr;
@@ -108,6 +111,27 @@ fn limited<V: LedgerView>(lease_seconds: u32, context: &DecisionContext<'_, V>) 
     context.view.lease_limit_seconds().map_or(lease_seconds, |limit| lease_seconds.min(limit))
 }
 
+/// Limits a lease time if two clients may have the address.
+// [AV-W4] The client that has adopted it soon learns whether the other one is back.
+fn uncontested<V: LedgerView>(
+    grant: &Grant<'_>,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> u32 {
+    if context.globals().resumed_now().is_none() {
+        return grant.lease_seconds;
+    }
+    let runs =
+        |known: &&Binding| known.state != BindingState::Declined && known.until > context.now;
+    let known = context.view.binding(grant.address).filter(runs);
+    let displaced = context.globals().displaced_at(grant.address);
+    let rival = displaced.map(|it| &it.client).or(known.map(|known| &known.client));
+    match grant.reservation.is_none() && rival.is_some_and(|rival| *rival != request.client) {
+        true => grant.lease_seconds.min(Resumed::CONTESTED_SECONDS),
+        false => grant.lease_seconds,
+    }
+}
+
 /// Returns the command that promises an address, and the DHCPACK or BOOTREPLY for it.
 fn promise<'m, V: LedgerView>(
     request: &Request<'m>,
@@ -117,8 +141,10 @@ fn promise<'m, V: LedgerView>(
     let Grant { address, subnet, reservation, .. } = grant;
     // A BOOTREPLY cannot tell its client of a shorter time.
     let is_bootp = grant.state == RequestState::Bootp;
-    let lease_seconds =
-        if is_bootp { grant.lease_seconds } else { limited(grant.lease_seconds, context) };
+    let lease_seconds = match is_bootp {
+        true => grant.lease_seconds,
+        false => limited(uncontested(&grant, request, context), context),
+    };
     let (message, settings) = (request.message, context.settings());
     let pending = PendingReply {
         state: grant.state,

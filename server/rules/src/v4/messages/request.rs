@@ -14,6 +14,7 @@
 //!   unknown. It gets no reply, instead of a DHCPNAK.
 
 use super::{Decided, Grant, promise, server_identifier};
+use crate::allocation::adoption::{self, Adoption};
 use crate::allocation::allocator::{self, Choice};
 use crate::allocation::left_address::LeftAddress;
 use crate::allocation::offers::{CircuitKey, Offers};
@@ -31,7 +32,8 @@ use crate::v4::responsibility::{self, Addressee};
 use crate::v4::{other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Authoritative, Binding, BindingState, LedgerView, Ownership, Refusal, Subnet, VpnAddress,
+    Authoritative, Binding, BindingState, Command, LedgerView, Ownership, Refusal, Subnet,
+    VpnAddress,
 };
 use replication_member::Mode;
 use std::net::Ipv4Addr;
@@ -43,6 +45,7 @@ const NOT_FOR_CLASS: &str = "the address is not for clients of this class";
 const OWN_ADDRESS: &str = "an address of its own waits for the client";
 const NOT_FOR_CLIENTS: &str = "the address belongs to a router or a server";
 const BLOCKED: &str = "the client is blocked";
+const HELD_BY_ANOTHER: &str = "another client has the address";
 const OFFER_OVER: &str = "the offer has run out";
 
 /// A bit of sub-option 10: the relay agent received the message as unicast (RFC 5010 section 3).
@@ -229,7 +232,14 @@ fn verify<'m, V: LedgerView>(
     if reservation.is_none() && !request.inputs.classes.may_use(subnet.pool_rules_of(address.ip)) {
         return not_for_class(context, nak);
     }
-    if binding.is_none() && reservation.is_none() {
+    let adoption = adoption::decide(request, state, address, subnet, context);
+    if adoption == Some(Adoption::Refused) {
+        return nak(HELD_BY_ANOTHER);
+    }
+    if adoption.is_some() {
+        let choice = Choice { address, subnet, reservation };
+        admission::within_limit(&choice, request, &relay, context, offers)?;
+    } else if binding.is_none() && reservation.is_none() {
         let knows = knows_all_about(address, context);
         if knows && has_other_address(request, address, context) {
             // [H-46] The client is known, and has another address.
@@ -259,7 +269,12 @@ fn verify<'m, V: LedgerView>(
         relay,
         shared_identifier: false,
     };
-    Ok(promise(request, grant, context))
+    Ok(match promise(request, grant, context) {
+        Intent::Promise { command: Command::Bind(bind), ack, pending } if adoption.is_some() => {
+            Intent::Promise { command: Command::Adopt(bind), ack, pending }
+        }
+        intent => intent,
+    })
 }
 
 /// True if another address on this link is reserved for the client, and its next DHCPDISCOVER would

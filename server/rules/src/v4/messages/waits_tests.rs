@@ -1,7 +1,10 @@
 //! Addresses whose wait was ended before its time.
 
-use crate::fixture::{Ask, Fixture, OUR_ID, Seen, at, client, ip};
-use replication_ledger::{BindingState, Command, LedgerView, Version};
+use crate::fixture::{Ask, Fixture, LEASE_SECONDS, OUR_ID, Seen, at, client, ip, settings};
+use crate::{DropReason, quarantine};
+use replication_ledger::{
+    BindingState, Command, LedgerView, LossyRecovery, MemberId, PartnerDown, Version, invariants,
+};
 use replication_member::Mode;
 use std::net::Ipv4Addr;
 
@@ -76,8 +79,92 @@ fn no_newer_lease_ends_and_none_on_another_link() {
     fixture.serve(&late).expect("a DHCPACK");
     assert_eq!(fixture.with_context(|context, _| left.end(context)), None, "it is back");
 
-    let far = |ask: Ask| ask.giaddr(ip("10.9.0.1"));
     fixture.pass(60);
     fixture.serve(&far(Ask::selecting(1, OUR_ID, ip("10.9.0.10")))).expect("a DHCPACK");
     assert_eq!(fixture.findings(&far(Ask::rebinding(1, ip("10.9.0.10")))).left_address, None);
+}
+
+/// Client 1 has a lease in a backup, which is restored and resumed. The server owns 10.9.0.10 to .99.
+fn resumed() -> (Fixture, Ipv4Addr) {
+    let mut settings = settings();
+    settings.subnets[2].pools[0].last = ip("10.9.0.99");
+    settings.subnets[2].clients.addresses_per_remote_id_max = Some(2);
+    let mut fixture = Fixture::with_settings(settings);
+    fixture.commit(1, Command::RaiseVersion { version: Version(7) });
+    let known = ip("10.9.0.10");
+    fixture.serve(&far(Ask::selecting(1, OUR_ID, known))).expect("a DHCPACK");
+    let lossy = Some(LossyRecovery { lease_seconds_max: 0, authority_over: true });
+    let (survivor, set_aside, ended) = (MemberId(1), Vec::new(), Vec::new());
+    let assertion = PartnerDown { epoch: 1, survivor, known_index: 0, set_aside, ended, lossy };
+    fixture.commit(1, Command::AssertPartnerDown(Box::new(assertion)));
+    fixture.pass(5);
+    let unknown = far(Ask::rebinding(2, ip("10.9.0.11")));
+    assert_eq!(fixture.serve(&unknown).err(), Some(DropReason::UnknownClient));
+    fixture.commit(1, Command::Resume { base_index: u64::MAX });
+    (fixture, known)
+}
+
+fn far(ask: Ask) -> Ask {
+    ask.giaddr(ip("10.9.0.1"))
+}
+
+/// Returns the lease time of the DHCPACK, or `None` for a DHCPNAK.
+fn granted(fixture: &mut Fixture, ask: Ask) -> Result<Option<u32>, DropReason> {
+    fixture.serve(&ask).map(|reply| reply.number(51))
+}
+
+// proves [AV-W4]
+#[test]
+fn a_client_that_renews_adopts_one_address_within_the_limits() {
+    let (mut fixture, known) = resumed();
+    let whole = Ok(Some(LEASE_SECONDS));
+    assert_eq!(granted(&mut fixture, Ask::renewing(1, known)), whole);
+    assert_eq!(granted(&mut fixture, Ask::renewing(2, ip("10.9.0.11"))), whole);
+    assert_eq!(granted(&mut fixture, Ask::renewing(2, ip("10.9.0.12"))), Ok(None), "a second one");
+    assert_eq!(granted(&mut fixture, Ask::renewing(3, known)), Ok(None), "its client was heard");
+    let unknown = Err(DropReason::UnknownClient);
+    assert_eq!(granted(&mut fixture, far(Ask::init_reboot(3, ip("10.9.0.13")))), unknown);
+    assert_eq!(granted(&mut fixture, Ask::renewing(3, ip("10.0.0.200"))), unknown, "reserved");
+    let of_line = |number: u8| {
+        far(Ask::rebinding(number, Ipv4Addr::new(10, 9, 0, number))).relay(b"\x02\x05modem")
+    };
+    assert_eq!([20, 21].map(|number| granted(&mut fixture, of_line(number))), [whole; 2]);
+    assert_eq!(granted(&mut fixture, of_line(22)), Err(DropReason::RemoteIdLimit));
+    fixture.mode = Mode::Isolated;
+    assert_eq!(granted(&mut fixture, Ask::renewing(4, ip("10.9.0.14"))), unknown);
+    fixture.mode = Mode::Quorum;
+    fixture.pass(2 * 86_400);
+    fixture.settle();
+    assert_eq!(granted(&mut fixture, Ask::renewing(4, ip("10.9.0.14"))), unknown, "it is over");
+}
+
+// proves [AV-W4]
+#[test]
+fn the_client_in_the_backup_wins_if_it_is_heard_while_its_lease_runs() {
+    let (mut fixture, known) = resumed();
+    for _ in 0..2 {
+        assert_eq!(granted(&mut fixture, Ask::renewing(2, known)), Ok(Some(300)));
+    }
+    assert_eq!(granted(&mut fixture, Ask::renewing(3, known)), Ok(None), "a third client");
+    assert_eq!(granted(&mut fixture, far(Ask::init_reboot(1, known))), Ok(Some(LEASE_SECONDS)));
+    assert_eq!(granted(&mut fixture, Ask::renewing(2, known)), Ok(None));
+    let conflicts = &fixture.table.globals().conflict_events;
+    assert_eq!(conflicts.iter().map(|it| it.client.clone()).collect::<Vec<_>>(), [client(2)]);
+    assert_eq!(invariants::events_follow_leases(&fixture.table), Ok(()));
+}
+
+// proves [AV-W5]
+#[test]
+fn new_clients_get_probed_addresses_far_from_those_in_the_backup() {
+    let (mut fixture, _) = resumed();
+    for (number, expected) in [(2, "10.9.0.99"), (3, "10.9.0.98")] {
+        let Seen::Probed(probe) = fixture.see(&far(Ask::discover(number))) else { panic!() };
+        assert_eq!(probe.address.ip, ip(expected));
+    }
+    // The host that answers has a lease that the backup lacks.
+    let used = ip("10.9.0.99");
+    let commands = fixture.with_context(|context, offers| quarantine(at(used), context, offers));
+    fixture.commit_all(1, commands);
+    assert_eq!(state(&fixture, used), Some(BindingState::Declined));
+    assert_eq!(granted(&mut fixture, Ask::renewing(9, used)), Ok(Some(LEASE_SECONDS)));
 }

@@ -1,0 +1,138 @@
+//! Applies a resumption, and the adoption of leases that follows it.
+
+use super::{Applied, Applying};
+use crate::cluster::partner_down::finite_lease_seconds_max;
+use crate::leases::binding::BindingEvent;
+use crate::view::{LedgerTable, LedgerView};
+use crate::{
+    Bind, Binding, BindingState, ClientKey, CommittedBinding, Conflict, Displaced, Event, Holding,
+    MemberId, Outcome, Refusal, Reserved, Resumed, Session, Timestamp, VpnAddress,
+    waits_for_unseen,
+};
+
+/// Checks whether a client that uses this address may adopt it.
+///
+/// # Errors
+/// [`Refusal::HeldByAnother`] if the client must give it up. Other refusals say nothing about that.
+// [AV-W4] Only the record of a client that was not heard since a lossy recovery gives way.
+pub fn may_adopt(
+    view: &impl LedgerView,
+    address: VpnAddress,
+    client: &ClientKey,
+) -> Result<(), Refusal> {
+    let globals = view.globals();
+    let resumed = globals.resumed_now().ok_or(Refusal::NoSuchBinding)?;
+    if Reserved::of(view, address).is_some() {
+        return Err(Refusal::ReservedForAnother);
+    }
+    if !globals.settings.in_pool(address) {
+        return Err(Refusal::NoPool);
+    }
+    let Some(known) = view.binding(address) else { return Ok(()) };
+    let is_displaced = globals.displaced_at(address).is_some_and(|it| it.client == *client);
+    let is_outdated = known.cltt <= resumed.outdated_until;
+    match known.state {
+        BindingState::Free => Ok(()),
+        // The host that has answered the probe is this client.
+        BindingState::Declined if known.client == ClientKey::stranger_at(address) => Ok(()),
+        BindingState::Declined => Err(Refusal::Declined),
+        _ if known.client == *client || is_displaced => Ok(()),
+        _ if is_outdated && resumed.displaced.len() < Resumed::DISPLACED_LEN_MAX => Ok(()),
+        BindingState::Active => Err(Refusal::HeldByAnother),
+        _ => Err(Refusal::NotYetFree),
+    }
+}
+
+/// Forgets the displaced leases of a resumption that is over.
+pub(super) fn forget_displaced(table: &mut impl LedgerTable) {
+    let now = table.globals().log_time.at;
+    let is_over = |resumed: &Resumed| resumed.until <= now && !resumed.displaced.is_empty();
+    if table.globals().resumed.as_ref().is_some_and(is_over) {
+        table.globals_mut().resumed.iter_mut().for_each(|resumed| resumed.displaced.clear());
+    }
+}
+
+impl<T: LedgerTable> Applying<'_, T> {
+    // [AV-W3] Only the waits end that the operator was shown.
+    pub(super) fn resume(&mut self, base_index: u64) -> Applied {
+        let (at, base_index) = (self.now, base_index.min(self.index));
+        let globals = self.table.globals_mut();
+        let waits = waits_for_unseen(globals);
+        if globals.assertion.is_some_and(|assertion| assertion.index > base_index) {
+            return Err(Refusal::EpochChanged);
+        }
+        let margin = globals.settings.margin_seconds;
+        let until = at.lease_end(globals.settings.mclt_max_seconds.saturating_add(margin));
+        let longest = at.lease_end(finite_lease_seconds_max(globals).saturating_add(margin));
+        let (outdated_until, displaced) = (Timestamp(0), Default::default());
+        let mut resumed = Resumed { at, base_index, until, outdated_until, displaced };
+        if let Some(earlier) = globals.resumed.take() {
+            resumed.base_index = base_index.max(earlier.base_index);
+            if at < earlier.until {
+                resumed.until = until.max(earlier.until);
+                resumed.outdated_until = earlier.outdated_until;
+                resumed.displaced = earlier.displaced;
+            }
+        }
+        if let Some(assertion) = globals.assertion.as_mut().filter(|_| waits) {
+            // The client of an infinite lease never renews, so it is not waited for.
+            let is_finite = assertion.wait_until < Timestamp::NEVER;
+            resumed.until =
+                resumed.until.max(if is_finite { assertion.wait_until } else { longest });
+            resumed.outdated_until = assertion.at;
+            assertion.wait_until = at;
+        }
+        globals.resumed = Some(resumed);
+        Ok(Outcome::Done { count: 1 })
+    }
+
+    pub(super) fn adopt(&mut self, sender: MemberId, bind: Bind) -> Applied {
+        let address = bind.address;
+        may_adopt(self.table, address, &bind.client)?;
+        let known = self.table.binding(address).filter(|known| known.state != BindingState::Free);
+        if known.is_some_and(|known| known.client == bind.client) {
+            return self.promise(sender, bind, BindingEvent::Renew);
+        }
+        let runs =
+            |known: &&Binding| known.state != BindingState::Declined && known.until > self.now;
+        let loser = known.filter(runs).cloned();
+        let displaced = self.table.globals().displaced_at(address);
+        let is_back = displaced.is_some_and(|displaced| displaced.client == bind.client);
+        if loser.is_some() {
+            // A refusal means that the promise has already ended.
+            let _ = self.reset(address);
+        }
+        let bound = self.promise(sender, bind, BindingEvent::Allocate);
+        if let Some(resumed) = &mut self.table.globals_mut().resumed {
+            resumed.displaced.remove(&address);
+            if let Some(Binding { client, until, .. }) = loser.clone().filter(|_| !is_back) {
+                resumed.displaced.insert(address, Displaced { client, until });
+            }
+        }
+        if let Some(loser) = loser.filter(|_| is_back) {
+            self.show_conflict(loser);
+        }
+        bound
+    }
+
+    // [AV-W4] The client of the older lease wins, and the conflict is shown.
+    fn show_conflict(&mut self, loser: Binding) {
+        let holding = Holding::of(&loser, loser.until, &self.table.globals().wall_clock);
+        self.table.record_event(Event::Conflict(holding));
+        let Binding { address, client, hardware, until, cltt, promised_by, .. } = loser;
+        let conflict = Conflict {
+            at: self.now,
+            index: self.index,
+            address,
+            member: promised_by,
+            session: Session(0),
+            sequence: 0,
+            client,
+            hardware,
+            until,
+            cltt,
+            committed: self.table.binding(address).map(CommittedBinding::from_binding),
+        };
+        self.table.globals_mut().keep_conflict(conflict);
+    }
+}

@@ -1,0 +1,54 @@
+//! The state after an operator has ended the waits for lost servers and for unseen promises.
+//!
+//! Clients may then use addresses by promises that the ledger lacks. Until those are over, the
+//! clients are the newer record: one that renews an address adopts it, and a free address is probed
+//! before it is offered. The rules are AV-W3 to AV-W5.
+
+use crate::{ClientKey, Globals, Timestamp, VpnAddress};
+use std::collections::BTreeMap;
+
+/// The newest resumption.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Resumed {
+    /// The moment of the command, by the log's time.
+    pub at: Timestamp,
+    /// The losses of servers up to this log index are not waited for.
+    pub base_index: u64,
+    /// The time at which the waits would have ended.
+    pub until: Timestamp,
+    /// A promise up to this time may have been given up unseen. 0 if no entries are missing.
+    pub outdated_until: Timestamp,
+    /// The running leases whose addresses other clients have adopted.
+    pub displaced: BTreeMap<VpnAddress, Displaced>,
+}
+
+/// A lease from before a lossy recovery, whose address another client has adopted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Displaced {
+    /// Its client.
+    pub client: ClientKey,
+    /// Its end.
+    pub until: Timestamp,
+}
+
+impl Resumed {
+    /// The most displaced leases. Beyond that, the client in the ledger keeps its address.
+    pub const DISPLACED_LEN_MAX: usize = 65_536;
+    /// The longest promise of an address whose displaced lease still runs, in seconds.
+    pub const CONTESTED_SECONDS: u32 = 300;
+}
+
+impl Globals {
+    /// The resumption, while promises may run that it has not waited for. `None` during the wait of a
+    /// later lossy recovery.
+    pub fn resumed_now(&self) -> Option<&Resumed> {
+        let resumed = self.resumed.as_ref().filter(|resumed| self.log_time.at < resumed.until);
+        resumed.filter(|_| !crate::waits_for_unseen(self))
+    }
+
+    /// The displaced lease of this address, while it runs.
+    pub fn displaced_at(&self, address: VpnAddress) -> Option<&Displaced> {
+        let displaced = self.resumed_now()?.displaced.get(&address);
+        displaced.filter(|displaced| self.log_time.at < displaced.until)
+    }
+}
