@@ -2,6 +2,7 @@
 
 use crate::certificates::Certificate;
 use crate::open_enum::open_enum;
+use crate::waits::Wait;
 use replication_ledger::Role;
 use replication_member::Mode;
 use serde::{Deserialize, Serialize};
@@ -81,6 +82,9 @@ pub struct Cluster {
     pub members: Vec<Member>,
     /// Removed servers whose addresses are not free yet.
     pub removed: Vec<Removed>,
+    /// The waits that concern many addresses, with those of the member that answers.
+    #[serde(default)]
+    pub waits: Vec<Wait>,
     /// If a server were removed now, its addresses would become free after this time.
     pub removal_wait_seconds: u64,
     /// An id for a new member, which no member has or had.

@@ -2,9 +2,10 @@
 
 use crate::open_enum::open_enum;
 use crate::text::{hex, relay_identifier};
+use crate::waits::Wait;
 use ops_config::value::client_text;
 use ops_config::vpn_of_number;
-use replication_ledger::{Binding, BindingState, Globals, Octets, Timestamp};
+use replication_ledger::{Binding, BindingState, LedgerView, Octets, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
@@ -56,6 +57,9 @@ pub struct Lease {
     pub member: u64,
     /// The subnet with the address; null if there is none any more.
     pub subnet: Option<String>,
+    /// The wait that keeps the address back; absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Wait>,
 }
 
 open_enum! {
@@ -91,7 +95,8 @@ impl From<BindingState> for LeaseState {
 
 impl Lease {
     /// Converts a binding. `remaining` counts from `now`.
-    pub fn from_binding(binding: &Binding, globals: &Globals, now: Timestamp) -> Lease {
+    pub fn from_binding(binding: &Binding, view: &impl LedgerView, now: Timestamp) -> Lease {
+        let globals = view.globals();
         let sub_option = |code| binding.relay_sub_option(code).and_then(relay_identifier);
         let mortal = binding.until != Timestamp::NEVER;
         // [AV-T4] The ledger has log time, and callers expect the time of day.
@@ -128,6 +133,7 @@ impl Lease {
             relay_id: sub_option(12),
             member: binding.promised_by.0,
             subnet: globals.settings.subnet_of(binding.address).map(|s| s.prefix.to_string()),
+            wait: Wait::of_address(view, binding.address),
         }
     }
 }

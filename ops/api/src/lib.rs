@@ -29,4 +29,5 @@ pub mod sign_in;
 pub mod subnets;
 mod text;
 pub mod tokens;
+pub mod waits;
 pub mod why;

@@ -1,5 +1,6 @@
 //! The JSON shapes of `/v1/why`.
 
+use crate::waits::Wait;
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
@@ -58,6 +59,9 @@ pub struct ClientExchange {
     pub reason: Option<String>,
     /// The meaning of the reason, and the next step.
     pub advice: Option<String>,
+    /// The wait that keeps an address from this client now; absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Wait>,
 }
 
 /// A server that was asked about the client.

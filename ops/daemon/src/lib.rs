@@ -25,5 +25,6 @@ pub mod secrets;
 pub mod serve;
 pub mod tls;
 mod usage;
+mod waits;
 
 pub use storage::private_file;

@@ -24,6 +24,15 @@ use storage::v5::Migration;
 /// The folder with files that are not complete yet.
 const PARTS: &str = "restoring";
 
+/// What the operator states about the time since the backup. [`Restoration`] explains each.
+#[derive(Clone, Copy, Debug)]
+#[allow(missing_docs)]
+pub struct Statements {
+    pub lease_seconds_max: u32,
+    pub renew_known: bool,
+    pub resume: bool,
+}
+
 /// Refuses to start on a data directory that needs a migration. Opening it would change it.
 pub(crate) fn refuse_format_5(data_dir: &Path) -> Result<(), ServeError> {
     match storage::v5::is_data_directory(data_dir) {
@@ -85,10 +94,9 @@ fn files(data_dir: &Path) -> io::Result<Vec<PathBuf>> {
 pub fn restore(
     config: &MemberConfig,
     backup: &impl BackupSource,
-    lease_seconds_max: u32,
-    renew_known: bool,
+    statements: Statements,
 ) -> Result<Restored, ServeError> {
-    create(config, lease_seconds_max, renew_known, |path, restoration| {
+    create(config, statements, |path, restoration| {
         replication_raft::restore(path, backup, restoration)
     })
 }
@@ -100,10 +108,9 @@ pub fn restore(
 pub fn migrate(
     config: &MemberConfig,
     mut migration: Migration,
-    lease_seconds_max: u32,
-    renew_known: bool,
+    statements: Statements,
 ) -> Result<Restored, ServeError> {
-    create(config, lease_seconds_max, renew_known, |path, restoration| {
+    create(config, statements, |path, restoration| {
         // Format 5 kept secrets in plain text, and no author of a revision.
         let (settings, text) = migration.configuration();
         if settings.revision > 0 {
@@ -121,8 +128,7 @@ pub fn migrate(
 /// Lets `fill` write the databases, and then moves them into the data directory.
 fn create(
     config: &MemberConfig,
-    lease_seconds_max: u32,
-    renew_known: bool,
+    Statements { lease_seconds_max, renew_known, resume }: Statements,
     fill: impl FnOnce(&Path, &Restoration) -> Result<Restored, ReplicationError>,
 ) -> Result<Restored, ServeError> {
     check_target(config)?;
@@ -143,6 +149,7 @@ fn create(
         now: now(),
         lease_seconds_max,
         renew_known,
+        resume,
         draw: SystemClock.draw().map_err(failed)?,
     };
     let restored = fill(directory.path(), &restoration);

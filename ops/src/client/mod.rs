@@ -246,6 +246,12 @@ impl AdminClient {
         self.decode(self.call(Method::POST, path, "application/json", body)?)
     }
 
+    /// Does the same as [`AdminClient::post`] for a response without a body.
+    pub(crate) fn post_for_nothing(&self, path: &str, body: &impl Serialize) -> Result<()> {
+        let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;
+        self.call(Method::POST, path, "application/json", body).map(drop)
+    }
+
     /// Sends a PUT request with a JSON body.
     pub(crate) fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T> {
         let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;

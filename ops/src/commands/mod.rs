@@ -17,6 +17,7 @@ mod serve;
 mod setup;
 mod support;
 mod token;
+mod wait;
 mod why;
 
 use anyhow::Context;
@@ -61,6 +62,9 @@ enum Command {
     Lease(lease::Command),
     /// Show why a client has no address: its newest messages, and what each server did about them
     Why(Box<why::Arguments>),
+    /// Show why addresses are kept back, until when, and how to end that
+    #[command(subcommand)]
+    Wait(wait::Command),
     /// Show the names of clients in DNS
     #[command(subcommand)]
     Dns(dns::Command),
@@ -116,6 +120,7 @@ pub fn run() -> ExitCode {
         Command::Host(command) => host::run(*command),
         Command::Lease(command) => lease::run(command),
         Command::Why(arguments) => why::run(&arguments),
+        Command::Wait(command) => wait::run(command),
         Command::Dns(command) => dns::run(command),
         Command::Console(arguments) => console::run(&arguments),
         Command::Token(command) => token::run(command),
@@ -227,6 +232,11 @@ mod tests {
         check("lease release 10.0.0.1 --vpn red --yes", Ok(()));
         check("lease show ten", Err(ErrorKind::ValueValidation));
         check("lease release 10.0.0.1 --yes", Ok(()));
+        check("lease release 10.0.0.1 --now --yes", Ok(()));
+        check("host set printer --mac 02:00:00:00:00:01 --now", Ok(()));
+        check("host add printer --now", Err(ErrorKind::UnknownArgument));
+        check("wait list --output json", Ok(()));
+        check("cluster resume --check", Ok(()));
         check("dns list --pending --output csv", Ok(()));
         check("import isc-dhcpd dhcpd.conf --leases a --leases b --into site", Ok(()));
         check("import kea kea-dhcp4.conf kea-dhcp-ddns.conf --into site", Ok(()));

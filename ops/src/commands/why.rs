@@ -1,5 +1,6 @@
 //! `leasehold why`: the reasons why a client has no address, or an unexpected one.
 
+use super::wait;
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
@@ -97,6 +98,10 @@ fn explain(why: &Why, out: &mut impl Write) -> io::Result<()> {
         let mut listing = Listing::new(&mut *out, OutputFormat::Table);
         listing.page(&rows)?;
         listing.finish()?;
+        let mut waits: Vec<String> =
+            rows.iter().flat_map(|row| &row.0.wait).map(wait::text).collect();
+        waits.dedup();
+        waits.iter().try_for_each(|wait| writeln!(out, "{wait}"))?;
         writeln!(out)?;
     }
     let mut explained: Vec<&str> = Vec::new();
@@ -252,6 +257,7 @@ mod tests {
             reply: None,
             reason: reason.map(str::to_owned),
             advice: reason.map(|reason| format!("What to do about {reason}.")),
+            wait: None,
         }
     }
 

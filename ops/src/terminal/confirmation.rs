@@ -21,12 +21,20 @@ pub(crate) fn confirm(yes: bool, consequences: &str) -> Result<()> {
     if !io::stdin().is_terminal() {
         bail!("there is no terminal to confirm; add --yes to do this:\n{consequences}");
     }
-    print!("{consequences}\nGo on? [y/N] ");
+    if !ask(&format!("{consequences}\nGo on?"))? {
+        bail!("nothing was changed");
+    }
+    Ok(())
+}
+
+/// Asks a question. Without a terminal, the answer is no.
+pub(crate) fn ask(question: &str) -> Result<bool> {
+    if !io::stdin().is_terminal() {
+        return Ok(false);
+    }
+    print!("{question} [y/N] ");
     io::stdout().flush()?;
     let mut answer = String::new();
     io::stdin().read_line(&mut answer)?;
-    match answer.trim() {
-        "y" | "Y" | "yes" => Ok(()),
-        _ => bail!("nothing was changed"),
-    }
+    Ok(matches!(answer.trim(), "y" | "Y" | "yes"))
 }

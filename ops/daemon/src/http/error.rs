@@ -109,6 +109,12 @@ pub(crate) enum ApiError {
         /// The server, and the next step.
         reason: String,
     },
+    /// The state of the cluster does not permit the change.
+    #[error("refused: {reason}")]
+    NotNow {
+        /// The obstacle, and the next step.
+        reason: String,
+    },
     /// The change needs a version that is not in force. Nothing was changed.
     #[error("refused: {too_new}, and the upgrade to it waits for {waits_for}")]
     NotInForce {
@@ -161,6 +167,7 @@ impl ApiError {
             ApiError::Refused(_)
             | ApiError::HostRefused { .. }
             | ApiError::Rejoin(_)
+            | ApiError::NotNow { .. }
             | ApiError::ImportWaits { .. } => (StatusCode::CONFLICT, "refused"),
             ApiError::Propose(ProposeError::Witness) => (StatusCode::CONFLICT, "refused"),
             ApiError::NotInForce { .. } | ApiError::Propose(ProposeError::TooNew(_)) => {

@@ -3,8 +3,9 @@
 
 use super::backup_file::{BackupFile, Encryption};
 use super::migration;
+use super::resume::RISK;
 use crate::client::{AdminClient, AdminTarget};
-use crate::terminal::confirmation::confirm;
+use crate::terminal::confirmation::{ask, confirm};
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -12,9 +13,9 @@ use ops_api::cluster::{BACKUP_PATH, CLUSTER_PATH};
 use ops_config::MemberConfig;
 use ops_config::value::{display_duration, duration};
 use ops_daemon::error::ServeError;
-use ops_daemon::restore;
-use replication_ledger::MemberId;
-use replication_raft::ReplicationError;
+use ops_daemon::restore::{self, Statements};
+use replication_ledger::{MemberId, Timestamp};
+use replication_raft::{ReplicationError, Restored};
 use serde::Deserialize;
 use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
@@ -63,9 +64,33 @@ pub(crate) struct RestoreArguments {
     /// Renew the leases in the backup. Only safe if no client has given up its lease since
     #[arg(long)]
     pub(crate) renew_known_leases: bool,
+    /// Serve all clients at once, as after `cluster resume`
+    #[arg(long)]
+    pub(crate) resume: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     pub(crate) yes: bool,
+}
+
+impl RestoreArguments {
+    /// Returns what the operator states. On a terminal, this asks whether to resume.
+    pub(super) fn statements(&self, may_wait: bool) -> Result<Statements> {
+        let question = format!("{RISK}\nServe all clients at once?");
+        let resume = self.resume || may_wait && !self.yes && ask(&question)?;
+        let (lease_seconds_max, renew_known) = (self.longest_lease, self.renew_known_leases);
+        Ok(Statements { lease_seconds_max, renew_known, resume: resume && may_wait })
+    }
+}
+
+/// Says for how long a restored member gives new clients no address. `None` if it does not wait.
+pub(super) fn wait_after(restored: &Restored) -> Option<String> {
+    let seconds = restored.wait_until.seconds().saturating_sub(restore::now().seconds());
+    let time = match restored.wait_until == Timestamp::NEVER {
+        true => "ever".to_owned(),
+        false => display_duration(seconds),
+    };
+    let next = "`leasehold cluster resume` ends this wait";
+    (seconds > 0).then(|| format!("new clients get no address for {time}\n{next}"))
 }
 
 /// The part of the cluster's status that decides the form of a backup.
@@ -131,7 +156,7 @@ fn describe(summary: &BackupSummary) -> String {
     )
 }
 
-pub(super) fn date(seconds: u64) -> String {
+pub(crate) fn date(seconds: u64) -> String {
     let date = jiff::Timestamp::from_second(seconds as i64);
     date.map_or_else(|_| "an unknown date".to_owned(), |at| at.to_string())
 }
@@ -186,11 +211,11 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let Some(mut config) = new_member(arguments, writer)? else { return Ok(()) };
     restore::check_target(&config)?;
     confirm(arguments.yes, &consequences(&config, arguments))?;
-    let (longest, renew) = (arguments.longest_lease, arguments.renew_known_leases);
+    let statements = arguments.statements(true)?;
     let is_chosen = arguments.id.is_none() && config.written_id.is_none();
     let restored = loop {
         // Only the restored ledger shows the other ids in the backup.
-        match restore::restore(&config, &backup, longest, renew) {
+        match restore::restore(&config, &backup, statements) {
             Err(ServeError::Replication(ReplicationError::MemberIdUsed { member }))
                 if is_chosen =>
             {
@@ -199,13 +224,9 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
             restored => break restored?,
         }
     };
-    let waits = restored.wait_until.seconds().saturating_sub(restore::now().seconds());
-    println!(
-        "member {} is now the cluster's only one, in epoch {}; new clients get no address for {}",
-        config.id,
-        restored.epoch,
-        display_duration(waits)
-    );
+    let wait = wait_after(&restored).unwrap_or_else(|| "it serves all clients".to_owned());
+    let (id, epoch) = (config.id, restored.epoch);
+    println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
     if summary.origin.keys.is_none() {
         println!(
             "the backup lacks the keys of the cluster: never start a former member again, and \
@@ -218,6 +239,7 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
 /// Says whether known leases are renewed during the wait.
 pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
     match arguments.renew_known_leases {
+        _ if arguments.resume => "With --resume it does not wait, at the risk of a conflict.",
         false => {
             "Until then it renews nothing either: an address may have been given up and given to \
              somebody else since.\nIf you know that this did not happen, use `--renew-known-leases`."

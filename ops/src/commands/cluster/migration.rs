@@ -5,7 +5,6 @@ use super::legacy_output;
 use crate::terminal::confirmation::confirm;
 use anyhow::{Result, bail};
 use ops_config::MemberConfig;
-use ops_config::value::display_duration;
 use ops_daemon::restore;
 use replication_ledger::MemberId;
 use std::path::{self, Path, PathBuf};
@@ -27,12 +26,12 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     refuse_overlap(&config.data_dir, &arguments.paths)?;
     restore::check_target(&config)?;
     confirm(arguments.yes, &consequences(&migration, &config, arguments))?;
-    let (longest, renew) = (arguments.longest_lease, arguments.renew_known_leases);
-    let restored = restore::migrate(&config, migration, longest, renew)?;
-    let wait = match restored.wait_until.seconds().saturating_sub(restore::now().seconds()) {
-        0 => "no lease is missing, so it serves all clients at once".to_owned(),
-        seconds => format!("new clients get no address for {}", display_duration(seconds)),
-    };
+    let is_complete = migration.is_complete();
+    let restored = restore::migrate(&config, migration, arguments.statements(!is_complete)?)?;
+    let wait = backup::wait_after(&restored).unwrap_or_else(|| match is_complete {
+        true => "no lease is missing, so it serves all clients at once".to_owned(),
+        false => "it serves all clients".to_owned(),
+    });
     let (id, epoch) = (config.id, restored.epoch);
     println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
     println!("{}", legacy_output::IS_ON);

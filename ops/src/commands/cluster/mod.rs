@@ -11,6 +11,7 @@ mod partner_down;
 mod password_encryption;
 pub(crate) mod rejoin;
 mod replace;
+mod resume;
 
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::{confirm, explain};
@@ -34,6 +35,7 @@ use partner_down::PartnerDownArguments;
 use rejoin::RejoinArguments;
 use replace::ReplaceArguments;
 use replication_ledger::Version;
+use resume::ResumeArguments;
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
 
@@ -55,6 +57,9 @@ pub(crate) enum Command {
     Drain(DrainArguments),
     /// Continue with this member alone, because the others are lost for ever
     PartnerDown(PartnerDownArguments),
+    /// Serve all clients without waiting for what lost servers may have promised, also after a
+    /// restore
+    Resume(ResumeArguments),
     /// Bring a drained server back
     Undrain(UndrainArguments),
     /// Make another member the leader
@@ -180,6 +185,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Drain(arguments) => drain::drain(&arguments)?,
         Command::PartnerDown(arguments) => partner_down::run(&arguments)?,
+        Command::Resume(arguments) => resume::run(&arguments)?,
         Command::Undrain(arguments) => drain::undrain(&arguments)?,
         Command::Remove(arguments) => remove(&arguments)?,
         Command::Replace(arguments) => replace::run(&arguments)?,
@@ -382,6 +388,7 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
             let (id, name) = (removed.id, &removed.name);
             println!("removed    {id} ({name}); its addresses are free {left} after its removal");
         }
+        cluster.waits.iter().for_each(|wait| println!("wait       {}", super::wait::text(wait)));
         let now = jiff::Timestamp::now().as_second();
         for certificate in &cluster.certificates {
             if let Some(end) = certificate.end.filter(|end| is_near(*end, now)) {

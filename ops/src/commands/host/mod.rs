@@ -2,6 +2,7 @@
 
 mod file;
 mod history;
+mod old_device;
 
 use super::lease::file::FileFormat;
 use crate::client::{AdminClient, AdminTarget, escape, fill};
@@ -25,13 +26,25 @@ pub(crate) enum Command {
     /// Add a host
     Add(ChangeArguments),
     /// Change a host. Other values stay, and `""` removes a value
-    Set(ChangeArguments),
+    Set {
+        #[command(flatten)]
+        arguments: ChangeArguments,
+        /// Free its addresses at once, because the old device no longer uses them
+        #[arg(long)]
+        now: bool,
+    },
     /// Show a host as JSON
     Show(ShowArguments),
     /// List hosts
     List(ListArguments),
-    /// Remove a host. Its client keeps its lease
-    Remove(NameArguments),
+    /// Remove a host. Its client uses its address until it renews
+    Remove {
+        #[command(flatten)]
+        arguments: NameArguments,
+        /// Free its addresses at once, because the device no longer uses them
+        #[arg(long)]
+        now: bool,
+    },
     /// List the changes of a host, with their authors and times
     History(HistoryArguments),
     /// Restore an earlier revision of a host
@@ -164,13 +177,15 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let HostOutcome { changed } = api.post(HOSTS_PATH, &[entry])?;
             println!("{}: {}", arguments.name, if changed > 0 { "added" } else { "unchanged" });
         }
-        Command::Set(arguments) => {
+        Command::Set { arguments, now } => {
             let api = AdminClient::new(&arguments.target)?;
             let path = fill(HOST_PATH, &arguments.name);
             let mut entry: HostEntry = api.get(&path)?;
+            let leases = old_device::leases(&api, &entry)?;
             arguments.change(&mut entry)?;
             let HostOutcome { changed } = api.put(&path, &entry)?;
             println!("{}: {}", arguments.name, if changed > 0 { "changed" } else { "unchanged" });
+            old_device::settle(&api, &leases, now)?;
         }
         Command::Show(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
@@ -179,9 +194,15 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let entry: HostEntry = api.get(&path)?;
             println!("{}", serde_json::to_string_pretty(&entry)?);
         }
-        Command::Remove(arguments) => {
-            AdminClient::new(&arguments.target)?.delete(&fill(HOST_PATH, &arguments.name))?;
+        Command::Remove { arguments, now } => {
+            let api = AdminClient::new(&arguments.target)?;
+            let path = fill(HOST_PATH, &arguments.name);
+            // The removal says what a missing host means.
+            let entry: HostEntry = api.get(&path).unwrap_or_default();
+            let leases = old_device::leases(&api, &entry)?;
+            api.delete(&path)?;
             println!("{}: removed", arguments.name);
+            old_device::settle(&api, &leases, now)?;
         }
         Command::List(arguments) => {
             let api = AdminClient::new(&arguments.target)?;

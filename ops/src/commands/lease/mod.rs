@@ -2,11 +2,11 @@
 
 pub(crate) mod file;
 mod history;
+pub(crate) mod release;
 mod watch;
 
 use super::cluster::legacy_output::lease_form;
 use crate::client::{AdminClient, AdminTarget, escape, fill};
-use crate::terminal::confirmation::confirm;
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -35,8 +35,9 @@ pub(crate) enum Command {
     Import(file::ImportArguments),
     /// Print all leases as a file for `lease import`
     Export(file::ExportArguments),
-    /// End a lease. Its address stays unused until all members know
-    Release(ReleaseArguments),
+    /// End a lease or a quarantine. Without --now, the address stays unused until the lease would
+    /// have ended
+    Release(release::Arguments),
 }
 
 #[derive(Debug, Args)]
@@ -98,20 +99,6 @@ pub(crate) struct ConflictsArguments {
     target: AdminTarget,
 }
 
-#[derive(Debug, Args)]
-pub(crate) struct ReleaseArguments {
-    /// The address
-    ip: Ipv4Addr,
-    /// The VPN of the address. Default: the global one
-    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
-    vpn: String,
-    /// Do not ask for confirmation
-    #[arg(long)]
-    yes: bool,
-    #[command(flatten)]
-    target: AdminTarget,
-}
-
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::List(arguments) => list(&arguments),
@@ -120,8 +107,10 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let mut lease: Lease = api.get(&path_of(arguments.ip, &arguments.vpn))?;
             lease_form(&api, arguments.output.output)?(&mut lease);
             let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-            listing.page(&[lease])?;
-            Ok(listing.finish()?)
+            listing.page(std::slice::from_ref(&lease))?;
+            listing.finish()?;
+            lease.wait.iter().for_each(|wait| eprintln!("{}", super::wait::text(wait)));
+            Ok(())
         }
         Command::History(arguments) => history::run(&arguments),
         Command::Watch(arguments) => watch::run(&arguments),
@@ -134,22 +123,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Import(arguments) => file::import(&arguments),
         Command::Export(arguments) => file::export(&arguments),
-        Command::Release(arguments) => {
-            let api = AdminClient::new(&arguments.target)?;
-            let of = match arguments.vpn.is_empty() {
-                true => arguments.ip.to_string(),
-                false => format!("{} in VPN {}", arguments.ip, arguments.vpn),
-            };
-            confirm(
-                arguments.yes,
-                &format!(
-                    "The client of {of} gets no message. It uses the address until it renews."
-                ),
-            )?;
-            api.delete(&path_of(arguments.ip, &arguments.vpn))?;
-            println!("{of} is released");
-            Ok(())
-        }
+        Command::Release(arguments) => release::run(&arguments),
     }
 }
 

@@ -62,6 +62,9 @@ pub(crate) struct Arguments {
     /// Renew leases as the backup has them; right only if no client gave up its lease since
     #[arg(long, requires = "restore")]
     renew_known_leases: bool,
+    /// Serve all clients at once after the restore, as after `cluster resume`
+    #[arg(long, requires = "restore")]
+    resume: bool,
     /// Only store and vote, so that a pair has a majority without one of its servers
     #[arg(long, requires = "join", conflicts_with = "interface")]
     witness: bool,
@@ -98,6 +101,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             check: false,
             longest_lease: 0,
             renew_known_leases: arguments.renew_known_leases,
+            resume: arguments.resume,
             yes: arguments.yes,
         })?;
     }

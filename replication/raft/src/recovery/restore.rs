@@ -76,6 +76,8 @@ pub struct Restoration {
     /// True if clients may renew the leases in the backup. That is safe only if none of them was
     /// given up since.
     pub renew_known: bool,
+    /// True if the waits end at once, as by `cluster resume`.
+    pub resume: bool,
     /// A random number that identifies the new epoch.
     pub draw: u128,
     /// The keys of the member. It gets the certificate authority of the cluster.
@@ -267,6 +269,11 @@ impl Entries {
         let assertion = assertion.map_err(|refusal| ReplicationError::Refused { refusal })?;
         let assertion = PartnerDown { known_index, ..assertion };
         self.apply(store, restoration, Command::AssertPartnerDown(Box::new(assertion)))?;
+        if restoration.resume {
+            let version = *encoding::readable().end();
+            self.apply(store, restoration, Command::RaiseVersion { version })?;
+            self.apply(store, restoration, Command::Resume { base_index: self.last.index })?;
+        }
         Ok(self.last)
     }
 

@@ -24,6 +24,7 @@ fn restoration(member: u64, renew_known: bool) -> Restoration {
         now: Timestamp::from_seconds(4_000_000_000),
         lease_seconds_max: 7200,
         renew_known,
+        resume: false,
         draw: 77,
     }
 }

@@ -106,8 +106,9 @@ table! {
          `prefix` and `relays` of the subnets in network.toml, and its VPN with `vpn`.";
     /// All addresses of the client's pools are taken.
     NoAddress => "no_address",
-        "All addresses of the client's pools are taken. Add a pool, shorten the leases, or end \
-         leases that nobody needs: `leasehold lease list --subnet PREFIX`.";
+        "All addresses of the client's pools are taken. Add a pool, or free the address of a device \
+         that is gone: `leasehold lease release ADDRESS --now`. `leasehold wait list` shows \
+         addresses that are kept back.";
     /// The free addresses of the client's pools belong to another server.
     AddressesElsewhere => "addresses_elsewhere",
         "The free addresses of the pools belong to another server. With a quorum, this one gets \
@@ -118,12 +119,12 @@ table! {
     AddressesWait => "addresses_wait",
         "The pools have free addresses, but a server that is lost or was removed may still have \
          promised them. New clients get them when its authority has ended, at the latest \
-         `cluster.mclt` and `cluster.margin` after its loss. Bring the server back, or add a \
-         pool.";
+         `cluster.mclt` and `cluster.margin` after its loss. Bring the server back. If it is \
+         switched off: `leasehold cluster resume`.";
     "unseen_promises",
-        "After a partner-down, the address waits: a lost server may have promised it without the \
-         knowledge of this one. New clients get it when the longest lease has ended. For a client \
-         that cannot wait, add a pool.";
+        "After a restore or a partner-down, the address waits until the longest lease has ended: a \
+         former member may have promised it without the knowledge of this one. If those members are \
+         switched off: `leasehold cluster resume`.";
     /// This member is being drained, so it offers no addresses to new clients.
     Draining => "draining",
         "This member is being drained and offers addresses to no new clients. Another server \
@@ -234,17 +235,19 @@ table! {
          lease stays. If the client has moved, it gets a new address at its next request.";
     "held_by_another",
         "Another client has this address. `leasehold lease show ADDRESS` shows which. If the \
-         client got a DHCPNAK, it now requests a new address; if the address is reserved for it, \
-         end the other lease.";
+         client got a DHCPNAK, it now requests a new address; if the address is reserved for it \
+         and the other client is gone: `leasehold lease release ADDRESS --now`.";
     "not_yet_free",
-        "The address belonged to another client, and not every server knows yet that its lease \
-         has ended. It is free within seconds, or when the authority of a lost server has ended.";
+        "The address belonged to another client, which may still use it, or not every server knows \
+         yet that its lease has ended. `leasehold lease show ADDRESS` names the wait and its \
+         command.";
     "reserved_for_another",
         "The address is reserved for another client. If it should be for this client, correct the \
          key of the reservation.";
     "declined",
         "The address is in quarantine, because a client found another host there. Find out which \
-         host uses it. The quarantine ends after `lease.quarantine`.";
+         host uses it. The quarantine ends after `lease.quarantine`, or by `leasehold lease release \
+         ADDRESS`.";
     "not_owner",
         "The address belongs to another server now. The client gets another one at its next \
          attempt. Nothing to do.";
@@ -281,6 +284,9 @@ table! {
     "the address belongs to a router or a server",
         "The client requested an address that is in a pool, but is that of a router, a relay agent \
          or a member. It got a DHCPNAK and now requests a new address. Nothing to do.";
+    "another client has the address",
+        "The client renews an address that another client has got since `cluster resume`. It got a \
+         DHCPNAK and now requests a new address. Nothing to do.";
     "the offer has run out",
         "The client took so long that its address was offered to another one. It got a DHCPNAK \
          and now starts again. If this happens often, look for delays between client and server.";

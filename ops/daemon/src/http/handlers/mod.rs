@@ -12,6 +12,7 @@ mod hosts;
 mod leases;
 mod subnets;
 mod tokens;
+mod waits;
 pub(crate) mod why;
 
 use super::routes::Route;
@@ -31,6 +32,7 @@ pub(super) fn routes() -> Vec<Route> {
         leases::routes(),
         subnets::routes(),
         tokens::routes(),
+        waits::routes(),
         why::routes(),
     ];
     resources.into_iter().flatten().collect()

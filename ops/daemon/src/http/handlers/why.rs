@@ -9,6 +9,7 @@ use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
 use crate::running_member::RunningMember;
+use crate::waits;
 use axum::Json;
 use axum::extract::State;
 use ops_api::tokens::Permission::Read;
@@ -112,16 +113,24 @@ pub(crate) fn answer(
     let search = query.and_then(|query| backend.read(|view| search(&query, view)));
     let answer = search.map(|search| {
         let found = recent.search(&search, CLIENTS_MAX);
-        let exchanges = backend.read(|view| {
-            let clients = found.clients.iter();
-            let shown = clients.flat_map(|client| {
-                let of_client = client.exchanges.iter();
-                of_client.map(|exchange| {
-                    client_exchange(client, exchange, found.now_millis, member, view.globals())
-                })
+        let (status, mut exchanges) = (backend.status(), Vec::new());
+        for client in &found.clients {
+            backend.read(|view| {
+                for (position, exchange) in client.exchanges.iter().enumerate() {
+                    let wait = || waits::of_client(&client.facts, exchange, &status, view);
+                    exchanges.push(ClientExchange {
+                        wait: (position == 0).then(wait).flatten(),
+                        ..client_exchange(
+                            client,
+                            exchange,
+                            found.now_millis,
+                            member,
+                            view.globals(),
+                        )
+                    });
+                }
             });
-            shown.collect()
-        });
+        }
         ServerAnswer { started_seconds_ago: found.now_millis / 1000, exchanges }
     });
     // These values always have a JSON form.
@@ -208,5 +217,6 @@ fn client_exchange(
         reply: text(exchange.reply),
         reason: text(exchange.reason),
         advice: text(advice(exchange.reason)),
+        wait: None,
     }
 }

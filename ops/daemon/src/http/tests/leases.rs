@@ -55,6 +55,7 @@ fn a_lease_shows_everything_that_is_known() {
         relay_id: None,
         member: 1,
         subnet: Some("10.0.0.0/24".to_owned()),
+        wait: None,
     };
     assert_eq!((status, lease), (200, expected));
     let (_, body) = called.get("/v1/leases/10.0.0.10");

@@ -4,7 +4,7 @@ use crate::measurements::{Measurements, own_settled_index};
 use crate::tls::certificates::PortCertificate;
 use ops_api::certificates::Certificate;
 use ops_api::cluster::{Cluster, Drain, Member, Removed};
-use replication_ledger::{Globals, MemberId, Octets, Settings, Timestamp};
+use replication_ledger::{Globals, MemberId, Octets, Settings, Timestamp, authority_end};
 use replication_member::{DrainProgress, Mode, Repair};
 use replication_raft::{CLUSTER_AUTHORITY, ClusterStatus, MemberStatus};
 
@@ -75,6 +75,7 @@ pub(crate) fn from_status(
         conflicts: globals.conflicts,
         members,
         removed: all_removed(globals),
+        waits: crate::waits::of_cluster(status, globals),
         removal_wait_seconds: removal_wait_seconds(globals),
         next_id: globals.members.keys().map(|id| id.0).max().unwrap_or(0) + 1,
         needs_id: false,
@@ -97,10 +98,9 @@ fn removal_wait_seconds(globals: &Globals) -> u64 {
 
 /// Returns the removed servers whose addresses are not free yet.
 fn all_removed(globals: &Globals) -> Vec<Removed> {
-    let wait = globals.settings.mclt_max_seconds.saturating_add(globals.settings.margin_seconds);
     let waited_for = globals.servers().filter_map(|(id, member)| {
         let at = member.lost.filter(|_| member.removed)?.at;
-        let waits_until = at.lease_end(wait);
+        let waits_until = authority_end(globals, member)?;
         (waits_until > globals.log_time.at).then(|| Removed {
             id: id.0,
             name: member.name.clone(),

@@ -1,27 +1,25 @@
-//! `/v1/leases`: lists, shows and releases leases.
+//! `/v1/leases`: lists and shows leases.
 
 mod import;
 mod import_steps;
 mod import_wait;
+mod release;
 
-use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
-use crate::http::openapi::{CHANGE, Operation};
+use crate::http::openapi::Operation;
 use crate::http::request::{Path, Query};
 use crate::http::routes::Route;
-use crate::http::state::{Api, commit};
-use crate::process::{events, targets};
+use crate::http::state::Api;
 use crate::running_member::{RelaySubOption, RunningMember};
 use crate::usage::{SCAN_LEN, following};
+use axum::Json;
 use axum::extract::State;
-use axum::http::StatusCode;
-use axum::{Extension, Json};
 use ops_api::leases::{LEASE_PATH, LEASES_PATH, Lease, LeasePage};
-use ops_api::tokens::Permission::{Operate, Read};
+use ops_api::tokens::Permission::Read;
 use ops_config::{number_of_vpn, value, vpn_address, vpn_of_number};
 use replication_ledger::{
-    AddressRange, Binding, BindingState, ClientKey, Command, HardwareAddress, LedgerView, Octets,
-    Outcome, Refusal, Timestamp, VpnAddress, VpnNumber,
+    AddressRange, Binding, BindingState, ClientKey, HardwareAddress, LedgerView, Octets, Timestamp,
+    VpnAddress, VpnNumber,
 };
 use serde::Deserialize;
 use std::net::Ipv4Addr;
@@ -98,14 +96,8 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Lease>()
             .refuses(&[404])
             .route(Read, show),
-        Operation::delete(LEASE_PATH, "Ends a lease")
-            .query::<VpnQuery>()
-            .returns_nothing()
-            .refuses(&[404])
-            .refuses(CHANGE)
-            .route(Operate, release),
     ];
-    [own, import::routes()].into_iter().flatten().collect()
+    [own, release::routes(), import::routes()].into_iter().flatten().collect()
 }
 
 async fn list(
@@ -136,30 +128,10 @@ async fn show(
 ) -> Result<Json<Lease>, ApiError> {
     let address = meant(&api, &ip, query.vpn)?;
     let now = api.now();
-    let lease = api.backend.read(|view| {
-        view.binding(address).map(|binding| Lease::from_binding(binding, view.globals(), now))
-    });
+    let lease = api
+        .backend
+        .read(|view| view.binding(address).map(|binding| Lease::from_binding(binding, view, now)));
     lease.map(Json).ok_or_else(|| no_lease(&api, address))
-}
-
-async fn release(
-    State(api): State<Api>,
-    Extension(caller): Extension<CallerName>,
-    Path(ip): Path<String>,
-    Query(query): Query<VpnQuery>,
-) -> Result<StatusCode, ApiError> {
-    let address = meant(&api, &ip, query.vpn)?;
-    match commit(&api, Command::Reset { address }).await? {
-        Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(&api, address)),
-        Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
-        Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
-            tracing::info!(
-                target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0,
-                what = "lease release", %address
-            );
-            Ok(StatusCode::NO_CONTENT)
-        }
-    }
 }
 
 fn meant(api: &Api, ip: &str, vpn: Option<String>) -> Result<VpnAddress, ApiError> {
@@ -291,9 +263,7 @@ fn page(
                 backend.read(|view| {
                     let bindings = chunk.iter().filter_map(|address| view.binding(*address));
                     let admitted = bindings.filter(|b| b.address >= first && filter.admits(b));
-                    leases.extend(
-                        admitted.map(|b| (b.address, Lease::from_binding(b, view.globals(), now))),
-                    );
+                    leases.extend(admitted.map(|b| (b.address, Lease::from_binding(b, view, now))));
                 });
                 if leases.len() > limit {
                     break;
@@ -330,8 +300,7 @@ fn scan(
                     elsewhere => return elsewhere,
                 }
                 if filter.admits(binding) {
-                    leases
-                        .push((binding.address, Lease::from_binding(binding, view.globals(), now)));
+                    leases.push((binding.address, Lease::from_binding(binding, view, now)));
                 }
                 last = (position + 1 == SCAN_LEN).then_some(binding.address);
             }

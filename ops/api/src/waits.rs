@@ -1,0 +1,150 @@
+//! The JSON shapes of `/v1/waits`, and of the calls that end waits.
+
+use crate::open_enum::open_enum;
+use ops_config::vpn_of_number;
+use replication_ledger::{self as ledger, Globals, LedgerView, Timestamp, VpnAddress, wait_of};
+use serde::{Deserialize, Serialize};
+use std::net::Ipv4Addr;
+use utoipa::ToSchema;
+
+/// All waits.
+pub const WAITS_PATH: &str = "/v1/waits";
+/// Ends the waits for lost servers and after a restore.
+pub const RESUME_PATH: &str = "/v1/cluster/resume";
+/// Frees the address of a device that is gone.
+pub const VACATE_PATH: &str = "/v1/leases/{ip}/vacate";
+
+/// The command that ends a wait for all pools.
+pub const RESUME_COMMAND: &str = "leasehold cluster resume";
+
+/// A time in which addresses are kept back, so that no two clients get one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Wait {
+    /// Its cause.
+    pub kind: WaitKind,
+    /// What is kept back, as text.
+    pub scope: String,
+    /// The address; null if the wait concerns many.
+    #[schema(value_type = Option<String>, format = Ipv4)]
+    pub ip: Option<Ipv4Addr>,
+    /// The VPN of the address; null for the global one.
+    pub vpn: Option<String>,
+    /// The server that it concerns, if there is one.
+    pub member: Option<u64>,
+    /// Its end, in seconds since 1970; null if it does not end by itself.
+    pub until: Option<u64>,
+    /// The command that ends it earlier.
+    pub command: String,
+    /// What the operator states by that command.
+    pub statement: String,
+}
+
+open_enum! {
+    /// The cause of a wait.
+    WaitKind {
+        /// A lease was ended early, and its client may use the address until the end that it was told.
+        EndedLease = "ended_lease",
+        /// A client or a probe has found a host at the address.
+        Quarantine = "quarantine",
+        /// A lost or removed server may have promised addresses.
+        LostServer = "lost_server",
+        /// Leases may be missing since a restore or a lossy partner-down.
+        UnseenLeases = "unseen_leases",
+        /// A server has lost leases with a damaged file.
+        LostJournal = "lost_journal",
+        /// A server has no quorum, and gives out only its own free addresses.
+        Isolation = "isolation",
+        /// A server has no quorum, and may promise nothing.
+        NoAuthority = "no_authority",
+    }
+}
+
+impl Wait {
+    /// Converts a wait of the ledger that concerns many addresses.
+    pub fn of_cluster(wait: ledger::Wait, globals: &Globals) -> Wait {
+        let (kind, member, scope, statement) = match wait.kind {
+            ledger::WaitKind::LostServer(id) => {
+                let name = globals.members.get(&id).map_or("a server", |member| &member.name);
+                let scope = format!("the free addresses of {name}, and all whose leases end");
+                (WaitKind::LostServer, Some(id.0), scope, format!("{name} is switched off"))
+            }
+            _ => {
+                let scope = "addresses whose leases this cluster may lack".to_owned();
+                (WaitKind::UnseenLeases, None, scope, "the former members are switched off".into())
+            }
+        };
+        Wait {
+            kind,
+            scope,
+            ip: None,
+            vpn: None,
+            member,
+            until: wall_seconds(wait.until, globals),
+            command: RESUME_COMMAND.to_owned(),
+            statement: format!("{statement}, and a rare conflict is better than no service"),
+        }
+    }
+
+    /// Returns the wait that keeps this address back.
+    pub fn of_address(view: &impl LedgerView, address: VpnAddress) -> Option<Wait> {
+        let (wait, globals) = (wait_of(view, address)?, view.globals());
+        let (ip, vpn) = (address.ip, vpn_of_number(globals, address.vpn));
+        let (kind, flag, statement) = match wait.kind {
+            ledger::WaitKind::EndedLease => {
+                (WaitKind::EndedLease, " --now", "the device no longer uses the address")
+            }
+            ledger::WaitKind::Quarantine => {
+                (WaitKind::Quarantine, "", "no host without a lease uses the address any more")
+            }
+            _ => return Some(Wait::of_cluster(wait, globals)),
+        };
+        let quoted = |vpn: &String| format!(" --vpn '{}'", vpn.replace('\'', "'\\''"));
+        let of_vpn = vpn.as_ref().map(quoted).unwrap_or_default();
+        Some(Wait {
+            kind,
+            scope: vpn.as_ref().map_or(ip.to_string(), |vpn| format!("{ip} in VPN {vpn}")),
+            ip: Some(ip),
+            vpn,
+            member: None,
+            until: wall_seconds(wait.until, globals),
+            command: format!("leasehold lease release {ip}{of_vpn}{flag}"),
+            statement: statement.to_owned(),
+        })
+    }
+}
+
+// [AV-T4] The ledger has log time, and callers expect the time of day.
+fn wall_seconds(moment: Timestamp, globals: &Globals) -> Option<u64> {
+    (moment != Timestamp::NEVER).then(|| globals.log_time.to_wall(moment).seconds())
+}
+
+/// One page of waits: first those that concern many addresses, then single addresses in order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WaitPage {
+    /// The waits.
+    pub items: Vec<Wait>,
+    /// The value of `after` for the next page; null on the last page.
+    pub next: Option<String>,
+}
+
+/// Body of `POST /v1/cluster/resume`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Resume {
+    /// `applied_index` of the `GET /v1/cluster` that has shown the waits. Later ones do not end.
+    pub applied_index: u64,
+}
+
+/// Body of `POST /v1/leases/{ip}/vacate`: the lease as it was shown. The call is refused if it has
+/// changed since.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Vacate {
+    /// `mac` of the lease.
+    pub mac: String,
+    /// `client_id` of the lease.
+    #[serde(default)]
+    pub client_id: Option<String>,
+    /// `cltt` of the lease.
+    pub cltt: u64,
+}

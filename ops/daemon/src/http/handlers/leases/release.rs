@@ -1,0 +1,101 @@
+//! Ends a lease or a quarantine for an operator.
+
+use super::{VpnQuery, meant, no_lease};
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
+use crate::http::request::{Body, Path, Query};
+use crate::http::routes::Route;
+use crate::http::state::{Api, commit};
+use crate::process::{events, targets};
+use axum::Extension;
+use axum::extract::State;
+use axum::http::StatusCode;
+use ops_api::leases::{LEASE_PATH, Lease};
+use ops_api::tokens::Permission::Operate;
+use ops_api::waits::{VACATE_PATH, Vacate};
+use replication_ledger::{
+    Binding, BindingState, Command, LedgerView, Outcome, Refusal, VpnAddress,
+};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::delete(LEASE_PATH, "Ends a lease or a quarantine")
+            .query::<VpnQuery>()
+            .returns_nothing()
+            .refuses(&[404])
+            .refuses(CHANGE)
+            .route(Operate, release),
+        Operation::post(VACATE_PATH, "Frees the address of a device that is gone, without a wait")
+            .query::<VpnQuery>()
+            .body::<Vacate>()
+            .returns_nothing()
+            .refuses(&[404])
+            .refuses(CHANGE)
+            .route(Operate, vacate),
+    ]
+}
+
+async fn release(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    Path(ip): Path<String>,
+    Query(query): Query<VpnQuery>,
+) -> Result<StatusCode, ApiError> {
+    let address = meant(&api, &ip, query.vpn)?;
+    let is_declined = |binding: &&Binding| binding.state == BindingState::Declined;
+    let end = api.backend.read(|view| view.binding(address).filter(is_declined).map(vacating));
+    end_lease(&api, end.unwrap_or(Command::Reset { address }), address, caller, "lease release")
+        .await
+}
+
+async fn vacate(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    Path(ip): Path<String>,
+    Query(query): Query<VpnQuery>,
+    Body(shown): Body<Vacate>,
+) -> Result<StatusCode, ApiError> {
+    let address = meant(&api, &ip, query.vpn)?;
+    let found = api.backend.read(|view| {
+        view.binding(address).map(|it| (Lease::from_binding(it, view, api.now()), vacating(it)))
+    });
+    let (lease, command) = found.ok_or_else(|| no_lease(&api, address))?;
+    // The same moment of the log's time may be shown a second apart.
+    let is_same = (&lease.mac, &lease.client_id) == (&shown.mac, &shown.client_id)
+        && lease.cltt.abs_diff(shown.cltt) <= 1;
+    if !is_same {
+        return Err(is_in_use(&lease.mac));
+    }
+    end_lease(&api, command, address, caller, "lease release --now").await
+}
+
+fn vacating(binding: &Binding) -> Command {
+    Command::Vacate { address: binding.address, client: binding.client.clone(), cltt: binding.cltt }
+}
+
+fn is_in_use(by: &str) -> ApiError {
+    let reason = format!("{by} has got or renewed the address meanwhile, so it is not gone");
+    ApiError::NotNow { reason }
+}
+
+async fn end_lease(
+    api: &Api,
+    command: Command,
+    address: VpnAddress,
+    caller: CallerName,
+    what: &'static str,
+) -> Result<StatusCode, ApiError> {
+    match commit(api, command).await? {
+        Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(api, address)),
+        Outcome::Refused(Refusal::PromisedSince) => Err(is_in_use("its client")),
+        Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
+        Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
+            tracing::info!(
+                target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0, what,
+                %address
+            );
+            Ok(StatusCode::NO_CONTENT)
+        }
+    }
+}

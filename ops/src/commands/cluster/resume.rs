@@ -1,0 +1,55 @@
+//! `leasehold cluster resume`: ends the waits for lost servers and after a restore.
+
+use crate::client::{AdminClient, AdminTarget};
+use crate::commands::wait;
+use crate::terminal::confirmation::confirm;
+use anyhow::{Result, bail};
+use clap::Args;
+use ops_api::cluster::{CLUSTER_PATH, Cluster};
+use ops_api::waits::{RESUME_COMMAND, RESUME_PATH, Resume, WaitPage};
+
+/// What a resumption does, and what the operator risks.
+pub(super) const RISK: &str = "Without the wait, clients that renew keep their addresses, and new \
+    clients get addresses at which no host answers a ping.\nA device that sleeps, or answers no \
+    ping, may have a lease that this cluster lacks. Two clients may then have one address.";
+
+#[derive(Debug, Args)]
+pub(crate) struct ResumeArguments {
+    /// Only show the consequences
+    #[arg(long)]
+    check: bool,
+    /// Do not ask for confirmation
+    #[arg(long)]
+    yes: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let cluster: Cluster = api.get(CLUSTER_PATH)?;
+    if let Some(first) = cluster.waits.iter().find(|wait| wait.command != RESUME_COMMAND) {
+        bail!("this needs a quorum, and another wait comes first:\n{}", wait::text(first));
+    }
+    if cluster.waits.is_empty() {
+        println!(
+            "member {} waits for no server and for no lost lease: nothing to do",
+            cluster.member
+        );
+        return Ok(());
+    }
+    let stated = cluster.waits.iter().map(|wait| format!("You state that {}.\n", wait.statement));
+    let consequences = stated.collect::<String>() + RISK;
+    if arguments.check {
+        cluster.waits.iter().for_each(|wait| println!("{}", wait::text(wait)));
+        println!("{RISK}");
+        return Ok(());
+    }
+    confirm(arguments.yes, &consequences)?;
+    let left: WaitPage = api.post(RESUME_PATH, &Resume { applied_index: cluster.applied_index })?;
+    match &left.items[..] {
+        [] => println!("the waits are over; `leasehold lease conflicts` shows what comes of that"),
+        [first, ..] => bail!("a wait has begun meanwhile:\n{}", wait::text(first)),
+    }
+    Ok(())
+}
