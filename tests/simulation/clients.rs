@@ -14,7 +14,7 @@ use replication_ledger::{
     PacketRules, Prefix, ReplacedHost, RequestedNames, Reservation, ReservationKey, Reserved,
     Settings, Subnet, VpnAddress, may_bind,
 };
-use replication_member::{Mode, Proposer, Recorded};
+use replication_member::{Marking, Mode, Proposer, Recorded};
 use std::net::Ipv4Addr;
 
 const QUARANTINE_SECONDS: u32 = 40;
@@ -115,18 +115,22 @@ impl World {
         if node.standing_now(now).1 == Mode::Isolated {
             return self.promise_isolated(me, number, asker, command);
         }
-        if let Some(marks) = node.blocks.mark(std::slice::from_ref(&command), &node.table) {
+        let marking = node.marks.mark(std::slice::from_ref(&command), &node.table);
+        let marked = marking.as_ref().map(|marking| marking.proposal);
+        if let Some(Marking { proposal, write: Some(all) }) = marking {
             // The mark must be durable before the proposal is sent. If the disk does not store it
             // at once, the client has to send its request again.
             if node.disk.is_full || now < node.disk.hangs_until {
                 return;
             }
-            node.disk.durable.blocks.clone_from(&marks.all);
-            if !node.blocks.marked(marks) {
+            // The writes before it are finished first.
+            node.disk.pending.retain(|(_, write)| !matches!(write, Write::NoMarks));
+            node.disk.durable.marks = all;
+            if !node.marks.written(proposal) {
                 return;
             }
         }
-        let waiter = Waiter::Client { asker, address, lease_seconds };
+        let waiter = Waiter::Client { asker, address, lease_seconds, marked };
         self.propose_as(me, Proposer::Client(number), vec![command], waiter);
     }
 

@@ -1,9 +1,9 @@
 //! The disk of a member. Writes become durable in order, when the disk finishes them. It may hang,
 //! refuse writes, or be set back to an older copy.
 
-use replication_ledger::{JournalRecord, Session};
+use replication_ledger::{JournalRecord, Session, VpnRange};
 use replication_member::{ReplacedReason, StoredAuthority, StoredClock};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 /// The contents of a disk besides the log.
 #[derive(Clone, Debug, Default)]
@@ -11,7 +11,7 @@ pub(crate) struct Contents {
     pub(crate) session: Session,
     pub(crate) clocks: Option<(Option<StoredAuthority>, StoredClock)>,
     pub(crate) replaced: Option<ReplacedReason>,
-    pub(crate) blocks: BTreeSet<u64>,
+    pub(crate) marks: Vec<VpnRange>,
     pub(crate) journal: BTreeMap<u64, JournalRecord>,
     /// The newest number that a journal record ever had, deleted ones included.
     pub(crate) journal_last: u64,
@@ -23,7 +23,7 @@ pub(crate) enum Write {
     Session(Session),
     Clocks(Option<StoredAuthority>, StoredClock),
     Replaced(ReplacedReason),
-    Blocks(BTreeSet<u64>),
+    NoMarks,
     Journal {
         record: Box<JournalRecord>,
         replaces: Option<u64>,
@@ -79,7 +79,7 @@ impl Contents {
             Write::Session(session) => self.session = session,
             Write::Clocks(authority, clock) => self.clocks = Some((authority, clock)),
             Write::Replaced(reason) => self.replaced = Some(reason),
-            Write::Blocks(blocks) => self.blocks = blocks,
+            Write::NoMarks => self.marks.clear(),
             Write::Journal { record, replaces } => {
                 if let Some(replaced) = replaces {
                     self.journal.remove(&replaced);

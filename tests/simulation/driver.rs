@@ -82,14 +82,14 @@ impl World {
                 if node.journal.last_sequence() < merged {
                     node.disk.write(Write::ForgetJournal(merged), now);
                 }
-                let (unconfirmed, barred) = (node.unconfirmed(), node.blocks.barred_ranges());
+                let (unconfirmed, barred) = (node.unconfirmed(), node.marks.barred_ranges());
                 let session = node.member.session();
                 node.journal.open(number, session, &node.table, unconfirmed, barred);
             }
             Action::Returned(session) => {
                 node.proposals.resolve_before(session);
-                node.blocks.returned();
-                node.disk.write(Write::Blocks(Default::default()), now);
+                node.marks.returned();
+                node.disk.write(Write::NoMarks, now);
                 self.counts.returns += 1;
                 trace!(self, "member {me} has returned in session {}", session.0);
             }
@@ -262,7 +262,8 @@ impl World {
                 let outcomes = outcomes.into_iter().map(|gated| gated.outcome).collect();
                 self.late_events.push((me, Event::Outcome(ticket, Some(outcomes))));
             }
-            Waiter::Client { asker, address, lease_seconds } => {
+            Waiter::Client { asker, address, lease_seconds, marked } => {
+                marked.into_iter().for_each(|proposal| self.nodes[me].marks.decided(proposal));
                 if let Some(outcome) = outcomes.into_iter().next() {
                     let proof = self.nodes[me].proof_of(index);
                     self.answer_client(me, asker, (address, lease_seconds), outcome, proof);

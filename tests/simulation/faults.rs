@@ -429,7 +429,7 @@ impl World {
         let node = &self.nodes[me];
         let unknown: Vec<Command> =
             node.proposals.unknown().flat_map(|Commands(commands)| commands.clone()).collect();
-        let barred = node.blocks.barred_ranges();
+        let barred = node.marks.barred_ranges();
         let planned = plan_assertion(&node.table, &all, node.id, &unknown, &barred, lossy);
         let Ok(assertion) = planned else { return };
         trace!(self, "member {me} asserts partner-down: {assertion:?}");

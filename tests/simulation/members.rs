@@ -14,8 +14,8 @@ use replication_ledger::{
     Timestamp, Version, VpnAddress,
 };
 use replication_member::{
-    Blocks, BootTime, Content, HeldOutcome, Journal, JournalGate, Member, Proposals, Standing,
-    Start, Ticket,
+    BootTime, Content, HeldOutcome, Journal, JournalGate, Marks, Member, Proposals, Standing,
+    Start, Ticket, Undecided,
 };
 use server_rules::Offers;
 use std::collections::BTreeSet;
@@ -24,8 +24,6 @@ use std::rc::Rc;
 pub(crate) const MEMBERS_LEN_MAX: usize = 12;
 /// Number of parts in which an image is sent.
 pub(crate) const IMAGE_PARTS: u8 = 3;
-/// A block of AV-Q8 has two to this power addresses.
-pub(crate) const BLOCK_BITS: u32 = 2;
 
 /// The voters: one set, or two during a change. Learners receive the log, too.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -75,7 +73,7 @@ impl Content for Commands {
 /// The caller that waits for the outcome of a proposal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Waiter {
-    Client { asker: Asker, address: VpnAddress, lease_seconds: u32 },
+    Client { asker: Asker, address: VpnAddress, lease_seconds: u32, marked: Option<Undecided> },
     Import { client: usize, address: VpnAddress, lease_seconds: u32, requested_at: i64 },
     Member(Ticket),
     Nobody,
@@ -150,7 +148,7 @@ pub(crate) struct Node {
     pub(crate) standing: Standing,
     pub(crate) proposals: Proposals<Commands, Waiter>,
     pub(crate) journal: JournalGate,
-    pub(crate) blocks: Blocks,
+    pub(crate) marks: Marks,
     pub(crate) offers: Offers,
     pub(crate) replies: Vec<WaitingReply>,
     /// True if its journal is the list of records that it hands over to a newer epoch.
@@ -238,7 +236,7 @@ impl Node {
             standing,
             proposals: Proposals::default(),
             journal: JournalGate::new(id, Journal::default()),
-            blocks: Blocks::load(BLOCK_BITS, BTreeSet::new()),
+            marks: Marks::load(id, Vec::new()),
             offers: Offers::default(),
             replies: Vec::new(),
             is_handing_over: false,
@@ -254,7 +252,7 @@ impl Node {
         self.member = start_member(*id, *role, disk, assertion.clone(), clocks, log_end, now);
         self.standing = first_standing(&self.member, &self.clocks, &self.table, now);
         self.proposals = Proposals::default();
-        self.blocks = Blocks::load(BLOCK_BITS, self.disk.durable.blocks.clone());
+        self.marks = Marks::load(self.id, self.disk.durable.marks.clone());
         let promise_time = self.promise_time(now);
         let records = self.disk.durable.journal.values().cloned();
         let last = self.disk.durable.journal_last;

@@ -65,7 +65,7 @@ pub enum Action {
     /// Take commands of clients under this number of the standing.
     OpenProposals(u64),
     /// The member has returned in this session. The commands of its earlier sessions are decided,
-    /// and no block of addresses is barred any more.
+    /// and no address is barred any more.
     Returned(Session),
     /// Store this session number, synced.
     StoreSession(Session),

@@ -2,7 +2,7 @@
 //!
 //! Its promises must not contradict anything that the others may do meanwhile, although it does not
 //! learn of that. [`Isolated`] holds its restrictions: a [`Narrowing`] by entries that may be
-//! committed, and the blocks of addresses that were in use before a crash (AV-Q8). A client may
+//! committed, and the addresses that were marked before a crash (AV-Q8). A client may
 //! keep the address that it has. It may get an address that is free and owned by this member, or
 //! reserved for this client only (AV-I1 to AV-I4).
 //!
@@ -58,7 +58,7 @@ pub struct JournaledPromise {
 }
 
 impl Isolated {
-    /// Begins isolation. `barred` are the blocks of addresses that were in use before a crash.
+    /// Begins isolation. `barred` are the addresses that were marked before a crash.
     pub fn begin(
         applied: &impl LedgerView,
         journal: &Journal,

@@ -76,8 +76,8 @@ impl JournalGate {
         JournalGate { me, journal, open: None }
     }
 
-    /// Opens the gate to promises under this number of the standing. `barred` are the blocks of
-    /// addresses that were in use before a crash.
+    /// Opens the gate to promises under this number of the standing. `barred` are the addresses
+    /// that were marked before a crash.
     pub fn open(
         &mut self,
         number: u64,

@@ -146,7 +146,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
         let (mode, limit) = (standing.mode, standing.limit);
         // [AV-G2] The gates are closed before the new standing is published. They are also opened
         // before that: otherwise the first promises under the new number would be refused. The
-        // marks of blocks from before the return must be gone by then, too.
+        // marks of addresses from before the return must be gone by then, too.
         let (gates, rest): (Vec<_>, Vec<_>) = actions.into_iter().partition(is_of_gates);
         gates.into_iter().for_each(|action| self.carry_out(action, standing.limit));
         self.publication.store(Arc::new(Published {

@@ -2,12 +2,13 @@
 //! three more.
 
 use crate::consensus::types::MemberAddress;
+use crate::proposals::address_marks;
 use bytes::Bytes;
-use replication_ledger::{PartnerDown, Session};
+use replication_ledger::{PartnerDown, Session, VpnRange};
 use replication_member::{Repair, ReplacedReason, StoredAuthority, StoredClock};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use storage::{LogStore, StorageError, encoding};
 
 /// The newest session number that this member has used: [`Session`].
@@ -16,7 +17,7 @@ pub(crate) const SESSION: &str = "session";
 pub(crate) const CLOCKS: &str = "clocks";
 /// The reason why the cluster continued without this member: [`ReplacedReason`].
 pub(crate) const REPLACED: &str = "replaced";
-/// The address blocks from which promises were proposed: [`BlockNumbers`].
+/// The addresses from which promises may have been proposed (`proposals/address_marks.rs`).
 pub(crate) const BLOCKS: &str = "blocks";
 /// The first command of a new epoch that this member has to begin: [`PartnerDown`]. Empty once it
 /// is applied.
@@ -45,9 +46,6 @@ pub(crate) type Voters = BTreeMap<u64, MemberAddress>;
 /// Members that were asserted to be down.
 pub(crate) type FormerMembers = BTreeMap<u64, MemberAddress>;
 
-/// The numbers of the address blocks in use.
-pub(crate) type BlockNumbers = BTreeSet<u64>;
-
 /// The clocks and the authority of a member, as stored on its disk.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct StoredClocks {
@@ -61,7 +59,7 @@ pub(crate) struct StoredMarks {
     pub(crate) clocks: Option<StoredClocks>,
     pub(crate) replaced: Option<ReplacedReason>,
     pub(crate) repair: Option<Repair>,
-    pub(crate) blocks: BlockNumbers,
+    pub(crate) barred: Vec<VpnRange>,
     pub(crate) assertion: Option<PartnerDown>,
 }
 
@@ -76,7 +74,7 @@ impl StoredMarks {
             clocks: read(log, CLOCKS)?,
             replaced: read(log, REPLACED)?,
             repair: read(log, REPAIR)?,
-            blocks: read(log, BLOCKS)?.unwrap_or_default(),
+            barred: address_marks::decode(log.mark(BLOCKS)?.as_ref())?,
             assertion: read(log, PLAN)?,
         })
     }

@@ -65,7 +65,7 @@ impl Member {
             }
             Phase::Asking if !has_quorum || self.is_return_refused => Some(Phase::Renewing),
             Phase::Asking => {
-                // [AV-Q8] The blocks in use before are forgotten with the return. So the log up to
+                // [AV-Q8] The marks from before are forgotten with the return. So the log up to
                 // it must be on this disk.
                 let is_durable =
                     self.returned_index.is_some_and(|index| facts.disk.durable_index >= index);

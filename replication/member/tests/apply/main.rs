@@ -17,6 +17,7 @@ mod ends;
 mod hosts;
 mod import;
 mod isolation;
+mod marks;
 mod recovery;
 mod repeat;
 mod stored_log;

@@ -31,7 +31,7 @@ use openraft::{AsyncRuntime, Raft};
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{LedgerView, MemberId, Role, merged_sequence};
 use replication_member::{
-    Blocks, DiskFacts, Facts, Journal, JournalGate, Member, PromiseTime, RaftFacts, Repair, Start,
+    DiskFacts, Facts, Journal, JournalGate, Marks, Member, PromiseTime, RaftFacts, Repair, Start,
 };
 use std::collections::VecDeque;
 use std::net::Ipv4Addr;
@@ -72,10 +72,6 @@ pub struct MemberResources<S> {
     /// False in a simulation, where everything runs on one thread.
     pub has_threads: bool,
 }
-
-/// Size of an address block, as a power of two: 256 addresses. A block is marked in use on the disk
-/// before the first promise from it.
-const BLOCK_BITS: u32 = 8;
 
 impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// Starts a member. If it belongs to a cluster, it takes part at once. Otherwise it waits for
@@ -153,7 +149,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             clocks: clocks.clone(),
             tail: Arc::clone(&tail),
             proposals: Arc::clone(&proposals),
-            blocks: Arc::new(Mutex::new(Blocks::load(BLOCK_BITS, found.blocks))),
+            marks: Arc::new(Mutex::new(Marks::load(me, found.barred))),
             version: Arc::clone(&identity.version),
             publication: Arc::clone(&publication),
             disk,

@@ -4,6 +4,7 @@
 //! Locks are taken in one order: first the ledger, then the gate. Neither lock is held during a
 //! write to the disk.
 
+use super::address_marks;
 use super::gate::{OnGatedOutcome, ProposalGate, failures};
 use super::version::VersionInForce;
 use crate::clock::Clocks;
@@ -15,11 +16,12 @@ use crate::marks;
 use crate::published::Publication;
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{
-    Command, JournalRecord, LedgerView, MemberId, Outcome, Refusal, Session, merged_sequence,
+    Command, JournalRecord, LedgerView, MemberId, Outcome, Refusal, Session, VpnRange,
+    merged_sequence,
 };
 use replication_member::{
-    BlockMarks, Blocks, GatedOutcome, HeldOutcome, JournalGate, MemberView, Narrowing,
-    PromiseLimit, Proposer, Recorded, Unconfirmed,
+    GatedOutcome, HeldOutcome, JournalGate, Marking, Marks, MemberView, Narrowing, PromiseLimit,
+    Proposer, Recorded, Unconfirmed, Undecided,
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -32,7 +34,7 @@ pub(crate) struct IsolatedPromises<S> {
     pub(crate) clocks: Clocks,
     pub(crate) tail: Arc<LogTail>,
     pub(crate) proposals: Arc<ProposalGate>,
-    pub(crate) blocks: Arc<Mutex<Blocks>>,
+    pub(crate) marks: Arc<Mutex<Marks>>,
     pub(crate) version: Arc<VersionInForce>,
     pub(crate) publication: Arc<Publication>,
     pub(crate) disk: Arc<DiskWorker>,
@@ -45,6 +47,11 @@ type Outcomes = Vec<Result<GatedOutcome, ProposeError>>;
 
 /// The outcome of each command that the journal does not take.
 const REFUSED: Outcome = Outcome::Refused(Refusal::NotWhileIsolated);
+
+/// True if the command has an outcome, or was never sent.
+fn is_decided(outcome: &Result<GatedOutcome, ProposeError>) -> bool {
+    matches!(outcome, Ok(_) | Err(ProposeError::Overloaded))
+}
 
 /// Reads the records of the journal after this number, in portions.
 pub(crate) fn read_journal(
@@ -90,15 +97,15 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
             self.disk.queue(move |log| log.forget_journal(merged));
         }
         let unconfirmed = self.unconfirmed(&*view)?;
-        let barred = self.blocks.lock().barred_ranges();
+        let barred = self.marks.lock().barred_ranges();
         gate.open(number, session, &*view, unconfirmed, barred);
         gate.limit(limit, self.clocks.boot());
         Ok(())
     }
 
-    /// Proposes commands of clients. If they take addresses from a new block, the mark of the block
-    /// is stored first.
-    // [AV-Q8] A block is marked in use on this disk before the first promise from it is proposed.
+    /// Proposes commands of clients. If they take free addresses that are not marked, the marks are
+    /// stored first.
+    // [AV-Q8] A free address is marked on this disk before it is proposed.
     pub(crate) fn mark_and_propose(
         &self,
         proposer: Proposer,
@@ -108,41 +115,52 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
         let view = self.ledger.view();
         // The lock is held until the write is queued. Each write replaces all marks, so the newest
         // ones must be written last.
-        let mut blocks = self.blocks.lock();
-        let marks = blocks.mark(&commands, &*view);
+        let mut locked = self.marks.lock();
+        let marking = locked.mark(&commands, &*view);
         drop(view);
-        if let Some(marks) = marks {
-            self.store_marks_and_propose(marks, proposer, commands, on_outcome);
-            drop(blocks);
+        let Some(Marking { proposal, write }) = marking else {
+            drop(locked);
+            return self.proposals.promise(proposer, commands, on_outcome);
+        };
+        let marks = Arc::clone(&self.marks);
+        let on_outcome = Box::new(move |outcomes: Outcomes| {
+            if outcomes.iter().all(is_decided) {
+                marks.lock().decided(proposal);
+            }
+            on_outcome(outcomes);
+        });
+        if let Some(all) = write {
+            self.store_marks_and_propose((proposal, &all), proposer, commands, on_outcome);
+            drop(locked);
             self.disk.go_on();
         } else {
-            drop(blocks);
+            drop(locked);
             self.proposals.promise(proposer, commands, on_outcome);
         }
     }
 
     /// Deletes all marks, because this member has returned.
     pub(crate) fn forget_marks(&self) {
-        let mut blocks = self.blocks.lock();
-        blocks.returned();
-        let none = marks::encode(&marks::BlockNumbers::new());
+        let mut locked = self.marks.lock();
+        locked.returned();
+        let none = address_marks::encode(&[], self.version.get());
         self.disk.queue(move |log| log.put_mark(marks::BLOCKS, none, Some(Box::new(|_| ()))));
     }
 
     fn store_marks_and_propose(
         &self,
-        marks: BlockMarks,
+        (proposal, all): (Undecided, &[VpnRange]),
         proposer: Proposer,
         commands: Vec<Command>,
         on_outcome: OnGatedOutcome,
     ) {
-        let (blocks, proposals) = (Arc::clone(&self.blocks), Arc::clone(&self.proposals));
+        let (marks, proposals) = (Arc::clone(&self.marks), Arc::clone(&self.proposals));
+        let all = address_marks::encode(all, self.version.get());
         let waiter = JournalWaiter::new(on_outcome, commands.len());
         self.disk.queue(move |log| {
             let waits = Arc::clone(&waiter);
-            let all = marks::encode(&marks.all);
             let on_durable = Box::new(move |durable: Result<(), StorageError>| {
-                if durable.is_err() || !blocks.lock().marked(marks) {
+                if durable.is_err() || !marks.lock().written(proposal) {
                     return waits.fail();
                 }
                 let on_outcome = waits.on_outcome.lock().take();

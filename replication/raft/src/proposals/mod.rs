@@ -1,6 +1,7 @@
 //! Commands on their way into the log: the two gates, the messages to the leader, and the leader's
 //! entries.
 
+pub(crate) mod address_marks;
 pub(crate) mod encoded_proposal;
 pub(crate) mod entry_builder;
 pub(crate) mod gate;

@@ -69,7 +69,7 @@ struct AssertedPartnerDown {
     lossy: Option<LossyRecovery>,
     /// This member's own commands of unknown outcome.
     unknown: Vec<Command>,
-    /// The address blocks that AV-Q8 bars.
+    /// The addresses that AV-Q8 bars.
     barred: Vec<VpnRange>,
     /// The newest entry that was known to be committed.
     committed_index: u64,
@@ -132,7 +132,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             draw: self.entropy.draw().map_err(stopped)?,
             lossy,
             unknown: self.proposals.unknown_commands()?,
-            barred: self.journal.blocks.lock().barred_ranges(),
+            barred: self.journal.marks.lock().barred_ranges(),
             committed_index: self.metrics().local_committed.map_or(0, |id| id.index),
         };
         let intent = asserted.encode(self.identity.version.get()).map_err(stopped)?;

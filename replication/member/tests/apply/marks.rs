@@ -1,0 +1,85 @@
+//! Tests of the marks from which a member may have proposed promises.
+
+use super::*;
+use replication_member::{Marks, Undecided};
+
+/// Server A with half of a pool of 250 addresses, and the marks on its disk.
+struct Server {
+    cluster: Cluster,
+    marks: Marks,
+    on_disk: Vec<VpnRange>,
+    writes: usize,
+}
+
+impl Server {
+    fn new() -> Server {
+        let mut cluster = Cluster::new();
+        cluster.configure(&["10.0.0.1-10.0.0.250"], &[]);
+        cluster.settle(&[A, B]);
+        cluster.housekeeping();
+        Server { cluster, marks: Marks::load(A, Vec::new()), on_disk: Vec::new(), writes: 0 }
+    }
+
+    fn free(&self) -> Vec<VpnAddress> {
+        let all = (1..=250).map(|host| ip(&format!("10.0.0.{host}")));
+        let table = &self.cluster.table;
+        all.filter(|it| table.next_free(A, VpnRange::one(*it)).is_some()).collect()
+    }
+
+    fn is_marked(&self, address: VpnAddress) -> bool {
+        self.on_disk.iter().any(|range| range.contains(address))
+    }
+
+    fn propose(&mut self, address: VpnAddress) -> (Undecided, Command) {
+        let command = bind(&address.ip.to_string(), address.ip.octets()[3]);
+        let marking = self.marks.mark(std::slice::from_ref(&command), &self.cluster.table);
+        let marking = marking.expect("the address is free");
+        if let Some(all) = marking.write {
+            (self.on_disk, self.writes) = (all, self.writes + 1);
+            assert!(self.marks.written(marking.proposal));
+        }
+        assert!(self.is_marked(address));
+        (marking.proposal, command)
+    }
+}
+
+// proves [AV-Q8]
+#[test]
+fn marks_bar_at_most_an_eighth_of_the_free_addresses_and_every_undecided_one() {
+    for step in [1, 37] {
+        let mut server = Server::new();
+        let undecided = server.free()[0];
+        server.propose(undecided);
+        for client in 0..60 {
+            let free = &server.free()[1..];
+            let (proposal, command) = server.propose(free[client * (step - 1) % free.len()]);
+            server.cluster.command(A, command);
+            server.marks.decided(proposal);
+            let barred = server.free().into_iter().filter(|it| server.is_marked(*it)).count();
+            assert!(barred - 1 <= server.free().len() / 8, "{barred} after client {client}");
+            assert!(server.is_marked(undecided));
+        }
+        assert!(step > 1 || server.writes <= 15, "{} writes for 60 clients", server.writes);
+    }
+}
+
+// proves [AV-Q8]
+#[test]
+fn marks_from_before_a_crash_stay_until_the_member_has_returned() {
+    let mut server = Server::new();
+    let free = server.free();
+    server.propose(free[0]);
+    let barred = server.on_disk.clone();
+    server.marks = Marks::load(A, barred.clone());
+    server.propose(free[100]);
+    assert!(server.is_marked(free[0]));
+    assert_eq!(server.marks.barred_ranges(), barred);
+
+    let commands = [bind(&free[50].ip.to_string(), 1)];
+    let mut mark = || server.marks.mark(&commands, &server.cluster.table).expect("it is free");
+    let (first, second) = (mark(), mark());
+    assert!(first.write.is_some() && second.write.is_some(), "the first is not on the disk yet");
+    server.marks.returned();
+    assert_eq!(server.marks.barred_ranges(), []);
+    assert!(!server.marks.written(second.proposal), "the marks may be deleted by now");
+}
