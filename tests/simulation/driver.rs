@@ -11,8 +11,8 @@ use replication_ledger::{
     Command, LedgerView, MemberId, Outcome, Proposal, VpnAddress, merged_sequence,
 };
 use replication_member::{
-    Action, AuthorityTerms, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Proposer,
-    RaftFacts, Standing, Ticket, Unconfirmed, plan_merges,
+    Action, AuthorityTerms, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Observation,
+    Proposer, RaftFacts, Sign, Standing, Ticket, Unconfirmed, plan_merges,
 };
 
 /// Number of consecutive turns that may change the phase.
@@ -26,6 +26,11 @@ impl World {
 
     pub(crate) fn handle(&mut self, me: usize, event: Event) {
         self.steps += 1;
+        // An operator starts a lost server only where it reaches the survivor, if only at its DHCP
+        // address (docs/develop/promises.md, "What is not proven").
+        if self.nodes[me].lineage < self.lineages && self.nodes[me].standing.is_unconfirmed {
+            self.take_turn(me, Event::Observed(Observation::Sign(Sign::DhcpAddress)));
+        }
         let mut event = Some(event);
         for _ in 0..TURNS_MAX {
             let number = self.nodes[me].standing.number;

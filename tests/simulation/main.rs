@@ -53,6 +53,7 @@ mod members;
 mod oracle;
 mod packets;
 mod raft;
+mod service;
 mod stories;
 mod wait_stories;
 mod workload;
@@ -110,6 +111,7 @@ impl Run {
             Some(story) => {
                 for _ in 0..STORY_PLAYS {
                     world.play_story(story);
+                    world.check_any_client();
                     world.plain_steps(STEPS_AFTER_STORY);
                 }
             }

@@ -7,7 +7,7 @@ use crate::clients::Asker;
 use crate::oracle::{HOSTS_LEN, Proof, host_of, vpn_of};
 use crate::world::{Client, World, trace};
 use replication_ledger::{Command, LedgerView, VpnAddress};
-use replication_member::GatedOutcome;
+use replication_member::{Event, GatedOutcome, Observation};
 use server_rules::{
     Answer, Arrival, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, MemberFacts,
     NetworkIndex, ParsedMessage, PendingReply, Repeated, answer, decide, encode_reply, repeat,
@@ -58,7 +58,7 @@ impl World {
     /// Lets a client extend its lease or get one. Some ask for an address that they never had.
     pub(crate) fn client_sends(&mut self, me: usize, number: u64, client: usize, vpn: usize) {
         let held = self.oracle.held_by(&self.clients[client].key, vpn, self.now);
-        let mut sent = match held.map(|address| address.ip) {
+        let sent = match held.map(|address| address.ip) {
             _ if !self.healed && self.draws.one_in(8) => {
                 Sent::InitReboot(host_of(vpn, self.draws.below(HOSTS_LEN)).ip)
             }
@@ -68,6 +68,17 @@ impl World {
             Some(ip) if self.healed || self.draws.one_in(2) => Sent::InitReboot(ip),
             _ => Sent::Discover,
         };
+        self.exchange(me, number, (client, vpn), sent);
+    }
+
+    /// Lets a client send this message, and accept an offer.
+    pub(crate) fn exchange(
+        &mut self,
+        me: usize,
+        number: u64,
+        (client, vpn): (usize, usize),
+        mut sent: Sent,
+    ) {
         loop {
             let is_beyond_rate = self.draws_beyond_rate();
             match self.receive(me, (client, vpn), sent, is_beyond_rate) {
@@ -147,14 +158,23 @@ impl World {
             me: &MemberFacts { id: node.id, server_identifier: local, addresses: Vec::new() },
             mode: node.standing_now(now).1,
             now: node.promise_time(now).lease.max(view.globals().log_time.at),
-            serving: &[],
+            is_unconfirmed: node.standing.is_unconfirmed,
+            // Otherwise most requests of a run would be left to a server that never gets them.
+            serving: if self.checks_service { &node.standing.serving_peers } else { &[] },
             findings: Cell::default(),
         };
         offers.expire(context.now);
         let facts = |address| node.repeat_facts(address, now);
         let mut reply = Vec::new();
         let intent = match is_beyond_rate {
-            false => Ok(decide(&parsed, arrival, &context, &mut offers)),
+            false => match decide(&parsed, arrival, &context, &mut offers) {
+                // No host answers a probe, so safety does not depend on one.
+                Intent::Probe(probe) => {
+                    offers.probed(probe.address);
+                    Ok(decide(&parsed, arrival, &context, &mut offers))
+                }
+                intent => Ok(intent),
+            },
             true => match repeat(&parsed, arrival, &context, &mut offers, facts) {
                 Some(Repeated::FromMemory(ack, permit)) => {
                     ack.encode(permit, &mut reply);
@@ -164,6 +184,7 @@ impl World {
                 None => Err(Decided::Nothing),
             },
         };
+        let starved = context.findings.get().starved;
         let decided = match intent {
             Ok(Intent::Reply(plan)) => {
                 encode_reply(&plan, &mut reply);
@@ -180,6 +201,9 @@ impl World {
             Err(decided) => decided,
         };
         self.nodes[me].offers = offers;
+        if let Some(pool) = starved {
+            self.late_events.push((me, Event::Observed(Observation::Starved(pool))));
+        }
         decided
     }
 }

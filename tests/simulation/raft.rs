@@ -35,7 +35,7 @@ pub(crate) enum Message {
     },
     /// A report of one member to another. It is answered with a report.
     Report {
-        report: Report,
+        report: Box<Report>,
         is_answer: bool,
     },
     Vote {
@@ -221,7 +221,7 @@ impl World {
             let to = id.0 as usize - 1;
             if to != me {
                 let report = self.report_to(me, to);
-                self.send(me, to, Message::Report { report, is_answer: false });
+                self.send(me, to, Message::Report { report: report.into(), is_answer: false });
             }
         }
     }
@@ -360,12 +360,12 @@ impl World {
             }
             Message::Report { report, is_answer } => {
                 let send_time = report.send_time;
-                let event = if is_answer { Event::Answer(report) } else { Event::Report(report) };
+                let event = if is_answer { Event::Answer(*report) } else { Event::Report(*report) };
                 self.handle(to, event);
                 if !is_answer && self.nodes[to].awake(self.now) {
                     // The answer is written after the report has arrived.
                     let report = Report { seen: Some(send_time), ..self.report_to(to, from) };
-                    self.send(to, from, Message::Report { report, is_answer: true });
+                    self.send(to, from, Message::Report { report: report.into(), is_answer: true });
                 }
             }
             Message::StartElection { term, last } => {

@@ -101,10 +101,14 @@ pub(crate) enum Story {
     HostsChangeWhileAway,
     /// A server settles a smaller MCLT, and starts isolated from an image that has the larger one.
     SmallerMcltForgotten,
+    /// Only one server of a pair boots after a long power failure.
+    OneOfPairBoots,
+    /// An operator ends the wait for a server that is switched off.
+    ResumedWithoutServer,
 }
 
 impl Story {
-    pub(crate) const ALL: [Story; 40] = [
+    pub(crate) const ALL: [Story; 42] = [
         Story::CrashBeforeOutcome,
         Story::ReturnFarBehind,
         Story::HastyFree,
@@ -145,6 +149,8 @@ impl Story {
         Story::ImportThenLossy,
         Story::HostsChangeWhileAway,
         Story::SmallerMcltForgotten,
+        Story::OneOfPairBoots,
+        Story::ResumedWithoutServer,
     ];
 
     pub(crate) fn named(name: &str) -> Option<Story> {
@@ -201,6 +207,8 @@ impl World {
             Story::ImportThenLossy => self.import_then_lossy(),
             Story::HostsChangeWhileAway => self.hosts_change_while_away(),
             Story::SmallerMcltForgotten => self.smaller_mclt_forgotten(),
+            Story::OneOfPairBoots => self.one_of_pair_boots(),
+            Story::ResumedWithoutServer => self.resumed_without_server(),
         };
         trace!(
             self,

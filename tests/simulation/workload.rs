@@ -35,6 +35,7 @@ impl World {
             964..=991 => self.time_passes(),
             992..=994 => self.check_replies(),
             995 => self.plan_wrongly(),
+            997 if self.packets.is_some() && self.draws.one_in(2) => self.check_any_client(),
             996 if self.purges => self.purge_any(),
             _ => self.deliver_late(),
         }
@@ -351,7 +352,7 @@ impl World {
         current.and_then(|me| self.nodes[me].voters()).is_some_and(|voters| voters.is_quorum(up))
     }
 
-    fn most_current(&self) -> Option<usize> {
+    pub(crate) fn most_current(&self) -> Option<usize> {
         let voters = self.present().filter(|member| member.may_lead() && !member.is_replaced());
         voters.max_by_key(|m| (m.last_term(), m.log.len())).map(|member| member.position())
     }
@@ -423,6 +424,7 @@ impl World {
         for client in 0..self.clients.len() {
             (0..VPNS_LEN).for_each(|vpn| self.check_served(client, vpn));
         }
+        (0..3).for_each(|_| self.check_any_client());
     }
 
     fn settle_down(&mut self) {

@@ -85,6 +85,8 @@ pub(crate) struct World {
     pub(crate) failure: Option<String>,
     pub(crate) steps: u64,
     pub(crate) healed: bool,
+    /// True while invariant 7 is checked.
+    pub(crate) checks_service: bool,
     pub(crate) lineages: u64,
     pub(crate) trace: Option<Vec<String>>,
     pub(crate) counts: Counts,
@@ -111,6 +113,8 @@ pub(crate) struct Counts {
     pub(crate) encoded_acks: u64,
     pub(crate) converged: u64,
     pub(crate) histories: u64,
+    /// Checks of invariant 7 in which the client was served.
+    pub(crate) served: u64,
     /// Requests at members in quorum, sole, isolated and silent mode.
     pub(crate) requests: [u64; 4],
     pub(crate) chosen: u64,
@@ -170,6 +174,7 @@ impl World {
             failure: None,
             steps: 0,
             healed: false,
+            checks_service: false,
             lineages: 0,
             trace: tracing.then(Vec::new),
             counts: Counts::default(),
@@ -311,6 +316,7 @@ impl Counts {
         self.encoded_acks += other.encoded_acks;
         self.converged += other.converged;
         self.histories += other.histories;
+        self.served += other.served;
         self.chosen += other.chosen;
         for (sum, more) in self.requests.iter_mut().zip(other.requests) {
             *sum += more;

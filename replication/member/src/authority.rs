@@ -235,6 +235,16 @@ impl Authority {
         paused
     }
 
+    /// True from a start or a pause until the next contact, if the member ever had one.
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.interrupted.is_some_and(|interrupted| interrupted.before.is_some())
+    }
+
+    /// The wall clock as it was read last.
+    pub(crate) fn wall_read(&self) -> Timestamp {
+        self.clocks_read.1
+    }
+
     /// The authority to store now. From a start or a pause until the next contact, this is the one
     /// from before.
     pub fn to_store(&self) -> Option<StoredAuthority> {

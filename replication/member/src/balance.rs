@@ -34,13 +34,20 @@ struct FreeCounts<'a, V> {
 
 impl<V: LedgerView> FreeCounts<'_, V> {
     /// The server with the fewest free addresses in this pool. `added` more are on their way to it.
-    fn take_poorest(&mut self, pool: VpnRange, added: u64) -> Option<MemberId> {
+    /// Of several, it is the next after the `last` owner, so that a single address reaches each.
+    fn take_poorest(
+        &mut self,
+        pool: VpnRange,
+        added: u64,
+        last: Option<MemberId>,
+    ) -> Option<MemberId> {
         let view = self.view;
         let counts = self.counts.entry(pool).or_insert_with(|| {
             let sharing = view.globals().sharing().into_iter();
             sharing.map(|id| (id, view.free_count(id, pool))).collect()
         });
-        let (owner, count) = counts.iter_mut().min_by_key(|(id, count)| (*count, *id))?;
+        let poorest = counts.iter_mut().min_by_key(|(id, count)| (*count, Some(*id) <= last, *id));
+        let (owner, count) = poorest?;
         *count += added;
         Some(*owner)
     }
@@ -70,7 +77,7 @@ pub fn plan_grants(view: &impl LedgerView) -> Vec<Command> {
                     None => settled_everywhere(globals, index),
                 };
                 if ready {
-                    grant_range(&mut free, range, &mut commands);
+                    grant_range(&mut free, range, last, &mut commands);
                 }
             }
             Ownership::Reserved => {}
@@ -82,6 +89,7 @@ pub fn plan_grants(view: &impl LedgerView) -> Vec<Command> {
 fn grant_range<V: LedgerView>(
     free: &mut FreeCounts<'_, V>,
     range: VpnRange,
+    last: Option<MemberId>,
     commands: &mut Vec<Command>,
 ) {
     let globals = free.view.globals();
@@ -98,7 +106,7 @@ fn grant_range<V: LedgerView>(
         let subnet = globals.settings.subnet_of(part.first_address());
         let pool = subnet.and_then(|subnet| subnet.pool_of(part.first));
         let pool = pool.map(|pool| pool.within(part.vpn));
-        let poorest = pool.and_then(|pool| free.take_poorest(pool, part.size()));
+        let poorest = pool.and_then(|pool| free.take_poorest(pool, part.size(), last));
         if let Some(owner) = poorest {
             commands.push(Command::Grant { range: part, owner: Some(owner) });
         }
@@ -129,8 +137,7 @@ pub fn plan_disowns(
         if commands.len() >= limits::MOVES_MAX {
             break;
         }
-        let moving = |(_, ownership)| matches!(ownership, Ownership::Disowned { .. });
-        if globals.ownership.within(pool).any(moving) {
+        if is_moving(globals, pool) {
             continue;
         }
         let mine = view.free_count(me, pool);
@@ -141,6 +148,37 @@ pub fn plan_disowns(
         }
     }
     commands
+}
+
+/// For every server: disowns its last free address of a pool, if another server has none for a
+/// client. `starved` has such servers, each with the first address of the pool.
+// [AV-Q5] The client may reach only that server.
+pub fn plan_last_addresses(
+    view: &impl LedgerView,
+    me: MemberId,
+    starved: impl Iterator<Item = (MemberId, VpnAddress)>,
+    held_in: impl Fn(VpnRange) -> Vec<VpnAddress>,
+) -> Vec<Command> {
+    let globals = view.globals();
+    let pool_of = |(server, first): (MemberId, VpnAddress)| {
+        let pool = globals.settings.subnet_of(first)?.pool_of(first.ip)?.within(first.vpn);
+        (globals.sharing().contains(&server) && view.free_count(server, pool) == 0).then_some(pool)
+    };
+    let mut commands = Vec::new();
+    for pool in starved.filter_map(pool_of).collect::<BTreeSet<_>>() {
+        // Of two or more, `plan_disowns` gives half.
+        if view.free_count(me, pool) == 1 && !is_moving(globals, pool) {
+            let last = view.next_free(me, pool).map(VpnRange::one);
+            let range = last.filter(|last| held_in(*last).is_empty());
+            commands.extend(range.map(|range| Command::Disown { range }));
+        }
+    }
+    commands
+}
+
+fn is_moving(globals: &Globals, pool: VpnRange) -> bool {
+    let mut parts = globals.ownership.within(pool);
+    parts.any(|(_, ownership)| matches!(ownership, Ownership::Disowned { .. }))
 }
 
 /// For a drained server: disowns everything that it owns, free or not, except for addresses on
@@ -259,9 +297,12 @@ fn without(range: VpnRange, held: &[VpnAddress]) -> Vec<VpnRange> {
 
 /// For the leader: the bucket map that the servers in contact should have, if it differs from the
 /// present one [AV-Q7]. A server without own addresses cannot serve new clients, so it gets no
-/// buckets while others have addresses.
-pub fn plan_buckets(globals: &Globals) -> Option<Command> {
-    let sharing = globals.sharing();
+/// buckets while others have addresses. Nor does a `deaf` one, while others have client links.
+pub fn plan_buckets(globals: &Globals, deaf: &[MemberId]) -> Option<Command> {
+    let mut sharing = globals.sharing();
+    if sharing.iter().any(|id| !deaf.contains(id)) {
+        sharing.retain(|id| !deaf.contains(id));
+    }
     let owners: BTreeSet<MemberId> = globals
         .ownership
         .iter()

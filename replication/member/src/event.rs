@@ -2,9 +2,10 @@
 
 use crate::authority::StoredAuthority;
 use crate::lease_clock::StoredClock;
+use crate::lookout::Sign;
 use crate::repair::Repair;
 use crate::report::Report;
-use replication_ledger::{Command, MemberId, Outcome, Session};
+use replication_ledger::{Command, MemberId, Outcome, Session, VpnAddress};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -47,6 +48,21 @@ pub enum Event {
     /// With `true`, the drain of this member is about to end, so it may become a voter again. With
     /// `false`, the attempt to end the drain is over.
     DrainEnding(MemberId, bool),
+    /// Something was seen on the network.
+    Observed(Observation),
+}
+
+/// Something that the packet path or the peer port has seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Observation {
+    /// The partner may serve without this member.
+    Sign(Sign),
+    /// The partner's DHCP address says that both are still a pair.
+    Paired,
+    /// With `true`, this member has lost all of its client links. With `false`, it has one again.
+    Deaf(bool),
+    /// A client got no address of the pool that begins with this one, although another server has one.
+    Starved(VpnAddress),
 }
 
 /// An action that the driver carries out for its member.
@@ -117,4 +133,11 @@ pub enum LogEvent {
     ClockAgrees(MemberId, i64),
     /// The state of this member differs from the own one at this log index.
     StateDiffers(MemberId, u64),
+    /// This member did not run, or its wall clock was set forward, by so many milliseconds.
+    Paused(i64),
+    /// This server of a pair serves without an end, although it has had no contact since it started
+    /// or was paused.
+    GoesOnAlone,
+    /// It keeps to its authority, because of this sign.
+    PartnerMayServe(Sign),
 }

@@ -213,7 +213,7 @@ impl Isolated {
         if self.narrowing.lets_go(address) {
             return Err(Refusal::Disowned);
         }
-        if self.barred.iter().any(|block| block.contains(address)) {
+        if self.barred.iter().any(|range| range.contains(address)) {
             return Err(Refusal::NotWhileIsolated);
         }
         // [AV-Q11] The others may have imported a lease of this address.

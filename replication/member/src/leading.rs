@@ -102,6 +102,7 @@ impl Leading {
     pub(crate) fn plan(
         &self,
         me: MemberId,
+        is_deaf: bool,
         facts: &Facts<'_>,
         peers: &Peers,
         ledger: &impl LedgerView,
@@ -116,7 +117,8 @@ impl Leading {
         // A drained leader hands over the lead before its buckets move. Otherwise it would stop
         // answering its clients before their new servers begin.
         if !globals.draining.contains(&me) {
-            commands.extend(plan_buckets(globals));
+            let deaf: Vec<MemberId> = peers.deaf().chain(is_deaf.then_some(me)).collect();
+            commands.extend(plan_buckets(globals, &deaf));
         }
         commands
     }

@@ -30,11 +30,13 @@ mod journal_gate;
 mod leading;
 mod lease_clock;
 pub mod limits;
+mod lookout;
 mod marks;
 mod member;
 mod member_view;
 mod mode;
 mod narrowing;
+mod needs;
 mod new_epoch;
 mod past_with_journal;
 mod phase;
@@ -56,21 +58,24 @@ pub use authority::{
 pub use authority_terms::AuthorityTerms;
 pub use balance::{
     DrainLeft, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees, plan_grants,
+    plan_last_addresses,
 };
 pub use distance::{RoundTrips, transfer_millis};
 pub use drain::DrainProgress;
-pub use event::{Action, Event, LogEvent, ReplacedReason, Ticket};
+pub use event::{Action, Event, LogEvent, Observation, ReplacedReason, Ticket};
 pub use facts::{DiskFacts, Facts, RaftFacts};
 pub use hand_over::{Receiver, journal_to_hand_over, plan_hand_over};
 pub use isolated::{Isolated, JournaledPromise};
 pub use journal::{Journal, PromiseTime, plan_merges};
 pub use journal_gate::{HeldOutcome, JournalGate, Recorded, Unconfirmed};
 pub use lease_clock::{LeaseClock, StoredClock};
+pub use lookout::Sign;
 pub use marks::{Marking, Marks, Undecided};
 pub use member::{Member, Start};
 pub use member_view::MemberView;
 pub use mode::{Mode, SilentReason};
 pub use narrowing::Narrowing;
+pub use needs::Needs;
 pub use new_epoch::{NoCase, PartnerDownCase, partner_down_case, plan_assertion};
 pub use past_with_journal::PastWithJournal;
 pub use phase::Phase;

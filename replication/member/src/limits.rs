@@ -11,6 +11,18 @@ pub const TURN_INTERVAL_MILLIS: i64 = 50;
 /// A standing expires this long after its publication. Its member then counts as silent.
 pub const STANDING_VALID_MILLIS: i64 = 1_000;
 
+/// After a start or a pause, a server of a pair looks this long for signs of its partner before it
+/// serves beyond its authority.
+pub const LOOK_MILLIS: i64 = 2_000;
+/// The word of a partner that both are still a pair explains signs for this long.
+pub const PAIRED_MILLIS: i64 = 3_000;
+/// A server asks for this long for an address of a pool in which it has found none for a client.
+pub const STARVED_MILLIS: i64 = 1_500;
+/// It then keeps its last address of that pool for this long, until the client repeats its message.
+pub const KEPT_MILLIS: i64 = 5_000;
+/// Pools for which a server asks at one time, at most.
+pub const STARVED_POOLS_MAX: usize = 32;
+
 /// The most patience with a distant member: four round trips of 300 ms.
 pub const PATIENCE_MILLIS_MAX: i64 = 1_200;
 /// Operators get a warning if the usual round trip to a member is longer.

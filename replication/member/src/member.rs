@@ -17,12 +17,14 @@
 use crate::alarms::Alarms;
 use crate::authority::{Authority, BootTime, SendTime, StoredAuthority};
 use crate::drain::{DrainProgress, Drains};
-use crate::event::{Action, Event, LogEvent, ReplacedReason, Ticket};
+use crate::event::{Action, Event, LogEvent, Observation, ReplacedReason, Ticket};
 use crate::facts::Facts;
 use crate::leading::{Leading, best_heir};
 use crate::lease_clock::{LeaseClock, StoredClock};
 use crate::limits;
+use crate::lookout::{Lookout, Sign};
 use crate::mode::Mode;
+use crate::needs::OwnNeeds;
 use crate::phase::Phase;
 use crate::quorum::Quorum;
 use crate::repair::Repair;
@@ -93,6 +95,10 @@ pub struct Member {
     lacks_entries: bool,
 
     authority: Authority,
+    lookout: Lookout,
+    /// It has logged that it goes on alone.
+    goes_on_alone: bool,
+    needs: OwnNeeds,
     clock: LeaseClock,
     quorum: Quorum,
     peers: Peers,
@@ -158,6 +164,9 @@ impl Member {
             repair: start.repair,
             lacks_entries: start.repair.is_some_and(Repair::is_unproven),
             authority: Authority::start(boot_id, run, boot, wall, start.authority),
+            lookout: Lookout::new(boot),
+            goes_on_alone: false,
+            needs: OwnNeeds::default(),
             clock: LeaseClock::start(boot_id, boot, wall, start.clock, start.log_end),
             quorum: Quorum::new(boot),
             peers: Peers::default(),
@@ -198,8 +207,8 @@ impl Member {
     ) -> Vec<Action> {
         let globals = ledger.globals();
         let mut actions = Vec::new();
-        self.read_clocks(facts, globals);
-        self.take(event, facts, &mut actions);
+        self.read_clocks(facts, globals, &mut actions);
+        self.take(event, facts, globals, &mut actions);
         if facts.disk.oldest_write_millis > limits::DISK_SLOW_MILLIS {
             self.disk_slow_at = Some(facts.boot);
         }
@@ -209,6 +218,7 @@ impl Member {
         while let Some(next) = self.next_phase(facts, globals) {
             self.enter(next, facts, globals, &mut actions);
         }
+        self.watch_lookout(facts, globals, &mut actions);
         self.go_on(facts, globals, &mut actions);
         self.follow_repair(globals, &mut actions);
         self.settle(facts);
@@ -231,8 +241,11 @@ impl Member {
 
     // [AV-T1] The lease clock follows the log. On a leader it runs with the boot clock. [AV-T3] A
     // pause counts as a restart: reports from before it are outdated.
-    fn read_clocks(&mut self, facts: &Facts<'_>, globals: &Globals) {
+    fn read_clocks(&mut self, facts: &Facts<'_>, globals: &Globals, actions: &mut Vec<Action>) {
+        let passed = facts.wall.millis_since(self.authority.wall_read());
         if self.authority.read_clocks(facts.boot, facts.wall) {
+            actions.push(Action::Log(LogEvent::Paused(passed)));
+            self.lookout.paused(facts.boot);
             self.peers.forget();
             self.quorum.paused(facts.boot);
             self.leading = None;
@@ -246,7 +259,13 @@ impl Member {
         }
     }
 
-    fn take(&mut self, event: Event, facts: &Facts<'_>, actions: &mut Vec<Action>) {
+    fn take(
+        &mut self,
+        event: Event,
+        facts: &Facts<'_>,
+        globals: &Globals,
+        actions: &mut Vec<Action>,
+    ) {
         match event {
             Event::Tick => {}
             Event::Report(report) => self.take_report(report, facts.boot),
@@ -277,6 +296,14 @@ impl Member {
                     false => self.drains.ending.remove(&member),
                 };
             }
+            Event::Observed(Observation::Sign(sign)) => {
+                if self.is_unconfirmed(facts, globals) && self.lookout.saw(sign, facts.boot) {
+                    actions.push(Action::Log(LogEvent::PartnerMayServe(sign)));
+                }
+            }
+            Event::Observed(Observation::Paired) => self.lookout.paired(facts.boot),
+            Event::Observed(Observation::Deaf(is_deaf)) => self.needs.is_deaf = is_deaf,
+            Event::Observed(Observation::Starved(pool)) => self.needs.starved(pool, facts.boot),
         }
     }
 
@@ -391,6 +418,7 @@ impl Member {
             seen: self.peers.state(peer).map(|state| state.report.send_time),
             echo: self.leading.as_ref().and_then(|leading| leading.echo(peer, facts, globals)),
             reached: self.peers.reached(facts.boot),
+            needs: (globals.version > Version::FIRST).then(|| self.needs.at(facts.boot)),
         }
     }
 
@@ -413,6 +441,7 @@ impl Member {
             limit: self.limit(facts, globals),
             clock: self.clock,
             writes_log_time: self.writes_log_time(facts),
+            is_unconfirmed: self.is_unconfirmed(facts, globals),
             serving_peers: self.peers.serving(facts.boot).collect(),
             published: (facts.boot, facts.wall),
         }
@@ -441,6 +470,11 @@ impl Member {
     /// True from the replacement of a damaged log until the next return.
     pub fn is_unproven(&self) -> bool {
         self.repair.is_some_and(Repair::is_unproven)
+    }
+
+    /// The sign because of which this server of a pair keeps to its authority.
+    pub fn sign(&self) -> Option<Sign> {
+        self.lookout.sign()
     }
 
     /// The other members, by their newest reports.

@@ -5,7 +5,8 @@ use crate::authority::{BootTime, SendTime};
 use crate::distance::RoundTrips;
 use crate::limits;
 use crate::mode::{Mode, SilentReason};
-use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version};
+use crate::needs::Needs;
+use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version, VpnAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A member's report about itself.
@@ -42,6 +43,15 @@ pub struct Report {
     /// Members to which the sender can connect, ascending: they have answered a report of the
     /// sender within the last second.
     pub reached: Vec<MemberId>,
+    /// Its needs. `None` in version 6, whose reports have no place for them.
+    pub needs: Option<Needs>,
+}
+
+impl Report {
+    /// True if the sender has lost all of its client links.
+    pub fn is_deaf(&self) -> bool {
+        self.needs.as_ref().is_some_and(|needs| needs.is_deaf)
+    }
 }
 
 /// The state of another member.
@@ -235,8 +245,21 @@ impl Peers {
         let serves = move |(_, state): &(MemberId, &PeerState)| {
             now.millis_since(state.received_at) < limits::UNHEARD_AFTER_MILLIS
                 && state.report.mode.serves()
+                && !state.report.is_deaf()
         };
         self.iter().filter(serves).map(|(member, _)| member)
+    }
+
+    /// Members that have lost all of their client links.
+    pub(crate) fn deaf(&self) -> impl Iterator<Item = MemberId> {
+        self.iter().filter(|(_, state)| state.report.is_deaf()).map(|(member, _)| member)
+    }
+
+    /// Members in contact that need an address, each with the first address of the pool.
+    pub(crate) fn starved(&self, now: BootTime) -> impl Iterator<Item = (MemberId, VpnAddress)> {
+        let in_contact = self.iter().filter(move |(id, _)| self.in_contact(*id, now).is_some());
+        let needs = in_contact.filter_map(|(id, state)| Some((id, state.report.needs.as_ref()?)));
+        needs.flat_map(|(id, needs)| needs.starved.iter().map(move |pool| (id, *pool)))
     }
 
     /// True if a leader that has led since `since` should commit this member as lost. That is so

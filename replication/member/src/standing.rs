@@ -28,6 +28,9 @@ pub struct Standing {
     pub clock: LeaseClock,
     /// This member leads, and may write the log time into entries.
     pub writes_log_time: bool,
+    /// This server of a pair has had no contact since it started or was paused, and looks for signs
+    /// of its partner (AV-I7).
+    pub is_unconfirmed: bool,
     /// Other servers that serve clients now.
     pub serving_peers: Vec<MemberId>,
     /// The boot clock and the wall clock at the moment of publication.

@@ -1,12 +1,13 @@
 //! Tests of a member's phases, event by event.
 
 use replication_ledger::{
-    Batch, Checksum, Command, Globals, LedgerView, LogTime, MemberId, Outcome, Proposal,
-    ReferenceTable, Role, Session, Timestamp, Version, apply,
+    AutoPartnerDown, Batch, Checksum, Command, Globals, LedgerView, LogTime, MemberId, Outcome,
+    Proposal, ReferenceTable, Role, Session, Settings, Timestamp, Version, apply,
 };
 use replication_member::{
-    Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, RaftFacts, Repair,
-    ReplacedReason, Report, SendTime, SilentReason, Start, Ticket, partner_down_case,
+    Action, AuthorityTerms, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Observation,
+    Phase, RaftFacts, Repair, ReplacedReason, Report, SendTime, Sign, SilentReason, Start, Ticket,
+    partner_down_case,
 };
 use std::collections::BTreeSet;
 
@@ -315,6 +316,7 @@ fn report(member: u64, reached: &[u64]) -> Report {
         seen: None,
         echo: None,
         reached: reached.iter().copied().map(MemberId).collect(),
+        needs: None,
     }
 }
 
@@ -425,4 +427,38 @@ fn a_server_that_has_just_returned_goes_on_alone_without_an_echo() {
     voter.handle(Event::PeerDown(MemberId(2)));
     voter.handle(Event::SessionStored(voter.member.session()));
     assert_eq!(voter.mode(), Mode::Isolated);
+}
+
+// proves [AV-I7] [AV-E2]
+#[test]
+fn after_a_restart_a_server_of_a_pair_goes_on_unless_something_forbids_it() {
+    let order = |member| Some(AutoPartnerDown { member: MemberId(member), seconds: 60 });
+    let usual = Settings::default;
+    let cases = [
+        (7, usual(), 2, None, true),
+        (7, Settings { auto_partner_down: order(1), ..usual() }, 2, None, true),
+        (7, Settings { auto_partner_down: order(2), ..usual() }, 2, None, false),
+        (7, Settings { waits_after_restart: true, ..usual() }, 2, None, false),
+        (7, usual(), 2, Some(Sign::PeerPort), false),
+        (7, usual(), 3, None, false),
+        (6, usual(), 2, None, false),
+    ];
+    for (position, (version, in_log, voters, sign, goes_on)) in cases.into_iter().enumerate() {
+        let mut voter = OnlyVoter::new();
+        voter.commit(vec![Command::RaiseVersion { version: Version(version) }]);
+        voter.serve();
+        let set = vec![(1..=voters).map(MemberId).collect::<BTreeSet<_>>()];
+        (voter.raft.voters, voter.raft.voter_sets) = (set.clone(), set);
+        (voter.raft.leads, voter.raft.own_term_applied) = (false, false);
+        voter.raft.unapplied_terms = vec![AuthorityTerms::of(&in_log)];
+        // A pause counts as a restart.
+        voter.now += 7_200_000;
+        voter.handle(Event::Tick);
+        voter.handle(Event::SessionStored(voter.member.session()));
+        sign.into_iter().for_each(|it| drop(voter.handle(Event::Observed(Observation::Sign(it)))));
+        assert!(!voter.mode().serves(), "it looks first");
+        voter.now += 2_000;
+        let is_logged = voter.handle(Event::Tick).contains(&Action::Log(LogEvent::GoesOnAlone));
+        assert_eq!((voter.mode().serves(), is_logged), (goes_on, goes_on), "case {position}");
+    }
 }

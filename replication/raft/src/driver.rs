@@ -416,6 +416,13 @@ fn log_event(event: LogEvent) {
             let seconds = millis / 1000;
             tracing::info!(event = "clock_skew_ended", member = member.0, seconds);
         }
+        LogEvent::Paused(millis) => {
+            tracing::warn!(event = "paused_or_clock_stepped", seconds = millis / 1000);
+        }
+        LogEvent::GoesOnAlone => tracing::warn!(event = "serving_without_partner"),
+        LogEvent::PartnerMayServe(sign) => {
+            tracing::warn!(event = "partner_may_serve", sign = sign.as_str());
+        }
         LogEvent::StateDiffers(member, index) => {
             tracing::error!(event = "state_differs", member = member.0, index);
         }

@@ -71,6 +71,7 @@ fn report() -> Report {
         seen: Some(send_time),
         echo: None,
         reached: vec![MemberId(2)],
+        needs: None,
     }
 }
 

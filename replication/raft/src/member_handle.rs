@@ -17,8 +17,8 @@ use replication_ledger::{
     VpnAddress,
 };
 use replication_member::{
-    DrainProgress, LeaseClock, MemberView, Mode, PartnerDownCase, PastWithJournal, PromiseLimit,
-    Proposer, RepeatFacts,
+    DrainProgress, Event, LeaseClock, MemberView, Mode, Observation, PartnerDownCase,
+    PastWithJournal, PromiseLimit, Proposer, RepeatFacts,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -175,6 +175,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     pub fn serving(&self) -> Vec<MemberId> {
         let published = self.context.publication.load();
         published.member.peers().serving(self.context.clocks.boot()).collect()
+    }
+
+    /// True while this server of a pair looks for signs of its partner [AV-I7].
+    pub fn is_unconfirmed(&self) -> bool {
+        self.context.publication.load().standing.is_unconfirmed
+    }
+
+    /// Tells the member what the packet path has seen. Each call causes a turn of the driver.
+    pub fn observe(&self, observation: Observation) {
+        self.context.notify(Event::Observed(observation));
     }
 
     /// Calls `listener` with the present mode at once, and later with every new mode.

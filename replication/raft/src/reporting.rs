@@ -13,7 +13,7 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use parking_lot::Mutex;
 use replication_ledger::{LedgerView, MemberId, Version};
-use replication_member::{Event, Phase, ReplacedReason, Report};
+use replication_member::{Event, Observation, Phase, ReplacedReason, Report, Sign};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -88,7 +88,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     async fn exchange_reports(&self, member: MemberId, peer: &Peer<RT>) {
         let lane = peer.lane(Lane::Control);
         let body = encode_report(&self.report(member));
-        match lane.call(kind::PING, body, limits::REPORT_TIMEOUT).await.map(decode_answer) {
+        let answer = lane.call(kind::PING, body, limits::REPORT_TIMEOUT).await;
+        // [AV-I7] A partner in the same lineage answers with its report.
+        if answer.as_ref().is_err_and(TransportError::came_from_peer) {
+            self.notify(Event::Observed(Observation::Sign(Sign::PeerPort)));
+        }
+        match answer.map(decode_answer) {
             Ok(Ok((theirs, release))) if theirs.member == member => {
                 let release = release.map(|release| (theirs.send_time.run, release));
                 self.releases.lock().extend(release.map(|release| (member, release)));

@@ -32,6 +32,8 @@ pub struct Interface {
     pub index: u32,
     /// True if it is up.
     pub is_up: bool,
+    /// True if no cable is plugged in, or the other end is down.
+    pub lacks_carrier: bool,
     /// True if it has Ethernet addresses.
     pub is_ethernet: bool,
     /// Its Ethernet address.
@@ -75,6 +77,7 @@ fn gather(lines: impl Iterator<Item = InterfaceAddress>) -> BTreeMap<String, Int
         let name = line.interface_name.split(':').next().unwrap_or_default();
         let interface = all.entry(name.to_owned()).or_default();
         interface.is_up = line.flags.contains(InterfaceFlags::IFF_UP);
+        interface.lacks_carrier = !line.flags.contains(InterfaceFlags::IFF_RUNNING);
         let Some(address) = line.address else { continue };
         if let Some(link) = address.as_link_addr() {
             // The kernel numbers interfaces with positive numbers of 32 bits.

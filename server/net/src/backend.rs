@@ -4,7 +4,9 @@ use replication_ledger::{
     Command, LeasequerySecret, LedgerView, MemberId, PastUnreadable, PastView, Timestamp,
     VpnAddress,
 };
-use replication_member::{GatedOutcome, MemberView, Mode, PastWithJournal, RepeatFacts};
+use replication_member::{
+    GatedOutcome, MemberView, Mode, Observation, PastWithJournal, RepeatFacts,
+};
 use replication_raft::{
     ChangeListener, MemberHandle, ProposeError, StateMachineStore, TokioRuntime,
 };
@@ -40,6 +42,12 @@ pub trait LeaseBackend: Send + Sync + 'static {
 
     /// Returns the other members that answer clients, as far as this one knows [AV-Q7].
     fn serving(&self) -> Vec<MemberId>;
+
+    /// True while this server of a pair looks for signs of its partner [AV-I7].
+    fn is_unconfirmed(&self) -> bool;
+
+    /// Tells the member what the packet path has seen. It is too slow for every message.
+    fn observe(&self, observation: Observation);
 
     /// Returns the time by which this member counts leases.
     fn now(&self) -> Timestamp;
@@ -88,6 +96,14 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
         MemberHandle::serving(self)
     }
 
+    fn is_unconfirmed(&self) -> bool {
+        MemberHandle::is_unconfirmed(self)
+    }
+
+    fn observe(&self, observation: Observation) {
+        MemberHandle::observe(self, observation);
+    }
+
     fn now(&self) -> Timestamp {
         self.lease_time()
     }
@@ -132,6 +148,14 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 
     fn serving(&self) -> Vec<MemberId> {
         self.as_ref().serving()
+    }
+
+    fn is_unconfirmed(&self) -> bool {
+        self.as_ref().is_unconfirmed()
+    }
+
+    fn observe(&self, observation: Observation) {
+        self.as_ref().observe(observation);
     }
 
     fn now(&self) -> Timestamp {

@@ -69,6 +69,15 @@ pub const STOP_CHECK_EVERY: Duration = Duration::from_millis(100);
 /// The interfaces are read again after this time, even if the kernel reports no change.
 pub const INTERFACES_CHECK_EVERY: Duration = Duration::from_secs(5);
 
+/// The time between two questions to the partner's DHCP address, and the timeout of each.
+pub const PAIR_QUERY_EVERY: Duration = Duration::from_millis(500);
+
+/// A packet thread tells the member the same observation again after this time.
+pub const OBSERVATIONS_EVERY: Duration = Duration::from_millis(500);
+
+/// Observations that a packet thread passes on in that time, at most.
+pub const OBSERVATIONS_MAX: usize = 32;
+
 /// Probes that run at the same time, at most. Further offers are sent without a probe.
 pub const PROBES_IN_FLIGHT_MAX: usize = 1024;
 

@@ -5,7 +5,7 @@ use crate::allocation::left_address::LeftAddress;
 use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use replication_ledger::{
-    Globals, LedgerView, MemberId, Prefix, Settings, Subnet, Timestamp, VpnNumber,
+    Globals, LedgerView, MemberId, Prefix, Settings, Subnet, Timestamp, VpnAddress, VpnNumber,
 };
 use replication_member::Mode;
 use std::cell::Cell;
@@ -47,6 +47,8 @@ pub struct DecisionContext<'a, V> {
     pub me: &'a MemberFacts,
     /// The mode of this member.
     pub mode: Mode,
+    /// It has had no contact with its partner since it started or was paused [AV-I7].
+    pub is_unconfirmed: bool,
     /// Its clock.
     pub now: Timestamp,
     /// The other members that are reachable and serve clients.
@@ -64,6 +66,8 @@ pub struct Findings {
     pub default_limit: Option<DefaultLimit>,
     /// The address that the client has left.
     pub left_address: Option<LeftAddress>,
+    /// The first address of a pool in which only other servers have an address for the client.
+    pub starved: Option<VpnAddress>,
 }
 
 impl<'a, V: LedgerView> DecisionContext<'a, V> {
@@ -84,6 +88,11 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// Stores the address that the client has left.
     pub(crate) fn has_left(&self, left_address: LeftAddress) {
         self.findings.set(Findings { left_address: Some(left_address), ..self.findings.get() });
+    }
+
+    /// Stores the pool in which only other servers have an address for the client.
+    pub(crate) fn starves_in(&self, starved: Option<VpnAddress>) {
+        self.findings.set(Findings { starved, ..self.findings.get() });
     }
 
     /// Stores the default limit that has refused the client.

@@ -220,6 +220,7 @@ pub(crate) struct Fixture {
     pub(crate) guard: leasequery::ReplayGuard,
     pub(crate) me: MemberFacts,
     pub(crate) mode: Mode,
+    pub(crate) is_unconfirmed: bool,
     pub(crate) now: Timestamp,
     pub(crate) serving: Vec<MemberId>,
     next_index: u64,
@@ -237,6 +238,7 @@ impl Fixture {
             guard: leasequery::ReplayGuard::default(),
             me: MemberFacts { id: MemberId(1), server_identifier: OUR_ID, addresses: vec![] },
             mode: Mode::Quorum,
+            is_unconfirmed: false,
             now: Timestamp::from_seconds(START_SECONDS),
             serving: vec![MemberId(2)],
             next_index: 1,
@@ -318,6 +320,7 @@ impl Fixture {
         let secrets = settings.leasequery.secrets.clone();
         let index = NetworkIndex::new(settings).with_leasequery_secrets(secrets);
         let context = DecisionContext {
+            is_unconfirmed: self.is_unconfirmed,
             view: &self.table,
             index: &index,
             me: &self.me,
@@ -363,6 +366,7 @@ impl Fixture {
     ) -> R {
         let index = NetworkIndex::new(&self.table.globals().settings);
         let context = DecisionContext {
+            is_unconfirmed: self.is_unconfirmed,
             view: &self.table,
             index: &index,
             me: &self.me,
@@ -427,6 +431,7 @@ impl Fixture {
         let arrival = Arrival { source: RELAY, source_port: 67, local: OUR_ID, link: None };
         let index = NetworkIndex::new(&self.table.globals().settings);
         let context = DecisionContext {
+            is_unconfirmed: self.is_unconfirmed,
             view: &self.table,
             index: &index,
             me: &self.me,

@@ -54,6 +54,7 @@ pub use v4::origin::check_relay;
 pub use v4::parsed_message::{ParsedMessage, hash_identifiers};
 pub use v4::reply::lease_ack::{HeldAck, HeldAcks, LeaseAck};
 pub use v4::reply::{ReplyPlan, encode_reply};
+pub use v4::signs::{answer_partner, ask_partner, sign_in};
 pub use v4::subnet_selection::{Link, address_of_link, message_rates};
 pub use why::drop_reason::{DropReason, advice, drop_labels};
 pub use why::recent::{

@@ -7,6 +7,10 @@ pub const OFFER_SECONDS: u32 = 10;
 /// milliseconds.
 pub const DEMANDED_PROBE_MILLIS: u16 = 500;
 
+/// The same wait at a server of a pair that has started alone, in milliseconds. It delays every new
+/// client after a power failure, and a conflict is unlikely.
+pub const UNCONFIRMED_PROBE_MILLIS: u16 = 100;
+
 /// The most offers of one member at one time. Beyond that, the oldest is dropped.
 pub const OFFERS_MAX: usize = 200_000;
 

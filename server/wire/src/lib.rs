@@ -26,11 +26,13 @@ pub mod error;
 pub mod framing;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
+mod pair_query;
 pub mod reader;
 mod v4;
 
 pub use error::{DecodeError, DecodeReason, FrameError, NotWritten, TextError};
 pub use framing::{Framer, Framing};
+pub use pair_query::{PairQuery, PairWord};
 pub use v4::authentication_code;
 pub use v4::codepoints;
 pub use v4::codepoints::CodePoints;

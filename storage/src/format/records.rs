@@ -49,6 +49,7 @@ fields! {
             6 margin_seconds, 7 takeover_secs, 8 auto_partner_down, 9 options, 10 subnets,
             11 leasequery, 12 packet_rules, 13 vendor_classes, 14 classes, 15 dns,
             16 history_keep_seconds, 17 hooks;
+        since 7: 18 waits_after_restart;
     }
     AutoPartnerDown { since 6: 1 member, 2 seconds; }
     Subnet {

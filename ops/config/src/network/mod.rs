@@ -168,6 +168,14 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     if let Some(order) = cluster.take("auto_partner_down").and_then(old_names::partner_down_table) {
         settings.auto_partner_down = read_auto_partner_down(order);
     }
+    let choice = |text: &str| match text {
+        "serve" => Ok(false),
+        "wait" => Ok(true),
+        _ => Err("write \"serve\" or \"wait\"".to_owned()),
+    };
+    if let Some(waits) = cluster.take("after_restart").and_then(|item| item.parse(choice)) {
+        settings.waits_after_restart = waits;
+    }
     cluster.finish();
 }
 

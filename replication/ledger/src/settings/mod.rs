@@ -222,6 +222,8 @@ pub struct Settings {
     pub takeover_secs: u16,
     /// The member of a pair that may assert partner-down by itself. None if only an operator may.
     pub auto_partner_down: Option<AutoPartnerDown>,
+    /// A server of a pair that starts without contact serves only while its authority lasts [AV-I7].
+    pub waits_after_restart: bool,
     /// Options for all clients.
     pub options: Vec<OptionValue>,
     /// The subnets, sorted by the number of their VPN and by prefix. Those of one VPN are disjoint.
@@ -265,6 +267,7 @@ impl Default for Settings {
             margin_seconds: 10,
             takeover_secs: 3,
             auto_partner_down: None,
+            waits_after_restart: false,
             options: Vec::new(),
             subnets: Vec::new(),
             leasequery: LeasequerySettings::default(),

@@ -2,7 +2,8 @@
 
 use super::Member;
 use crate::authority::VotingPosition;
-use crate::balance::plan_disowns;
+use crate::authority_terms;
+use crate::balance::{plan_disowns, plan_last_addresses};
 use crate::distance::transfer_millis;
 use crate::drain::plan_cancelled;
 use crate::event::{Action, LogEvent};
@@ -79,7 +80,13 @@ impl Member {
         if now >= self.housekeeping_at {
             self.housekeeping_at = now.plus_millis(limits::HOUSEKEEPING_INTERVAL_MILLIS);
             if leads && let Some(leading) = &self.leading {
-                commands.extend(leading.plan(self.me, facts, &self.peers, ledger));
+                commands.extend(leading.plan(
+                    self.me,
+                    self.needs.is_deaf,
+                    facts,
+                    &self.peers,
+                    ledger,
+                ));
                 commands.extend(plan_version(self.newest, facts, &self.peers, self.me, globals));
                 commands.extend(plan_cancelled(globals));
             }
@@ -93,6 +100,9 @@ impl Member {
             };
             if self.mode(facts, globals) == Mode::Quorum && self.role == Role::Server {
                 commands.extend(plan_disowns(ledger, self.me, facts.offered));
+                let starved = self.peers.starved(now);
+                let starved = starved.filter(|(_, pool)| !self.needs.expects_client(*pool, now));
+                commands.extend(plan_last_addresses(ledger, self.me, starved, facts.offered));
             }
         }
         if writes_time || !commands.is_empty() {
@@ -228,7 +238,7 @@ impl Member {
     // so only in a plain pair, because there its log holds all committed promises.
     pub(super) fn asserts_by_itself(&self, facts: &Facts<'_>, globals: &Globals) -> bool {
         let Some(order) = globals.settings.auto_partner_down else { return false };
-        order.member == self.me
+        authority_terms::may_assert(self.me, facts, globals)
             && self.quorum.away_millis(facts.boot) >= i64::from(order.seconds) * 1000
             && self.voting_position(facts) == VotingPosition::PlainPair
     }

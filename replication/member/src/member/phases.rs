@@ -2,12 +2,12 @@
 
 use super::Member;
 use crate::authority::{BootTime, PromiseLimit, VotingPosition, voting_position};
-use crate::authority_terms::AuthorityTerms;
+use crate::authority_terms;
 use crate::event::{Action, LogEvent, Ticket};
 use crate::facts::Facts;
 use crate::limits;
 use crate::phase::Phase;
-use replication_ledger::{Command, Globals, MemberRecord, Role, Session, merged_sequence};
+use replication_ledger::{Command, Globals, MemberRecord, Role, Session, Version, merged_sequence};
 
 impl Member {
     /// Returns the phase that has to follow now; `None` if the member stays in its phase.
@@ -110,7 +110,7 @@ impl Member {
             || facts.boot.millis_since(self.started_at) >= limits::ISOLATION_DELAY_MILLIS;
         let is_enrolled = globals.members.get(&self.me).is_some_and(|own| !own.removed);
         let limit = self.limit(facts, globals);
-        let mclt_seconds = terms(facts, globals).mclt_seconds;
+        let mclt_seconds = authority_terms::mclt_seconds(facts, globals);
         self.role == Role::Server
             && has_waited
             // [AV-F2]
@@ -124,11 +124,48 @@ impl Member {
 
     /// The limit for promises that this member makes without a quorum.
     pub fn limit(&self, facts: &Facts<'_>, globals: &Globals) -> PromiseLimit {
+        if self.is_unconfirmed(facts, globals) && self.lookout.is_clear(facts.boot) {
+            return PromiseLimit::Open;
+        }
+        let (position, is_lost) = (self.voting_position(facts), self.is_held_lost(facts, globals));
+        self.authority.limit(position, is_lost, authority_terms::mclt_seconds(facts, globals))
+    }
+
+    fn is_held_lost(&self, facts: &Facts<'_>, globals: &Globals) -> bool {
         let own = globals.members.get(&self.me);
-        let is_lost = own.is_none_or(|own| own.lost.is_some() || own.removed)
-            || facts.raft.losses.contains(&self.me);
-        let position = self.voting_position(facts);
-        self.authority.limit(position, is_lost, terms(facts, globals).mclt_seconds)
+        own.is_none_or(|own| own.lost.is_some() || own.removed)
+            || facts.raft.losses.contains(&self.me)
+    }
+
+    /// True if this server of a pair has had no contact since it started or was paused, and may go on
+    /// all the same.
+    // [AV-I7] A release that reads only version 6 does not warn of this at its partner-down.
+    pub(super) fn is_unconfirmed(&self, facts: &Facts<'_>, globals: &Globals) -> bool {
+        self.authority.is_interrupted()
+            && self.role == Role::Server
+            && !self.phase.is_final()
+            && globals.version > Version::FIRST
+            && self.voting_position(facts) == VotingPosition::PlainPair
+            && facts.raft.voter_sets.iter().all(|set| set.len() == 2)
+            && !self.is_held_lost(facts, globals)
+            && !authority_terms::waits_after_restart(self.me, facts, globals)
+    }
+
+    pub(super) fn watch_lookout(
+        &mut self,
+        facts: &Facts<'_>,
+        globals: &Globals,
+        actions: &mut Vec<Action>,
+    ) {
+        if !self.authority.is_interrupted() {
+            self.lookout.had_contact();
+        }
+        let goes_on = self.phase == Phase::Isolated
+            && self.is_unconfirmed(facts, globals)
+            && self.lookout.is_clear(facts.boot);
+        if !std::mem::replace(&mut self.goes_on_alone, goes_on) && goes_on {
+            actions.push(Action::Log(LogEvent::GoesOnAlone));
+        }
     }
 
     /// This member's position in the voter sets: it decides whether others can outvote the member.
@@ -285,10 +322,4 @@ impl Member {
         actions.push(Action::Propose(ticket, commands));
         ticket
     }
-}
-
-/// Returns the strictest terms of the applied configuration and of those after it.
-fn terms(facts: &Facts<'_>, globals: &Globals) -> AuthorityTerms {
-    let unapplied = facts.raft.unapplied_terms.iter().copied();
-    unapplied.fold(AuthorityTerms::of(&globals.settings), AuthorityTerms::and)
 }

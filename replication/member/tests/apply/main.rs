@@ -18,6 +18,7 @@ mod hosts;
 mod import;
 mod isolation;
 mod marks;
+mod needs;
 mod recovery;
 mod repeat;
 mod stored_log;
@@ -85,7 +86,7 @@ impl Cluster {
         let mut commands = plan_expiry(&self.table, 100);
         commands.extend(plan_frees(&self.table, 100));
         commands.extend(plan_grants(&self.table));
-        commands.extend(plan_buckets(self.table.globals()));
+        commands.extend(plan_buckets(self.table.globals(), &[]));
         for command in commands {
             self.command(W, command);
         }

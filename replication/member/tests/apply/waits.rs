@@ -59,6 +59,9 @@ fn an_mclt_that_format_6_has_lowered_falls_after_the_upgrade() {
 fn a_new_cluster_has_the_mclt_of_its_first_configuration() {
     let mut cluster = Cluster { table: ReferenceTable::default(), index: 0, now: 1_000_000 };
     cluster.done(A, Command::RaiseVersion { version: Version(7) });
+    let (name, role) = ("a".to_owned(), Role::Server);
+    cluster.done(A, Command::Enroll { member: A, name, role, server_identifier: None, key: None });
+    cluster.done(A, Command::ContactRestored { member: A, session: Session(1) });
     cluster.configure_mclt(8);
     assert_eq!(cluster.table.globals().settings.mclt_max_seconds, 8);
 }

@@ -4,8 +4,8 @@ use crate::consensus::codec::{self, Reader};
 use crate::error::Malformed;
 use crate::limits;
 use bytes::Bytes;
-use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version};
-use replication_member::{Mode, Report};
+use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version, VpnAddress};
+use replication_member::{Mode, Needs, Report, limits::STARVED_POOLS_MAX};
 
 /// Format 6 numbers the rules of `apply` apart from the version. They have only this number.
 const APPLY_VERSION: u8 = 1;
@@ -39,27 +39,41 @@ pub(crate) fn encode_answer(report: &Report, release: Option<&str>) -> Bytes {
         writer.list(report.reached.iter().take(limits::REACHED_MEMBERS_MAX), |writer, member| {
             writer.u64(member.0);
         });
-        if let Some(release) = release {
-            writer.text(release);
+        if release.is_some() || report.needs.is_some() {
+            writer.text(release.unwrap_or_default());
+        }
+        if let Some(needs) = &report.needs {
+            writer.u8(needs.is_deaf.into());
+            writer.list(needs.starved.iter(), |writer, pool| {
+                writer.u64(pool.to_bits());
+            });
         }
     })
 }
 
 pub(crate) fn decode_report(body: Bytes) -> Result<Report, Malformed> {
-    let mut reader = Reader::new("report", body);
-    let report = read_report(&mut reader)?;
-    reader.finish(report)
+    decode_answer(body).map(|(report, _)| report)
 }
 
 pub(crate) fn decode_answer(body: Bytes) -> Result<(Report, Option<String>), Malformed> {
     let mut reader = Reader::new("report", body);
-    let report = read_report(&mut reader)?;
+    let mut report = read_report(&mut reader)?;
     let release = reader.has_more().then(|| reader.text()).transpose()?;
+    report.needs = reader.has_more().then(|| read_needs(&mut reader)).transpose()?;
     let is_number = |text: &String| {
-        text.len() <= RELEASE_LEN_MAX
+        (1..=RELEASE_LEN_MAX).contains(&text.len())
             && text.bytes().all(|octet| octet.is_ascii_alphanumeric() || b".-+".contains(&octet))
     };
     reader.finish((report, release.filter(is_number)))
+}
+
+fn read_needs(reader: &mut Reader) -> Result<Needs, Malformed> {
+    let is_deaf = reader.u8()? != 0;
+    let starved = reader.list(|reader| reader.u64().map(VpnAddress::from_bits))?;
+    match starved.len() <= STARVED_POOLS_MAX {
+        true => Ok(Needs { is_deaf, starved }),
+        false => Err(reader.malformed()),
+    }
 }
 
 fn read_report(reader: &mut Reader) -> Result<Report, Malformed> {
@@ -84,6 +98,7 @@ fn read_report(reader: &mut Reader) -> Result<Report, Malformed> {
         seen: reader.option(Reader::send_time)?,
         echo: reader.option(Reader::send_time)?,
         reached: reader.list(|reader| reader.u64().map(MemberId))?,
+        needs: None,
     };
     if report.reached.len() > limits::REACHED_MEMBERS_MAX {
         return Err(reader.malformed());
@@ -115,7 +130,11 @@ mod tests {
                 seen: Some(send_time(13)),
                 echo: None,
                 reached: vec![MemberId(2), MemberId(3)],
+                needs: None,
             };
+            let needs = Some(Needs { is_deaf: true, starved: vec![VpnAddress::LAST] });
+            let needy = Report { needs, ..report.clone() };
+            assert_eq!(decode_answer(encode_report(&needy)), Ok((needy, None)));
             let bytes = encode_report(&report);
             let release = |sent| decode_answer(encode_answer(&report, sent)).map(|answer| answer.1);
             assert_eq!(release(Some("0.2.0-rc.1")), Ok(Some("0.2.0-rc.1".to_owned())));

@@ -6,7 +6,8 @@ use crate::support::*;
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use replication_ledger::{
-    AutoPartnerDown, Bind, Command, LedgerView, MemberId, Outcome, Refusal, Role, VpnAddress,
+    AutoPartnerDown, Bind, Command, LedgerView, MemberId, Outcome, Refusal, Role, Settings,
+    VpnAddress,
 };
 use replication_member::Mode;
 use replication_raft::ProposeError;
@@ -178,6 +179,11 @@ fn isolated_promises_survive_a_loss_of_power_and_stay_bounded() {
     in_simulation(2, async {
         let network = Arc::new(MemoryNetwork::default());
         let mut machines = group(&network, &PAIR).await;
+        let known = machines[0].member.view().globals().settings.clone();
+        let (replaces_revision, revision) = (known.revision, known.revision + 1);
+        let settings = Box::new(Settings { revision, waits_after_restart: true, ..known });
+        let configure = Command::Configure { replaces_revision, settings };
+        machines[0].member.propose(configure).await.expect("a quorum takes it");
         cut_off(&network, 1, &[2]);
         let mine = owned(&machines[0].member, 2);
         in_mode(&machines[0].member, Mode::Isolated).await;
@@ -187,7 +193,7 @@ fn isolated_promises_survive_a_loss_of_power_and_stay_bounded() {
         in_mode(&one, Mode::Isolated).await;
         assert_eq!(client_of(&one, mine[0]), Some(key(1)));
         assert_eq!(ask(&one, 1, mine[0]).await, Ok(true), "its client renews");
-        // A member of a pair that was restarted may promise for one MCLT more. That is counted from
+        // A member of a pair that waits after a restart may promise for one MCLT more. That is counted from
         // the last moment at which it was running.
         let hour = Duration::from_secs(u64::from(MCLT_SECONDS));
         SimRuntime::sleep(hour).await;

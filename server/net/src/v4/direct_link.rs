@@ -58,6 +58,8 @@ pub(crate) enum LinkState {
     Absent,
     /// The interface is not up.
     Down,
+    /// The interface has no carrier. Its socket stays open.
+    NoCarrier,
     /// The interface is not Ethernet.
     NotEthernet,
     /// The interface has no IPv4 address, so the subnet is unknown.
@@ -73,6 +75,7 @@ impl LinkState {
             Some(interface) if !interface.is_ethernet => LinkState::NotEthernet,
             Some(interface) if !interface.is_up => LinkState::Down,
             Some(interface) if interface.addresses.is_empty() => LinkState::NoAddress,
+            Some(interface) if interface.lacks_carrier => LinkState::NoCarrier,
             Some(_) => LinkState::Serving,
         }
     }
@@ -84,6 +87,7 @@ impl LinkState {
             LinkState::Serving => "serving",
             LinkState::Absent => "absent",
             LinkState::Down => "down",
+            LinkState::NoCarrier => "no_carrier",
             LinkState::NotEthernet => "not_ethernet",
             LinkState::NoAddress => "no_address",
             LinkState::Refused(_) => "refused",
@@ -107,6 +111,11 @@ impl DirectLink {
         Some(Arc::clone(&self.open.read().as_ref()?.addresses))
     }
 
+    /// True if messages of clients can arrive.
+    pub(crate) fn hears(&self) -> bool {
+        *self.state.lock() == LinkState::Serving
+    }
+
     /// True if the address belongs to a subnet of this link.
     pub(crate) fn has_beside(&self, address: Ipv4Addr) -> bool {
         let open = self.open.read();
@@ -118,7 +127,7 @@ impl DirectLink {
     pub(crate) fn update(&self, found: Option<&Interface>) -> LinkState {
         let mut state = LinkState::from_interface(found);
         match found {
-            Some(interface) if state == LinkState::Serving => {
+            Some(interface) if matches!(state, LinkState::Serving | LinkState::NoCarrier) => {
                 if let Err(error) = self.open_or_update(interface) {
                     state = LinkState::Refused(error.kind());
                     *self.open.write() = None;
@@ -301,6 +310,7 @@ mod tests {
         };
         check(|_| {}, LinkState::Serving);
         check(|interface| interface.is_up = false, LinkState::Down);
+        check(|interface| interface.lacks_carrier = true, LinkState::NoCarrier);
         check(|interface| interface.is_ethernet = false, LinkState::NotEthernet);
         check(|interface| interface.addresses.clear(), LinkState::NoAddress);
         assert_eq!(LinkState::from_interface(None), LinkState::Absent);

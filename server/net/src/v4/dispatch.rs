@@ -9,6 +9,7 @@ use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
 use crate::targets;
 use crate::v4::limit_events::LimitEvents;
+use crate::v4::observations::Observations;
 use crate::v4::outbox::{Datagram, Outbox};
 use crate::v4::prober::ProbeResult;
 use crate::v4::rate::RateGuard;
@@ -16,14 +17,14 @@ use crate::v4::reply_address::{Ports, ReplyAddress, answer_address, on_link, rep
 use crate::v4::service::Service;
 use crate::v4::sockets::{ReplyRoute, SocketId, Sockets};
 use replication_ledger::{Command, LedgerView, Octets, Settings, VpnAddress};
-use replication_member::RepeatFacts;
+use replication_member::{Observation, RepeatFacts};
 use server_link::LinkAddress;
 use server_rules::{
     Arrival, ClientMessage, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, NetworkIndex,
-    Offers, ParsedMessage, PendingReply, Repeated, ReplyPlan, address_of_link, check_relay, decide,
-    encode_reply, leasequery, message_rates, repeat,
+    Offers, ParsedMessage, PendingReply, Repeated, ReplyPlan, address_of_link, answer_partner,
+    check_relay, decide, encode_reply, leasequery, message_rates, repeat, sign_in,
 };
-use server_wire::{Message, MessageType, OptionCode, OptionSet};
+use server_wire::{Message, MessageType, OptionCode, OptionSet, PairQuery};
 use std::cell::Cell;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
@@ -60,6 +61,8 @@ pub(crate) struct BatchOutput {
     pub(crate) rates: RateGuard,
     /// Keeps its state from batch to batch.
     pub(crate) limit_events: LimitEvents,
+    /// Keeps its state from batch to batch.
+    pub(crate) observations: Observations,
 }
 
 /// The socket that has received a batch of datagrams.
@@ -95,6 +98,13 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             let mut decoded = Message::decode(datagram.octets);
             let message = match &mut decoded {
                 Ok(message) => message,
+                Err(_) if let Some(query) = PairQuery::decode(datagram.octets) => {
+                    if let Some(answer) = answer_partner(query, context) {
+                        let to = ReplyRoute::Ip(datagram.source);
+                        output.outbox.put(to, None, |buffer| answer.encode(buffer));
+                    }
+                    continue;
+                }
                 Err(error) => {
                     let reason = DropReason::from(*error);
                     tracing::debug!(
@@ -114,6 +124,11 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             };
             let admitted = admit(received_on, &datagram, message, network, output, counters);
             let (shared, parsed) = ((service, sockets, received_on), ParsedMessage::new(message));
+            if context.is_unconfirmed && admitted.is_ok() {
+                let local = arrival(&datagram, received_on, parsed.message, context).local;
+                let sign = sign_in(&parsed, local, context);
+                observe(service, sign.map(Observation::Sign), output);
+            }
             let result = admitted.and_then(|message_type| {
                 let received = (&datagram, &parsed, message_type);
                 process(shared, received, context, offers, output, counters)
@@ -130,6 +145,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             if let Some(left) = findings.left_address {
                 service.prober.add_left(left);
             }
+            observe(service, findings.starved.map(Observation::Starved), output);
             let mut recent = ClientMessage::new(&parsed, findings, revision, at_millis, keys);
             match result {
                 Ok(MessageResult::Replied { message_type, yiaddr, reason, has_lease }) => {
@@ -152,6 +168,18 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             }
         }
     });
+}
+
+fn observe<P: LeaseBackend>(
+    service: &Service<P>,
+    observation: Option<Observation>,
+    output: &mut BatchOutput,
+) {
+    if let Some(observation) = observation
+        && output.observations.admit(observation, Instant::now())
+    {
+        service.backend.observe(observation);
+    }
 }
 
 /// The result for a message that was not dropped.
@@ -197,13 +225,22 @@ pub(crate) fn with_context<P: LeaseBackend, R>(
     body: impl FnOnce(&DecisionContext<'_, P::View<'_>>, &mut Offers) -> R,
 ) -> (u64, R) {
     let ((standing, mode), now) = (service.backend.standing(), service.backend.now());
-    let serving = service.backend.serving();
+    let (serving, is_unconfirmed) = (service.backend.serving(), service.backend.is_unconfirmed());
     let result = service.backend.with_view(|view| {
         let now = now.max(view.globals().log_time.at);
         let index = service.network_index(&view.globals().settings);
         let (me, serving) = (&service.me, &serving[..]);
         let findings = Cell::default();
-        let context = DecisionContext { view, index: &index, me, mode, now, serving, findings };
+        let context = DecisionContext {
+            view,
+            index: &index,
+            me,
+            mode,
+            is_unconfirmed,
+            now,
+            serving,
+            findings,
+        };
         body(&context, &mut service.offers.lock())
     });
     (standing, result)

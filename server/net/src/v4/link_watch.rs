@@ -1,9 +1,11 @@
 //! Updates the direct links when the interfaces of this machine change.
 
+use crate::backend::LeaseBackend;
 use crate::limits::INTERFACES_CHECK_EVERY;
 use crate::targets;
 use crate::v4::direct_link::DirectLink;
 use crate::v4::sockets::Sockets;
+use replication_member::Observation;
 use server_link::{InterfaceChanges, interfaces};
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -25,10 +27,21 @@ pub(crate) fn update_links(links: &[DirectLink]) -> io::Result<()> {
 }
 
 /// Updates the links after each change that the kernel reports, and every
-/// [`INTERFACES_CHECK_EVERY`], until the member stops.
-pub(crate) fn watch(sockets: &Sockets, interface_changes: &InterfaceChanges, stop: &AtomicBool) {
+/// [`INTERFACES_CHECK_EVERY`], until the member stops. It tells the member when all links are lost.
+pub(crate) fn watch(
+    backend: &impl LeaseBackend,
+    sockets: &Sockets,
+    interface_changes: &InterfaceChanges,
+    stop: &AtomicBool,
+) {
     let mut updated_at = Instant::now();
+    let mut was_deaf = false;
     while !stop.load(Ordering::Acquire) {
+        // [AV-Q7]
+        let is_deaf = !sockets.links.iter().any(DirectLink::hears);
+        if std::mem::replace(&mut was_deaf, is_deaf) != is_deaf {
+            backend.observe(Observation::Deaf(is_deaf));
+        }
         if !interface_changes.wait() && updated_at.elapsed() < INTERFACES_CHECK_EVERY {
             continue;
         }

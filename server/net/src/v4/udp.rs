@@ -6,7 +6,6 @@ use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::ThreadCounters;
 use crate::targets;
 use crate::v4::direct_link::DirectLink;
-use crate::v4::link_watch;
 use crate::v4::outbox::Outbox;
 use crate::v4::prober::probe;
 use crate::v4::receive::{Buffer, Dispatcher, ReceivedDatagram, receive};
@@ -15,6 +14,7 @@ use crate::v4::send::send;
 use crate::v4::service::Service;
 use crate::v4::sockets::Sockets;
 use crate::v4::transmit::{Transmitter, send_overflow};
+use crate::v4::{link_watch, partner_watch};
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, setsockopt, sockopt};
 use parking_lot::Mutex;
@@ -123,8 +123,8 @@ impl Listeners {
 }
 
 /// Serves the sockets until [`PacketThreads::stop`]. Starts one thread for each socket, one that
-/// waits for full sockets, one that probes addresses, and one that follows the interfaces if there
-/// are any.
+/// waits for full sockets, one that probes addresses, one that asks the partner, and one that
+/// follows the interfaces if there are any.
 ///
 /// # Errors
 /// A thread cannot be started. Then all others are stopped.
@@ -139,6 +139,11 @@ pub fn run<P: LeaseBackend>(
     let (shared, all, stopping) = (Arc::clone(&service), Arc::clone(&sockets), Arc::clone(&stop));
     let body = move || send_overflow(&shared, &all, &waiting, &stopping);
     threads.handles.push(spawn("dhcp-overflow", body)?);
+    let port = sockets.udp.first().map_or(Ports::DHCP.relay, |socket| socket.local.port());
+    let (shared, stopping) = (Arc::clone(&service), Arc::clone(&stop));
+    let body = move || partner_watch::watch(&shared, port, &stopping);
+    threads.handles.push(spawn("dhcp-partner", body)?);
+    let watching = Arc::clone(&service);
     let transmitter = Mutex::new(Transmitter::new(overflow));
     let dispatcher = Arc::new(Dispatcher { service, sockets: Arc::clone(&sockets), transmitter });
     for socket_id in sockets.all() {
@@ -149,7 +154,8 @@ pub fn run<P: LeaseBackend>(
     let stopping = Arc::clone(&stop);
     threads.handles.push(spawn("dhcp-probe", move || probe(&dispatcher, &stopping))?);
     if let Some(interface_changes) = interface_changes {
-        let body = move || link_watch::watch(&sockets, &interface_changes, &stop);
+        let body =
+            move || link_watch::watch(&watching.backend, &sockets, &interface_changes, &stop);
         threads.handles.push(spawn("dhcp-interfaces", body)?);
     }
     Ok(threads)

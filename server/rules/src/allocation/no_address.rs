@@ -21,8 +21,9 @@ pub(crate) fn reason<'m, V: LedgerView>(
     link: Link<'m>,
     context: &DecisionContext<'m, V>,
 ) -> DropReason {
-    let (settings, globals, me) = (context.settings(), context.globals(), context.me.id);
-    let relay = &request.relay;
+    let (settings, me, relay) = (context.settings(), context.me.id, &request.relay);
+    // This comes first, because a client whose reserved address waits needs one from a pool.
+    let of_pools = reason_of_pools(request, link, context);
     let reservations = context.index.reservations(settings, link.positions, request, relay);
     let of_host = request.host.map_or(&[][..], |host| &host.addresses);
     let reserved = reservations.map(|r| r.address).chain(of_host.iter().copied());
@@ -34,6 +35,15 @@ pub(crate) fn reason<'m, V: LedgerView>(
     {
         return DropReason::Refused(refusal);
     }
+    of_pools
+}
+
+fn reason_of_pools<'m, V: LedgerView>(
+    request: &Request<'m>,
+    link: Link<'m>,
+    context: &DecisionContext<'m, V>,
+) -> DropReason {
+    let (globals, me) = (context.globals(), context.me.id);
     if link.subnets().all(|subnet| subnet.pool_ranges().next().is_none()) {
         return DropReason::Refused(Refusal::NoPool);
     }
@@ -69,6 +79,11 @@ fn waiting<V: LedgerView>(pools: &[VpnRange], context: &DecisionContext<'_, V>) 
         lost |= !owner.serves();
     }
     if serving {
+        let has_any = |pool: &&VpnRange| {
+            let mut others = globals.servers().filter(|(id, other)| *id != me && other.serves());
+            others.any(|(id, _)| view.next_free(id, **pool).is_some())
+        };
+        context.starves_in(pools.iter().find(has_any).map(VpnRange::first_address));
         return DropReason::AddressesElsewhere;
     }
     // [AV-Q4] [AV-Q5] A lost server may still promise the addresses that it owned until its

@@ -28,7 +28,7 @@
 use crate::allocation::allocator::Choice;
 use crate::allocation::offers::{CircuitKey, Offers, ProbeState};
 use crate::context::DecisionContext;
-use crate::limits::DEMANDED_PROBE_MILLIS;
+use crate::limits::{DEMANDED_PROBE_MILLIS, UNCONFIRMED_PROBE_MILLIS};
 use crate::v4::messages::quarantine_seconds;
 use crate::v4::request::Request;
 use crate::why::drop_reason::DropReason;
@@ -63,6 +63,8 @@ pub(crate) fn needed<V: LedgerView>(
     let address = choice.address;
     let wait_millis = match choice.subnet.clients.ping_check_millis {
         0 if is_in_doubt(address, context) => DEMANDED_PROBE_MILLIS,
+        // [AV-I7]
+        0 if context.is_unconfirmed => UNCONFIRMED_PROBE_MILLIS,
         configured => configured,
     };
     // Probes are sent in the global VPN, where another host may have the address.

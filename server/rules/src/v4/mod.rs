@@ -10,4 +10,5 @@ pub(crate) mod reply;
 pub(crate) mod request;
 mod resolve;
 mod responsibility;
+pub(crate) mod signs;
 pub(crate) mod subnet_selection;

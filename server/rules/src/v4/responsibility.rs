@@ -11,6 +11,9 @@ use replication_ledger::{Binding, LedgerView, MemberId};
 use server_wire::Message;
 use std::net::Ipv4Addr;
 
+/// A repetition may seem so much early. Many clients repeat after exactly the default of `takeover`.
+const JITTER_MILLIS: i64 = 500;
+
 /// True if this member answers a message that a client sent to all servers.
 // [AV-Q7] [O-39] The owner of the client's bucket answers. [O-40] Others answer if `secs` shows
 // that the client has waited too long. If the owner is not reachable, others answer immediately.
@@ -36,7 +39,7 @@ pub(crate) fn answers_repeated<V: LedgerView>(
     }
     let (now, takeover) = (context.now, u32::from(context.settings().takeover_secs));
     let since = offers.waiting.note((request.vpn, &request.client), now);
-    if now < since.plus_seconds(takeover) {
+    if now.plus_millis(JITTER_MILLIS) < since.plus_seconds(takeover) {
         return false;
     }
     // The other server may have had the first message a little earlier.
@@ -47,6 +50,33 @@ pub(crate) fn answers_repeated<V: LedgerView>(
         *since = now;
     }
     waits
+}
+
+/// True if a client repeats its request for the offer of a member that has fallen silent.
+// [AV-Q7] The first request is left to that member, which may only be cut off from this one.
+pub(crate) fn is_abandoned<V: LedgerView>(
+    named: Ipv4Addr,
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+    offers: &mut Offers,
+) -> bool {
+    let mut servers = context.globals().servers();
+    let Some((id, _)) = servers.find(|(_, it)| it.server_identifier == Some(named)) else {
+        return false;
+    };
+    if context.serving.contains(&id) {
+        return false;
+    }
+    let key = (&request.client, request.message.header.xid, named);
+    let since = offers.waiting.note(key, context.now);
+    let takeover = u32::from(context.settings().takeover_secs.max(1));
+    let is_due = context.now.plus_millis(JITTER_MILLIS) >= since.plus_seconds(takeover);
+    // Some clients use one xid for ever.
+    let is_recent = context.now < since.plus_seconds(takeover + WAITING_SECONDS_MAX);
+    if is_due {
+        *since = context.now;
+    }
+    is_due && is_recent
 }
 
 /// True if this member has the client's bucket.

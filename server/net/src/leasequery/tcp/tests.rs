@@ -9,7 +9,7 @@ use replication_ledger::{
     PastUnreadable, PastView, Prefix, ReferencePast, ReferenceTable, RequestorSettings, Settings,
     Subnet, Timestamp, VpnAddress, view::contract,
 };
-use replication_member::{Mode, RepeatFacts};
+use replication_member::{Mode, Observation, RepeatFacts};
 use replication_raft::ChangeListener;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -99,6 +99,12 @@ impl LeaseBackend for Ledger {
     fn serving(&self) -> Vec<MemberId> {
         Vec::new()
     }
+
+    fn is_unconfirmed(&self) -> bool {
+        false
+    }
+
+    fn observe(&self, _observation: Observation) {}
 
     fn now(&self) -> Timestamp {
         NOW

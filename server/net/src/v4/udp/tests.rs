@@ -13,7 +13,9 @@ use replication_ledger::{
     LeasequerySettings, LedgerView, LogTime, MemberId, Outcome, Prefix, Proposal, ReferenceTable,
     Role, Session, Settings, Subnet, Timestamp, VpnAddress, apply,
 };
-use replication_member::{BootTime, Content, GatedOutcome, Mode, Proposals, Proposer, RepeatFacts};
+use replication_member::{
+    BootTime, Content, GatedOutcome, Mode, Observation, Proposals, Proposer, RepeatFacts,
+};
 use server_rules::{ClientSearch, Exchange, MemberFacts, OfferLimits};
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::net::Ipv4Addr;
@@ -142,6 +144,12 @@ impl LeaseBackend for Cluster {
     fn serving(&self) -> Vec<MemberId> {
         Vec::new()
     }
+
+    fn is_unconfirmed(&self) -> bool {
+        false
+    }
+
+    fn observe(&self, _observation: Observation) {}
 
     fn now(&self) -> Timestamp {
         now()

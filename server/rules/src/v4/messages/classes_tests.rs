@@ -131,6 +131,7 @@ fn boot_fields_and_lease_times_come_from_the_nearest_place_too() {
         let mut fixture = Fixture::with_settings(settings.clone());
         let index = NetworkIndex::new(&settings);
         let context = DecisionContext {
+            is_unconfirmed: false,
             view: &fixture.table,
             index: &index,
             me: &fixture.me,

@@ -32,6 +32,7 @@ fn probe_for(fixture: &mut Fixture, ask: &Ask) -> Ipv4Addr {
 fn answered(fixture: &mut Fixture, address: Ipv4Addr) -> Vec<Outcome> {
     let index = NetworkIndex::new(&fixture.table.globals().settings);
     let context = DecisionContext {
+        is_unconfirmed: false,
         view: &fixture.table,
         index: &index,
         me: &fixture.me,
@@ -95,6 +96,7 @@ fn an_address_where_somebody_answers_is_not_offered_before_the_ledger_knows() {
     let taken = probe_for(&mut fixture, &Ask::discover(1));
     let index = NetworkIndex::new(&fixture.table.globals().settings);
     let context = DecisionContext {
+        is_unconfirmed: false,
         view: &fixture.table,
         index: &index,
         me: &fixture.me,

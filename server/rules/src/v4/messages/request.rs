@@ -46,6 +46,7 @@ const OWN_ADDRESS: &str = "an address of its own waits for the client";
 const NOT_FOR_CLIENTS: &str = "the address belongs to a router or a server";
 const BLOCKED: &str = "the client is blocked";
 const HELD_BY_ANOTHER: &str = "another client has the address";
+const GONE: &str = "the server of the offer does not answer";
 const OFFER_OVER: &str = "the offer has run out";
 
 /// A bit of sub-option 10: the relay agent received the message as unicast (RFC 5010 section 3).
@@ -105,7 +106,11 @@ fn select<'m, V: LedgerView>(
     if addressee == Addressee::Other {
         // [H-41] The client has accepted another server's offer, so ours is dropped.
         offers.release(vpn, &request.client);
-        return Err(DropReason::OtherServer);
+        // Clients take a DHCPNAK only from the server that they have chosen.
+        return match responsibility::is_abandoned(named, request, context, offers) {
+            true => Ok(Intent::Reply(ReplyPlan::nak(message, context.settings(), named, GONE))),
+            false => Err(DropReason::OtherServer),
+        };
     }
     let relay = request.relay;
     context.view.prefetch(&request.client, &request.hardware, relay.remote_id);

@@ -1,11 +1,15 @@
 //! Addresses whose wait was ended before its time.
 
-use crate::fixture::{Ask, Fixture, LEASE_SECONDS, OUR_ID, Seen, at, client, ip, settings};
-use crate::{DropReason, quarantine};
-use replication_ledger::{
-    BindingState, Command, LedgerView, LossyRecovery, MemberId, PartnerDown, Version, invariants,
+use crate::fixture::{
+    Ask, Fixture, LEASE_SECONDS, OTHER_ID, OUR_ID, Seen, at, client, ip, settings,
 };
-use replication_member::Mode;
+use crate::{DropReason, ParsedMessage, answer_partner, ask_partner, quarantine, sign_in};
+use replication_ledger::{
+    BindingState, Command, LedgerView, LossyRecovery, MemberId, Ownership, PartnerDown, Version,
+    invariants,
+};
+use replication_member::{Mode, Sign};
+use server_wire::{Message, PairQuery, PairWord};
 use std::net::Ipv4Addr;
 
 fn fixture() -> Fixture {
@@ -167,4 +171,70 @@ fn new_clients_get_probed_addresses_far_from_those_in_the_backup() {
     fixture.commit_all(1, commands);
     assert_eq!(state(&fixture, used), Some(BindingState::Declined));
     assert_eq!(granted(&mut fixture, Ask::renewing(9, used)), Ok(Some(LEASE_SECONDS)));
+}
+
+// proves [AV-I7]
+#[test]
+fn a_server_without_contact_since_its_start_probes_and_reads_the_signs() {
+    let mut fixture = fixture();
+    let known = fixture.obtain(1);
+    (fixture.mode, fixture.is_unconfirmed) = (Mode::Isolated, true);
+    let Seen::Probed(probe) = fixture.see(&Ask::discover(2)) else { panic!("no probe") };
+    let (own, others) = (probe.address.ip, ip("10.0.0.19"));
+    assert_eq!(
+        fixture.table.globals().ownership.of(at(others)),
+        Some(Ownership::Owned(MemberId(2)))
+    );
+    let cases = [
+        (Ask::selecting(2, OUR_ID, own), None),
+        (Ask::selecting(2, OTHER_ID, others), Some(Sign::OtherServerChosen)),
+        (Ask::selecting(2, ip("203.0.113.9"), own), Some(Sign::OtherServerChosen)),
+        (Ask::rebinding(1, known), None),
+        (Ask::rebinding(2, others), None),
+        (Ask::init_reboot(2, known), None),
+        (Ask::rebinding(2, known), Some(Sign::UnknownLease)),
+        (Ask::rebinding(2, own), Some(Sign::UnknownLease)),
+    ];
+    for (position, (ask, sign)) in cases.into_iter().enumerate() {
+        let octets = ask.encode();
+        let message = Message::decode(&octets).expect("a message");
+        let found =
+            fixture.with_context(|it, _| sign_in(&ParsedMessage::new(&message), OUR_ID, it));
+        assert_eq!(found, sign, "case {position}");
+    }
+}
+
+// proves [AV-I7]
+#[test]
+fn a_server_tells_its_partner_whether_they_are_still_a_pair() {
+    let mut fixture = fixture();
+    let (query, to) = fixture.with_context(|it, _| ask_partner(7, it)).expect("a partner");
+    assert_eq!(to, OTHER_ID);
+    let of_partner = PairQuery { member: 2, server_identifier: OTHER_ID, ..query };
+    let cases = [
+        (of_partner, Some(PairWord::Paired)),
+        (PairQuery { epoch: query.epoch + 1, ..of_partner }, Some(PairWord::WentOn)),
+        (PairQuery { member: 9, ..of_partner }, Some(PairWord::WentOn)),
+        (query, Some(PairWord::WentOn)),
+        (PairQuery { word: PairWord::Paired, ..of_partner }, None),
+    ];
+    for (query, word) in cases {
+        let answer = fixture.with_context(|it, _| answer_partner(query, it));
+        assert_eq!(answer.map(|answer| answer.word), word, "{query:?}");
+    }
+}
+
+// proves [AV-Q7]
+#[test]
+fn a_client_that_repeats_its_request_to_a_silent_server_is_told_to_begin_again() {
+    let mut fixture = fixture();
+    let ask = Ask::selecting(1, OTHER_ID, ip("10.0.0.19"));
+    for (serving, seconds, is_refused) in
+        [(true, 0, false), (true, 4, false), (false, 4, false), (false, 1, false), (false, 3, true)]
+    {
+        fixture.serving = serving.then_some(MemberId(2)).into_iter().collect();
+        fixture.pass(seconds);
+        let named = fixture.serve(&ask).ok().and_then(|nak| nak.number(54));
+        assert_eq!(named, is_refused.then_some(OTHER_ID.into()), "{serving} after {seconds} s");
+    }
 }

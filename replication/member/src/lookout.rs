@@ -1,0 +1,109 @@
+//! Decides whether a server of a pair goes on alone after a start or a pause.
+//!
+//! Its partner may have been told partner-down meanwhile. That needs an operator's command, so it is
+//! much rarer than a power failure after which one server does not boot. The server therefore goes
+//! on, unless it sees a *sign* that its partner serves without it.
+
+use crate::authority::BootTime;
+use crate::limits;
+
+/// Something that shows that the partner may serve without this member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sign {
+    /// A process at the partner's peer port refuses this member.
+    PeerPort,
+    /// The partner's DHCP address says that it serves in another cluster or epoch.
+    DhcpAddress,
+    /// A client has accepted the offer of another server.
+    OtherServerChosen,
+    /// A client renews an address that no server can have given it, as far as this member knows.
+    UnknownLease,
+}
+
+impl Sign {
+    /// Its name in events and in the API.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Sign::PeerPort => "peer_port",
+            Sign::DhcpAddress => "dhcp_address",
+            Sign::OtherServerChosen => "other_server_chosen",
+            Sign::UnknownLease => "unknown_lease",
+        }
+    }
+}
+
+/// The signs since the last contact.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Lookout {
+    /// The start, or the end of the last pause.
+    since: BootTime,
+    sign: Option<Sign>,
+    /// When the partner last said that both are still a pair.
+    paired_at: Option<BootTime>,
+}
+
+impl Lookout {
+    pub(crate) fn new(now: BootTime) -> Lookout {
+        Lookout { since: now, sign: None, paired_at: None }
+    }
+
+    /// Begins to look again. A sign from before the pause stays.
+    pub(crate) fn paused(&mut self, now: BootTime) {
+        (self.since, self.paired_at) = (now, None);
+    }
+
+    /// Takes in a sign. Returns true if it is the first one.
+    pub(crate) fn saw(&mut self, sign: Sign, now: BootTime) -> bool {
+        let is_paired = |at| now.millis_since(at) < limits::PAIRED_MILLIS;
+        // An isolated partner also makes offers, and its peer port may have a wrong certificate.
+        let is_explained = sign != Sign::DhcpAddress && self.paired_at.is_some_and(is_paired);
+        if is_explained || self.sign.is_some() {
+            return false;
+        }
+        self.sign = Some(sign);
+        true
+    }
+
+    /// Notes that the partner runs, and has not gone on without this member.
+    pub(crate) fn paired(&mut self, now: BootTime) {
+        (self.sign, self.paired_at) = (None, Some(now));
+    }
+
+    pub(crate) fn had_contact(&mut self) {
+        self.sign = None;
+    }
+
+    pub(crate) fn sign(&self) -> Option<Sign> {
+        self.sign
+    }
+
+    /// True if the member has looked for long enough, and has seen no sign.
+    // [AV-I7]
+    pub(crate) fn is_clear(&self, now: BootTime) -> bool {
+        self.sign.is_none() && now.millis_since(self.since) >= limits::LOOK_MILLIS
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // proves [AV-I7]
+    #[test]
+    fn a_sign_outlasts_a_pause_and_ends_by_the_word_of_the_partner() {
+        let mut lookout = Lookout::new(BootTime(0));
+        assert!(!lookout.is_clear(BootTime(1_999)) && lookout.is_clear(BootTime(2_000)));
+        lookout.paused(BootTime(9_000));
+        assert!(!lookout.is_clear(BootTime(10_000)), "it looks again after a pause");
+
+        assert!(lookout.saw(Sign::OtherServerChosen, BootTime(12_000)));
+        assert!(!lookout.saw(Sign::UnknownLease, BootTime(12_000)), "one event is enough");
+        lookout.paused(BootTime(20_000));
+        assert!(!lookout.is_clear(BootTime(90_000)));
+
+        lookout.paired(BootTime(90_000));
+        assert!(!lookout.saw(Sign::OtherServerChosen, BootTime(91_000)), "an isolated partner");
+        assert!(lookout.is_clear(BootTime(91_000)));
+        assert!(lookout.saw(Sign::DhcpAddress, BootTime(91_000)));
+    }
+}

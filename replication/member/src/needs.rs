@@ -1,0 +1,46 @@
+//! What a server needs from the others to serve its clients. It is part of its report.
+
+use crate::authority::BootTime;
+use crate::limits;
+use replication_ledger::VpnAddress;
+use std::collections::BTreeMap;
+
+/// The needs of a server.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Needs {
+    /// It has lost all of its client links, so others should answer its clients.
+    pub is_deaf: bool,
+    /// The first addresses of the pools in which it has found nothing for a client, ascending.
+    pub starved: Vec<VpnAddress>,
+}
+
+/// The needs of this member.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct OwnNeeds {
+    pub(crate) is_deaf: bool,
+    starved_at: BTreeMap<VpnAddress, BootTime>,
+}
+
+impl OwnNeeds {
+    pub(crate) fn starved(&mut self, pool: VpnAddress, now: BootTime) {
+        self.starved_at.retain(|_, at| now.millis_since(*at) < limits::KEPT_MILLIS);
+        if self.starved_at.len() < limits::STARVED_POOLS_MAX || self.starved_at.contains_key(&pool)
+        {
+            self.starved_at.insert(pool, now);
+        }
+    }
+
+    /// True if a client of this member may be about to ask again for an address of this pool. Two
+    /// servers that both have such a client would otherwise pass the last address to and fro.
+    pub(crate) fn expects_client(&self, pool: VpnAddress, now: BootTime) -> bool {
+        self.starved_at.get(&pool).is_some_and(|at| now.millis_since(*at) < limits::KEPT_MILLIS)
+    }
+
+    pub(crate) fn at(&self, now: BootTime) -> Needs {
+        let recent = self
+            .starved_at
+            .iter()
+            .filter(|(_, at)| now.millis_since(**at) < limits::STARVED_MILLIS);
+        Needs { is_deaf: self.is_deaf, starved: recent.map(|(pool, _)| *pool).collect() }
+    }
+}
