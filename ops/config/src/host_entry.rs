@@ -40,6 +40,9 @@ pub struct HostEntry {
     /// Option 12 for this client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hostname: Option<String>,
+    /// Its lease time, such as `7d` or `infinite`; absent for that of its class or subnet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lease: Option<String>,
     /// The fields of the header for booting.
     #[serde(skip_serializing_if = "HostBoot::is_empty")]
     pub boot: HostBoot,
@@ -74,6 +77,9 @@ pub struct HostBoot {
     /// The boot file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
+    /// The boot file for iPXE, which the firmware has loaded as `file`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub script: Option<String>,
 }
 
 impl HostBoot {

@@ -68,6 +68,7 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
             return Err(format!("classes: there is no [[class]] `{class}` in network.toml"));
         }
     }
+    let lease_seconds = entry.lease.as_deref().map(value::lease_time).transpose();
     let texts = serde_json::to_string(&entry.options).unwrap_or_default();
     Ok(Host {
         vpn,
@@ -77,6 +78,7 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
         options: read_options(&entry.options, &globals.settings.source)?.into(),
         options_source: if entry.options.is_empty() { Box::default() } else { texts.into() },
         boot: read_boot(&entry.boot)?,
+        lease_seconds: lease_seconds.map_err(|reason| format!("lease: {reason}"))?,
         classes: entry.classes.iter().map(|class| class.as_str().into()).collect(),
         is_blocked: entry.blocked,
         note: entry.note.as_deref().unwrap_or_default().into(),
@@ -177,7 +179,9 @@ pub fn host_entry(host: &Host, globals: &Globals) -> HostEntry {
                 .map(|server| server.to_string()),
             server_name: Some(host.boot.server_name.clone()).filter(|name| !name.is_empty()),
             file: Some(host.boot.file.clone()).filter(|file| !file.is_empty()),
+            script: Some(host.boot.script.to_string()).filter(|script| !script.is_empty()),
         },
+        lease: host.lease_seconds.map(value::display_lease_time),
         options: serde_json::from_str(&host.options_source).unwrap_or_default(),
         classes: host.classes.iter().map(|class| class.to_string()).collect(),
         blocked: host.is_blocked,

@@ -207,8 +207,8 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
         &["n.toml:2: options.x.code: must be a whole number from 1 to 254"],
     );
     check(
-        "[[class]]\nname = \"voip\"",
-        &["n.toml:1: class[0].match: missing; write the expression that holds for its clients"],
+        "[cluster]\nafter_restart = \"stop\"",
+        &["n.toml:2: cluster.after_restart: write \"serve\" or \"wait\""],
     );
     check(
         "[leasequery]\npermitted = [\"10.0.0.1/8\"]\ndialects = [\"kea\"]\nmax_connections = 0",
@@ -424,4 +424,28 @@ fn a_limit_for_hardware_addresses_is_hard_also_if_it_has_the_value_of_the_defaul
         crate::network("n.toml", &text).expect("valid").subnets[0].clients.has_default_mac_limit
     };
     assert!(is_default("") && !is_default("addresses_per_mac = 4"));
+}
+
+#[test]
+fn two_vendors_may_define_one_code_and_a_class_needs_no_match() {
+    let text = r#"
+        option_definition = [
+            { name = "controller", code = 1, vendor = true, format = "address" },
+            { name = "url", code = 1, vendor = true, format = "text" },
+        ]
+        [[class]]
+        name = "radios"
+        options.vendor-specific-information = { controller = "10.0.0.5" }
+        [[class]]
+        name = "phones"
+        options.vendor-specific-information = { url = "a" }
+        lease.default = "infinite"
+    "#;
+    let classes = network("n.toml", text).expect("valid").classes;
+    let values: Vec<&[u8]> = classes.iter().map(|class| &class.options[0].data[..]).collect();
+    assert_eq!(values, [&[1, 4, 10, 0, 0, 5][..], b"\x01\x01a"]);
+    assert!(!classes[0].condition.holds(|_| true));
+    assert_eq!(classes[1].lease.default_seconds, Some(u32::MAX));
+    let both = text.replace("{ url", "{ controller = \"10.0.0.5\", url");
+    assert!(lines(network("n.toml", &both).expect_err("one code"))[0].contains("given twice"));
 }

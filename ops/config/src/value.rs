@@ -24,6 +24,25 @@ pub fn short_wait_millis(text: &str) -> Result<u16, String> {
     })
 }
 
+/// The text for a lease without an end (RFC 2131 section 3.3).
+const INFINITE: &str = "infinite";
+
+/// Parses a lease time in seconds: a duration, or "infinite" for 0xffffffff.
+///
+/// # Errors
+/// The problem, as a text for the operator.
+pub fn lease_time(text: &str) -> Result<u32, String> {
+    match if text == INFINITE { u32::MAX } else { duration(text)? } {
+        0 => Err("must not be 0".to_owned()),
+        seconds => Ok(seconds),
+    }
+}
+
+/// Returns the text that [`lease_time`] parses.
+pub fn display_lease_time(seconds: u32) -> String {
+    if seconds == u32::MAX { INFINITE.to_owned() } else { display_duration(seconds.into()) }
+}
+
 /// Parses a prefix such as "10.20.0.0/16" whose other bits are zero.
 ///
 /// # Errors

@@ -100,7 +100,7 @@ export async function host(view) {
   const save = async event => {
     event.preventDefault();
     const form = new FormData(event.target), text = key => form.get(key)?.trim() || undefined;
-    const changed = { ...entry, name: name ?? text("name"), hostname: text("hostname"), note: text("note"), blocked: form.has("blocked"), address: words(text("address") ?? ""), classes: words(text("classes") ?? ""), boot: { ...entry.boot, file: text("file") } };
+    const changed = { ...entry, name: name ?? text("name"), hostname: text("hostname"), lease: text("lease"), note: text("note"), blocked: form.has("blocked"), address: words(text("address") ?? ""), classes: words(text("classes") ?? ""), boot: { ...entry.boot, file: text("file"), script: text("script") } };
     for (const [key] of KEYS) changed[key] = key === "circuit-id" ? [text(key)].filter(Boolean) : words(text(key) ?? "");
     changed.subnet = text("subnet");
     const call_ = () => name ? call("PUT", `v1/hosts/${encodeURIComponent(name)}`, { json: changed }) : call("POST", "v1/hosts", { json: [changed] });
@@ -129,7 +129,8 @@ export async function host(view) {
             input("Subscriber (subscriber-id)", "subscriber-id", (entry["subscriber-id"] ?? []).join(" ")), input("Relay agent (relay-id)", "relay-id", (entry["relay-id"] ?? []).join(" "))))),
         h("fieldset", {}, h("legend", {}, "What it gets"),
           input("Address", "address", (entry.address ?? []).join(" "), "Empty: any address of the pool. A client that has another one moves at its next renewal."),
-          input("Host name", "hostname", entry.hostname), input("Boot file", "file", entry.boot?.file, null, { placeholder: "as its network says" }), input("Classes", "classes", (entry.classes ?? []).join(" ")),
+          input("Host name", "hostname", entry.hostname), input("Boot file", "file", entry.boot?.file, null, { placeholder: "as its network says" }), input("Script for iPXE", "script", entry.boot?.script, null, { placeholder: "as its network says" }),
+          input("Lease time", "lease", entry.lease, null, { placeholder: "as its network says" }), input("Classes", "classes", (entry.classes ?? []).join(" ")),
           options.length > 0 && h("p", { class: "soft" }, `Options that stay as they are: ${options.map(([key]) => key).join(", ")}.`),
           h("label", {}, h("input", { type: "checkbox", name: "blocked", checked: entry.blocked, disabled: !canChange }), " Block: it gets no address")),
         input("Note", "note", entry.note),

@@ -226,7 +226,11 @@ pub(crate) fn written_by_server(code: u8) -> Option<&'static str> {
             "Clients say by themselves which options they want. To send an option to all clients, \
              write for example `option = { value = …, send = \"always\" }`."
         }
-        50 | 52 | 53 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 151..=157 | 221 => {
+        151..=157 => {
+            "Leasequeries use this code. For clients, write it into `options` under a name of your \
+             own: `NAME = { code = …, value = \"…\" }`."
+        }
+        50 | 52 | 53 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
             "The protocol writes this option. It cannot be configured."
         }
         _ => return None,

@@ -315,7 +315,7 @@ impl Fixture {
         let header = &message.header;
         let relayed = !header.giaddr.is_unspecified();
         let source = if relayed { header.giaddr } else { header.ciaddr };
-        let arrival = Arrival { source, source_port: 67, local: OUR_ID, link };
+        let arrival = Arrival { source, source_port: 67, local: link.unwrap_or(OUR_ID), link };
         let settings = &self.table.globals().settings;
         let secrets = settings.leasequery.secrets.clone();
         let index = NetworkIndex::new(settings).with_leasequery_secrets(secrets);

@@ -29,7 +29,7 @@ fields! {
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
         since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated,
-            23 resumed;
+            23 resumed, 24 host_lease_seconds_max;
     }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
     Resumed { since 7: 1 at, 2 base_index, 3 until, 4 outdated_until, 5 displaced; }
@@ -61,13 +61,13 @@ fields! {
     OptionValue { since 6: 1 code, 2 data, 3 sending; }
     LeaseTimes { since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds, 4 renew, 5 rebind; }
     LeaseTimeOverrides { since 6: 1 default_seconds, 2 min_seconds, 3 max_seconds; }
-    Boot { since 6: 1 next_server, 2 server_name, 3 file; }
+    Boot { since 6: 1 next_server, 2 server_name, 3 file; since 7: 4 script; }
     ClientRules {
         since 6: 1 rapid_commit, 2 bootp, 3 authoritative, 4 known_only, 5 ignore_client_id,
             6 quarantine_seconds, 7 ping_check_millis, 8 auto_configure,
             9 addresses_per_remote_id_max, 10 addresses_per_circuit_id_max,
             11 addresses_per_mac_max, 12 rates, 13 fqdn, 14 name_suffix, 15 names;
-        since 7: 16 has_default_mac_limit;
+        since 7: 16 has_default_mac_limit, 17 always_broadcast;
     }
     MessageRates { since 6: 1 client, 2 circuit, 3 relay; }
     NameRules {
@@ -83,7 +83,7 @@ fields! {
             7 addresses_per_circuit_id_max, 8 addresses_max, 9 is_ignored;
     }
     Step { since 6: 1 question, 2 yes, 3 no; }
-    Part { since 6: 1 field, 2 start, 3 end; }
+    Part { since 6: 1 field, 2 start, 3 end; since 7: 4 ignores_case; }
     LeasequerySettings {
         since 6: 1 permitted, 2 requestors, 3 rfc, 4 draft, 5 without_giaddr, 6 permitted_options,
             7 associated_ip_with_ciaddr, 8 connections_max, 9 connections_per_requestor_max,
@@ -109,6 +109,7 @@ fields! {
     Host {
         since 6: 1 name, 2 vpn, 3 subnet, 4 keys, 5 addresses, 6 host_name, 7 options,
             8 options_source, 9 boot, 10 classes, 11 is_blocked, 12 note, 13 changed_index;
+        since 7: 14 lease_seconds;
     }
     HostChange { since 6: 1 name, 2 replaces, 3 host; }
 }

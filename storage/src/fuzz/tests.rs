@@ -145,7 +145,7 @@ fn reversed_range() -> Vec<u8> {
 
 /// A log entry with a class whose expression never ends.
 fn endless_expression() -> Vec<u8> {
-    let part = Part { field: Field::Hops, start: 0, end: 1 };
+    let part = Part { field: Field::Hops, start: 0, end: 1, ignores_case: false };
     let step = Step { question: Question::Value(part, Test::Exists), yes: 0, no: 0 };
     let classes = vec![Class::new("c", Condition { steps: vec![step] })];
     let settings = Box::new(Settings { classes, ..Settings::default() });

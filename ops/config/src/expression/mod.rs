@@ -138,7 +138,8 @@ impl Parser<'_, '_> {
         }
         let field = self.field()?;
         let part = self.part(field)?;
-        self.relation(part)
+        let ignores_case = self.lexer.takes_word("ignoring-case")?;
+        self.relation(Part { ignores_case, ..part })
     }
 
     fn member(&mut self) -> Result<Tree, Fault> {
@@ -200,7 +201,7 @@ impl Parser<'_, '_> {
         for (word, test) in TESTS_OF_OCTETS {
             if self.lexer.takes_word(word)? {
                 let octets = literal::octets(&mut self.lexer, kind)?;
-                return self.ask(Question::Value(part, test(octets.into())));
+                return self.ask(Question::Value(part, test(in_case_of(part, octets))));
             }
         }
         if self.lexer.takes_sign("=")? {
@@ -244,7 +245,7 @@ impl Parser<'_, '_> {
         let (mut octets, mut spans) = (Vec::new(), Vec::new());
         for literal in list {
             match literal {
-                Literal::Octets(value) => octets.push(value.into()),
+                Literal::Octets(value) => octets.push(in_case_of(part, value)),
                 Literal::Span(first, last) => spans.push((first, last)),
             }
         }
@@ -269,6 +270,13 @@ impl Parser<'_, '_> {
         }
         Ok(Tree::Ask(question))
     }
+}
+
+fn in_case_of(part: Part, mut octets: Vec<u8>) -> Octets {
+    if part.ignores_case {
+        octets.make_ascii_lowercase();
+    }
+    octets.into()
 }
 
 /// The step after a comparison: another comparison, counted from the last one, or the result.

@@ -322,3 +322,15 @@ proptest! {
         prop_assert_eq!(holds(&condition, &message), expected);
     }
 }
+
+#[test]
+fn a_comparison_may_ignore_case() {
+    let octets = datagram(&[(12, b"Till-3")], |_| {});
+    let message = Message::decode(&octets).expect("a message");
+    for relation in ["= 'tILL-3'", "in ['b', 'TILL-3']", "starts-with 'TI'", "contains 'iL'"] {
+        let holds_with = |word| {
+            holds(&read(&format!("option.host-name {word} {relation}")).expect("valid"), &message)
+        };
+        assert!(holds_with("ignoring-case") && !holds_with(""), "{relation}");
+    }
+}

@@ -50,9 +50,8 @@ fn read_one(item: &ConfigValue<'_>, names: Names<'_>) -> Option<Class> {
     let name = section
         .need("name", "write the name that pools and other classes use")
         .and_then(|item| item.text().map(str::to_owned));
-    let condition = section
-        .need("match", "write the expression that holds for its clients")
-        .and_then(|item| condition(&item, names));
+    // Without an expression, only hosts that name the class are in it.
+    let condition = section.take("match").and_then(|item| condition(&item, names));
     let own = section.section("options").map(|keys| options::read(&keys, names.definitions));
     let boot = section.section("boot").map(|keys| clients::boot(keys, &Boot::default()));
     let lease = section.section("lease").map(lease::span).unwrap_or_default();

@@ -29,6 +29,7 @@ pub(super) struct ClientKeys {
     addresses_per_remote_id: Option<u32>,
     addresses_per_circuit_id: Option<u32>,
     addresses_per_mac: Option<u32>,
+    always_broadcast: Option<bool>,
     fqdn: Option<bool>,
     name_suffix: Option<String>,
     ping_check_millis: Option<u16>,
@@ -44,6 +45,7 @@ impl ClientKeys {
         let known_only = boolean("known_only");
         let ignore_client_id = boolean("ignore_client_id");
         let auto_configure = boolean("auto_configure");
+        let always_broadcast = boolean("always_broadcast");
         let fqdn = boolean("fqdn");
         let name_suffix = section.take("name_suffix").and_then(|item| item.parse(domain_name));
         let ping_check_millis =
@@ -68,6 +70,7 @@ impl ClientKeys {
             addresses_per_remote_id,
             addresses_per_circuit_id,
             addresses_per_mac,
+            always_broadcast,
             fqdn,
             name_suffix,
             ping_check_millis,
@@ -97,6 +100,7 @@ impl ClientKeys {
                 .addresses_per_circuit_id
                 .or(outer.addresses_per_circuit_id),
             addresses_per_mac: self.addresses_per_mac.or(outer.addresses_per_mac),
+            always_broadcast: self.always_broadcast.or(outer.always_broadcast),
             fqdn: self.fqdn.or(outer.fqdn),
             name_suffix: self.name_suffix.or_else(|| outer.name_suffix.clone()),
             ping_check_millis: self.ping_check_millis.or(outer.ping_check_millis),
@@ -124,6 +128,7 @@ impl ClientKeys {
             addresses_per_circuit_id_max: self.addresses_per_circuit_id,
             addresses_per_mac_max: self.addresses_per_mac.unwrap_or(usual.addresses_per_mac_max),
             has_default_mac_limit: self.addresses_per_mac.is_none(),
+            always_broadcast: self.always_broadcast.unwrap_or(usual.always_broadcast),
             fqdn: self.fqdn.unwrap_or(usual.fqdn),
             name_suffix: self.name_suffix.clone().unwrap_or_default(),
             ping_check_millis: self.ping_check_millis.unwrap_or(usual.ping_check_millis),
@@ -190,7 +195,7 @@ fn authoritative(text: &str) -> Result<Authoritative, String> {
     }
 }
 
-/// Reads `next_server`, `server_name` and `file`. Missing ones come from `outer`.
+/// Reads `next_server`, `server_name`, `file` and `script`. Missing ones come from `outer`.
 pub(crate) fn boot(mut section: Section<'_>, outer: &Boot) -> Boot {
     let next_server = section.take("next_server").and_then(|item| item.parse(value::address));
     let mut text = |key, field_len: usize| {
@@ -203,11 +208,13 @@ pub(crate) fn boot(mut section: Section<'_>, outer: &Boot) -> Boot {
         Some(text.to_owned())
     };
     let (server_name, file) = (text("server_name", SNAME_LEN), text("file", FILE_LEN));
+    let script = text("script", FILE_LEN);
     section.finish();
     Boot {
         next_server: next_server.unwrap_or(outer.next_server),
         server_name: server_name.unwrap_or_else(|| outer.server_name.clone()),
         file: file.unwrap_or_else(|| outer.file.clone()),
+        script: script.map_or_else(|| outer.script.clone(), Into::into),
     }
 }
 

@@ -66,13 +66,17 @@ impl Definitions {
         self.0.iter().find(|known| known.space == space && known.name == name)
     }
 
+    /// Returns `None` if vendors use this code with different formats.
     pub(crate) fn by_code(&self, space: Space, code: u8) -> Option<&Definition> {
-        self.0.iter().find(|known| known.space == space && known.code == code)
+        let mut all = self.0.iter().filter(|known| known.space == space && known.code == code);
+        all.next().filter(|first| all.all(|other| other.format == first.format))
     }
 
     fn admits(&self, new: &Definition, item: &ConfigValue<'_>) -> bool {
-        let known = self.by_name(new.space, &new.name).or(self.by_code(new.space, new.code));
-        if let Some(known) = known {
+        // An enterprise number is one vendor. Elsewhere each vendor has its own use of a code.
+        let is_of_one_vendor = matches!(new.space, Space::Enterprise(_));
+        let same_code = self.by_code(new.space, new.code).filter(|_| is_of_one_vendor);
+        if let Some(known) = self.by_name(new.space, &new.name).or(same_code) {
             item.fail(format!("{} {} is already defined; remove one", known.name, known.code));
             return false;
         }

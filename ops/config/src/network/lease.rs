@@ -43,12 +43,7 @@ type Given<'a> = Option<(u32, ConfigValue<'a>)>;
 fn bounds<'a>(section: &mut Section<'a>) -> (Given<'a>, Given<'a>, Given<'a>) {
     let mut seconds = |key| {
         let item = section.take(key)?;
-        let seconds = item.parse(value::duration)?;
-        if seconds == 0 {
-            item.fail("must not be 0");
-            return None;
-        }
-        Some((seconds, item))
+        Some((item.parse(value::lease_time)?, item))
     };
     (seconds("default"), seconds("min"), seconds("max"))
 }
@@ -112,7 +107,7 @@ impl<'a> LeaseKeys<'a> {
     /// Reports contradictions at the key that is most likely wrong.
     pub(super) fn check(&self) -> LeaseTimes {
         let times = self.times();
-        let shown = |seconds: u32| value::display_duration(seconds.into());
+        let shown = value::display_lease_time;
         if times.min_seconds > times.default_seconds
             && let Some((_, item)) = self.default.as_ref().or(self.min.as_ref())
         {

@@ -6,7 +6,7 @@ use serde_json::Map;
 use std::io::{BufRead, Write};
 
 /// The columns of a CSV file. Several values in one cell are separated by spaces.
-const COLUMNS: [&str; 18] = [
+const COLUMNS: [&str; 20] = [
     "name",
     "vpn",
     "subnet",
@@ -25,6 +25,8 @@ const COLUMNS: [&str; 18] = [
     "classes",
     "blocked",
     "note",
+    "lease",
+    "boot.script",
 ];
 
 /// The hosts one by one, each with the number of its line.
@@ -84,6 +86,8 @@ fn from_cells<'c>(cells: impl Iterator<Item = (&'c str, &'c str)>) -> Result<Hos
                 entry.blocked = cell.parse().context("blocked: expected true or false")?;
             }
             "note" => entry.note = text(),
+            "lease" => entry.lease = text(),
+            "boot.script" => entry.boot.script = text(),
             _ => {}
         }
     }
@@ -93,7 +97,7 @@ fn from_cells<'c>(cells: impl Iterator<Item = (&'c str, &'c str)>) -> Result<Hos
 /// Returns the cells of a host, in the order of [`COLUMNS`].
 fn cells(entry: &HostEntry) -> [String; COLUMNS.len()] {
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
-    let HostBoot { next_server, server_name, file } = &entry.boot;
+    let HostBoot { next_server, server_name, file, script } = &entry.boot;
     let options = match entry.options.is_empty() {
         true => String::new(),
         false => serde_json::Value::Object(Map::clone(&entry.options)).to_string(),
@@ -117,6 +121,8 @@ fn cells(entry: &HostEntry) -> [String; COLUMNS.len()] {
         entry.classes.join(" "),
         if entry.blocked { "true".to_owned() } else { String::new() },
         text(&entry.note),
+        text(&entry.lease),
+        text(script),
     ]
 }
 
@@ -168,7 +174,7 @@ mod tests {
 
     #[test]
     fn both_forms_keep_everything() {
-        let line = r#"{"name":"a","subnet":"10.0.0.0/24","mac":["00:16:3e:00:00:07","00:16:3e:00:00:08"],"circuit-id":["eth 1"],"address":["10.0.0.7"],"boot":{"file":"gold.cm"},"options":{"routers":["10.0.0.1"]},"classes":["gold"],"blocked":true,"note":"a, \"b\""}"#;
+        let line = r#"{"name":"a","subnet":"10.0.0.0/24","mac":["00:16:3e:00:00:07","00:16:3e:00:00:08"],"circuit-id":["eth 1"],"address":["10.0.0.7"],"lease":"7d","boot":{"file":"gold.cm","script":"a.ipxe"},"options":{"routers":["10.0.0.1"]},"classes":["gold"],"blocked":true,"note":"a, \"b\""}"#;
         let mut known = entries(line, false).expect("it is right").remove(0).1;
         for is_csv in [false, true] {
             // Spaces separate the values of a cell.

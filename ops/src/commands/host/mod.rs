@@ -95,6 +95,12 @@ pub(crate) struct ChangeArguments {
     /// The boot file
     #[arg(long, value_name = "FILE")]
     boot_file: Option<String>,
+    /// The boot file for iPXE, which the firmware has loaded as the boot file
+    #[arg(long, value_name = "URL")]
+    boot_script: Option<String>,
+    /// The lease time, such as 7d or infinite
+    #[arg(long, value_name = "TIME")]
+    lease: Option<String>,
     /// The address of the boot server
     #[arg(long, value_name = "ADDRESS")]
     next_server: Option<String>,
@@ -332,6 +338,8 @@ impl ChangeArguments {
             (&self.subnet, &mut entry.subnet),
             (&self.hostname, &mut entry.hostname),
             (&self.boot_file, &mut entry.boot.file),
+            (&self.boot_script, &mut entry.boot.script),
+            (&self.lease, &mut entry.lease),
             (&self.next_server, &mut entry.boot.next_server),
             (&self.note, &mut entry.note),
         ] {

@@ -35,6 +35,11 @@ impl<T: LedgerTable> Applying<'_, T> {
             return Err(refusal);
         }
         self.follow_hosts(&before);
+        let times = before.keys().filter_map(|name| self.table.hosts().get(name)?.lease_seconds);
+        if let Some(longest) = times.filter(|seconds| *seconds < u32::MAX).max() {
+            let known = &mut self.table.globals_mut().host_lease_seconds_max;
+            *known = longest.max(*known);
+        }
         let (count, change) = (before.len() as u64, Arc::new(change));
         for (name, before) in before {
             let event = match self.table.hosts().get(&name) {

@@ -126,6 +126,8 @@ pub struct Globals {
     pub imports: Vec<AnnouncedImport>,
     /// A log index from which on the MCLT has not changed; 0 if none is known [AV-Q12].
     pub mclt_index: u64,
+    /// The longest finite lease time that a host ever had, in seconds. Waits count with it.
+    pub host_lease_seconds_max: u32,
     /// Addresses whose promise or quarantine was ended before its time, with that time [AV-W1].
     pub vacated: BTreeMap<VpnAddress, Timestamp>,
     /// The newest resumption [AV-W3].

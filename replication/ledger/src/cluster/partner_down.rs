@@ -133,13 +133,14 @@ pub(crate) fn finite_lease_seconds_max(globals: &Globals) -> u32 {
     finite.max().unwrap_or(0).max(globals.settings.mclt_max_seconds)
 }
 
-/// The longest lease times of all subnets, pools and classes, in seconds.
+/// The longest lease times of all subnets, pools, classes and hosts, in seconds.
 fn configured_lease_seconds(globals: &Globals) -> impl Iterator<Item = u32> + '_ {
     let of_subnets = globals.settings.subnets.iter().flat_map(|subnet| {
         let of_pools = subnet.pool_rules.iter().map(|rules| rules.lease.seconds_max());
         of_pools.chain([subnet.lease.max_seconds, subnet.lease.default_seconds])
     });
-    of_subnets.chain(globals.settings.classes.iter().map(|class| class.lease.seconds_max()))
+    let of_classes = globals.settings.classes.iter().map(|class| class.lease.seconds_max());
+    of_subnets.chain(of_classes).chain([globals.host_lease_seconds_max])
 }
 
 #[cfg(test)]

@@ -51,6 +51,8 @@ pub struct Host {
     pub options_source: Box<str>,
     /// The boot server and boot file for this client.
     pub boot: Boot,
+    /// The lease time, in seconds, whatever the client requests; 0xffffffff is infinite.
+    pub lease_seconds: Option<u32>,
     /// The names of classes that the client is in, whatever their expressions say.
     pub classes: Box<[Box<str>]>,
     /// The client gets no address.
@@ -74,6 +76,7 @@ impl Host {
             options: Box::default(),
             options_source: Box::default(),
             boot: Boot::default(),
+            lease_seconds: None,
             classes: Box::default(),
             is_blocked: false,
             note: Box::default(),

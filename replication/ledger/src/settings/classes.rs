@@ -69,18 +69,29 @@ pub struct Part {
     pub start: u16,
     /// The octet after the last one.
     pub end: u16,
+    /// ASCII letters of the value count as lower case. The test has no others.
+    pub ignores_case: bool,
 }
 
 impl Part {
     /// The whole value of a field.
     pub fn whole(field: Field) -> Part {
-        Part { field, start: 0, end: u16::MAX }
+        Part { field, start: 0, end: u16::MAX, ignores_case: false }
     }
 
     /// Returns this part of `value`.
     pub fn of(self, value: &[u8]) -> &[u8] {
         let end = usize::from(self.end).min(value.len());
         value.get(usize::from(self.start)..end).unwrap_or_default()
+    }
+
+    /// True if this part of `value` passes the test.
+    pub fn passes(self, test: &Test, value: &[u8]) -> bool {
+        let part = self.of(value);
+        match self.ignores_case && part.iter().any(u8::is_ascii_uppercase) {
+            true => test.holds(&part.to_ascii_lowercase()),
+            false => test.holds(part),
+        }
     }
 }
 
@@ -312,7 +323,8 @@ mod tests {
 
     #[test]
     fn a_part_is_what_is_there_of_it() {
-        let part = |start, end| Part { field: Field::File, start, end }.of(b"abcd");
+        let part =
+            |start, end| Part { field: Field::File, start, end, ignores_case: false }.of(b"abcd");
         assert_eq!(part(0, u16::MAX), b"abcd");
         assert_eq!(part(1, 3), b"bc");
         assert_eq!(part(2, 9), b"cd");

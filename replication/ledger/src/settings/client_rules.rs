@@ -74,6 +74,8 @@ pub struct ClientRules {
     /// The operator has not set `addresses_per_mac_max`, so it applies only to pools that are nearly
     /// full.
     pub has_default_mac_limit: bool,
+    /// Replies to clients without an address are broadcast, whatever their BROADCAST bit says.
+    pub always_broadcast: bool,
     /// The most messages a second of one sender.
     pub rates: MessageRates,
     /// Replies answer the option 81 of a client (RFC 4702 section 4).
@@ -101,6 +103,7 @@ impl Default for ClientRules {
             // A machine that starts from the network has two or three identifiers.
             addresses_per_mac_max: 4,
             has_default_mac_limit: false,
+            always_broadcast: false,
             rates: MessageRates::default(),
             fqdn: true,
             name_suffix: String::new(),
@@ -119,11 +122,18 @@ pub struct Boot {
     pub server_name: String,
     /// file, the boot file; at most 127 octets.
     pub file: String,
+    /// file for iPXE, which the firmware has loaded as the boot file; at most 127 octets.
+    pub script: Box<str>,
 }
 
 impl Default for Boot {
     fn default() -> Self {
-        Boot { next_server: Ipv4Addr::UNSPECIFIED, server_name: String::new(), file: String::new() }
+        Boot {
+            next_server: Ipv4Addr::UNSPECIFIED,
+            server_name: String::new(),
+            file: String::new(),
+            script: Box::default(),
+        }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Evaluates expressions for a client and finds its classes (docs/reference/classes.md).
 //!
-//! Values are read directly from the datagram or the configuration. Nothing is allocated.
+//! Values are read directly from the datagram or the configuration. Only `ignoring-case` copies one.
 
 use crate::context::DecisionContext;
 use crate::v4::parsed_message::RelayOptions;
@@ -113,7 +113,7 @@ impl<'m> ExpressionInputs<'m> {
             Question::Value(part, test) => {
                 let mut number = [0; 4];
                 let value = self.value(part.field, &mut number);
-                let holds = |value| test.holds(part.of(value));
+                let holds = |value| part.passes(test, value);
                 value.is_some_and(|value| {
                     holds(value) || without_nul(part.field, value).is_some_and(holds)
                 })

@@ -23,6 +23,7 @@ pub(crate) struct Parameters<'a> {
     classes: ClassSet,
     pub(crate) vendor_class: Option<&'a VendorClass>,
     pool: Option<&'a PoolRules>,
+    is_ipxe: bool,
 }
 
 impl<'a> Parameters<'a> {
@@ -42,7 +43,16 @@ impl<'a> Parameters<'a> {
         });
         let pool = subnet.pool_rules_of(address);
         let classes = ClassSet::default();
-        Parameters { settings, subnet, reservation, host: None, classes, vendor_class, pool }
+        Parameters {
+            settings,
+            subnet,
+            reservation,
+            host: None,
+            classes,
+            vendor_class,
+            pool,
+            is_ipxe: false,
+        }
     }
 
     /// Returns the levels for the client that sent this message, with its classes.
@@ -59,7 +69,8 @@ impl<'a> Parameters<'a> {
             Reserved::Host(_) => None,
         });
         let parameters = Parameters::new(vendor_class, settings, subnet, reservation, address);
-        Parameters { host: request.host, classes: request.inputs.classes, ..parameters }
+        let is_ipxe = is_ipxe(request.message);
+        Parameters { host: request.host, classes: request.inputs.classes, is_ipxe, ..parameters }
     }
 
     /// Returns the configured value of an option. `None` if the client must not get the option.
@@ -127,6 +138,10 @@ impl<'a> Parameters<'a> {
     /// Returns the lease times. T1 and T2 are shares of the granted time, and always those of the
     /// subnet.
     pub(crate) fn lease_times(&self) -> LeaseTimes {
+        if let Some(seconds) = self.host.and_then(|host| host.lease_seconds) {
+            let (default_seconds, min_seconds, max_seconds) = (seconds, seconds, seconds);
+            return LeaseTimes { default_seconds, min_seconds, max_seconds, ..self.subnet.lease };
+        }
         let of_pool = self.pool.map_or(LeaseTimeOverrides::default(), |rules| rules.lease);
         let said = self
             .classes()
@@ -148,7 +163,9 @@ impl<'a> Parameters<'a> {
 
     /// Returns file. Empty if there is none.
     pub(crate) fn file(&self) -> &'a str {
-        self.boot_text(|boot| &boot.file)
+        // A script of any level comes first: with a nearer file, iPXE would load itself for ever.
+        let script = if self.is_ipxe { self.boot_text(|boot| &boot.script) } else { "" };
+        if script.is_empty() { self.boot_text(|boot| &boot.file) } else { script }
     }
 
     fn boot_text(&self, text: impl Fn(&'a Boot) -> &'a str) -> &'a str {
@@ -174,6 +191,11 @@ impl<'a> Parameters<'a> {
         message.parameter_request_list().any(|asked| asked == code)
             && self.configured(code).is_some()
     }
+}
+
+/// True if the user class is that of iPXE, as plain text or in the form of RFC 3004.
+fn is_ipxe(message: &Message<'_>) -> bool {
+    matches!(message.option(OptionCode::USER_CLASS), Some(b"iPXE" | b"\x04iPXE"))
 }
 
 fn found_in(options: &[OptionValue], code: OptionCode) -> Option<(&[u8], Sending)> {

@@ -19,7 +19,12 @@ fn condition() -> Condition {
         Test::EndsWith(vec![5].into()),
         Test::Contains(vec![6].into()),
     ];
-    let part = Part { field: Field::EnterpriseSubOption(125, 4491, 1), start: 1, end: 2 };
+    let part = Part {
+        field: Field::EnterpriseSubOption(125, 4491, 1),
+        start: 1,
+        end: 2,
+        ignores_case: false,
+    };
     let questions = tests.map(|test| Question::Value(part, test));
     let steps = questions.into_iter().chain([Question::Member(0)]);
     Condition { steps: steps.map(|question| Step { question, yes: HOLDS, no: FAILS }).collect() }
@@ -47,8 +52,12 @@ fn dns() -> DnsSettings {
 /// Returns settings of clients with a value in every field.
 pub(crate) fn clients() -> Settings {
     let prefix = Prefix { address: Ipv4Addr::new(10, 0, 0, 0), len: 8 };
-    let boot =
-        Boot { next_server: Ipv4Addr::new(10, 0, 0, 2), server_name: "s".into(), file: "f".into() };
+    let boot = Boot {
+        next_server: Ipv4Addr::new(10, 0, 0, 2),
+        server_name: "s".into(),
+        file: "f".into(),
+        ..Boot::default()
+    };
     let key = ReservationKey::CircuitId(vec![5].into());
     let address = Ipv4Addr::new(10, 0, 0, 9);
     let subnet = Subnet {
@@ -65,6 +74,7 @@ pub(crate) fn clients() -> Settings {
             addresses_per_circuit_id_max: Some(4),
             addresses_per_mac_max: 6,
             has_default_mac_limit: false,
+            always_broadcast: false,
             rates: MessageRates { client: Some(5), circuit: None, relay: Some(0) },
             fqdn: false,
             name_suffix: "n".into(),

@@ -63,6 +63,7 @@ fn the_nearest_place_counts_key_by_key() {
         quarantine_seconds: 7200,
         addresses_per_remote_id_max: Some(4),
         ping_check_millis: 300,
+        has_default_mac_limit: true,
         ..ClientRules::default()
     };
     assert_eq!(second.clients, cable);
@@ -80,6 +81,7 @@ fn the_nearest_place_counts_key_by_key() {
         next_server: Ipv4Addr::new(192, 0, 2, 1),
         server_name: server_name.into(),
         file: file.into(),
+        ..Boot::default()
     };
     assert_eq!(first.boot, boot("boot", "cable"));
     assert_eq!(second.boot, boot("", "cable"));
@@ -101,7 +103,7 @@ fn the_nearest_place_counts_key_by_key() {
 fn what_is_not_said_is_as_the_documents_want_it() {
     let settings = read("[[subnet]]\nprefix = \"10.0.0.0/24\"");
     let rules = &settings.subnets[0].clients;
-    assert_eq!(*rules, ClientRules::default());
+    assert_eq!(*rules, ClientRules { has_default_mac_limit: true, ..ClientRules::default() });
     assert_eq!((rules.bootp, rules.rapid_commit), (BootpService::Refused, false));
     assert!(settings.packet_rules.short_messages && settings.packet_rules.subnet_selection);
 }
@@ -148,7 +150,7 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nclients = { short_messages = true }",
         &["n.toml:3: subnet[0].clients.short_messages: unknown key; known here: \
-         addresses_per_circuit_id, addresses_per_mac, addresses_per_remote_id, authoritative, \
+         addresses_per_circuit_id, addresses_per_mac, addresses_per_remote_id, always_broadcast, authoritative, \
          auto_configure, bootp, dns, fqdn, ignore_client_id, known_only, name_suffix, \
          ping_check, rapid_commit, rates"],
     );

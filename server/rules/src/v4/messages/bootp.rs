@@ -97,7 +97,7 @@ fn configure<'m, V: LedgerView>(
     let settings = context.settings();
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address);
     is_wanted(request, &parameters)?;
-    let identifier = server_identifier(&request.relay, context);
+    let identifier = server_identifier(request, &request.relay, context);
     // [H-58] A BOOTREPLY has no message type and no lease times.
     let plan = ReplyPlan::configuration(request.message, settings, identifier, parameters, None);
     Ok(Intent::Reply(plan))

@@ -1,6 +1,6 @@
 //! Clients on the link of the members. All members receive their broadcasts.
 
-use crate::fixture::{Ask, Fixture, OTHER_ID, OUR_ID, Seen, ip, settings};
+use crate::fixture::{Ask, Fixture, OTHER_ID, OUR_ID, Reply, Seen, ip, settings};
 use crate::{DecisionContext, DropReason, NetworkIndex, address_of_link};
 use replication_ledger::LedgerView;
 use server_wire::MessageType::{Ack, Inform, Nak, Offer};
@@ -94,4 +94,43 @@ fn an_interface_with_several_addresses_is_on_the_link_of_the_address_that_the_cl
     check(&all, Ask::init_reboot(1, ip("192.168.0.7")), Some("10.0.0.2"));
     check(&all[..1], Ask::discover(1), Some("172.16.0.9"));
     check(&[], Ask::discover(1), None);
+}
+
+fn offer_on_link(fixture: &mut Fixture) -> Reply {
+    let ask = Ask::discover(1).giaddr(Ipv4Addr::UNSPECIFIED);
+    let Seen::Replied(offer) = fixture.see_from(&ask.encode(), Some(LINK)) else {
+        panic!("no offer")
+    };
+    offer
+}
+
+#[test]
+fn the_identifier_is_the_address_on_the_link_if_the_server_listens_there() {
+    let virtual_address = ip("10.0.0.3");
+    let cases = [
+        (OUR_ID, vec![OUR_ID], OUR_ID),
+        (OUR_ID, vec![OUR_ID, LINK], LINK),
+        (OUR_ID, vec![Ipv4Addr::UNSPECIFIED], LINK),
+        (virtual_address, vec![virtual_address, LINK], virtual_address),
+    ];
+    for (server_identifier, addresses, expected) in cases {
+        let mut fixture = Fixture::new();
+        (fixture.me.server_identifier, fixture.me.addresses) = (server_identifier, addresses);
+        assert_eq!(offer_on_link(&mut fixture).number(54), Some(expected.into()));
+        let relayed = fixture.serve(&Ask::discover(2)).expect("an offer");
+        assert_eq!(relayed.number(54), Some(server_identifier.into()));
+    }
+}
+
+#[test]
+fn replies_have_the_broadcast_bit_if_the_subnet_says_so() {
+    for always_broadcast in [false, true] {
+        let mut settings = settings();
+        settings.subnets[0].clients.always_broadcast = always_broadcast;
+        let mut fixture = Fixture::with_settings(settings);
+        assert_eq!(offer_on_link(&mut fixture).header.broadcast(), always_broadcast);
+        let address = fixture.obtain(1);
+        let ack = fixture.serve(&Ask::rebinding(1, address)).expect("a DHCPACK");
+        assert!(!ack.header.broadcast(), "this client has an address");
+    }
 }

@@ -73,7 +73,7 @@ pub(super) fn discover<'m, V: LedgerView>(
     }
     let lease_seconds = limited(lease_seconds, context);
     let times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
-    let identifier = server_identifier(&request.relay, context);
+    let identifier = server_identifier(request, &request.relay, context);
     let plan = ReplyPlan::offer(message, settings, identifier, parameters, address.ip, times);
     Ok(Intent::Reply(plan))
 }
@@ -134,7 +134,8 @@ fn offer_nothing<'m, V: LedgerView>(
 ) -> Intent<'m> {
     let times = &parameters.lease_times();
     let times = GrantedTimes::new(times, times.default_seconds, &request.client);
-    let (settings, identifier) = (context.settings(), server_identifier(&request.relay, context));
+    let (settings, identifier) =
+        (context.settings(), server_identifier(request, &request.relay, context));
     let nowhere = Ipv4Addr::UNSPECIFIED;
     let mut plan =
         ReplyPlan::offer(request.message, settings, identifier, parameters, nowhere, times);

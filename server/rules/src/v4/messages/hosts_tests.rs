@@ -1,12 +1,13 @@
 //! Hosts: what known clients get, in whole exchanges.
 
-use crate::DropReason;
 use crate::fixture::{Ask, Fixture, OUR_ID, RELAY, Reply, ip, option, settings};
+use crate::{Arrival, DropReason, Intent, ParsedMessage, decide};
 use replication_ledger::{
-    Boot, Class, Command, Condition, FAILS, HOLDS, HardwareAddress, Host, HostChange, Outcome,
-    Question, ReplacedHost, ReservationKey, Settings, Step,
+    Boot, Class, Command, Condition, FAILS, HOLDS, HardwareAddress, Host, HostChange, LedgerView,
+    Outcome, Question, ReplacedHost, ReservationKey, Settings, Step, lease_seconds_max,
 };
 use replication_member::Mode;
+use server_wire::Message;
 use server_wire::MessageType::{Ack, Nak};
 
 fn asks(question: Question) -> Condition {
@@ -193,4 +194,34 @@ fn a_client_keeps_its_address_while_its_class_is_full() {
     put(&mut fixture, Host { classes: classes(), ..machine([card(4)]) });
     assert_eq!(discover(&mut fixture, 4).err(), Some(DropReason::ClassLimit));
     assert_eq!(fate(&mut fixture, &Ask::rebinding(4, old)), Ok(Ack));
+}
+
+#[test]
+fn a_host_has_its_own_lease_time_and_a_script_that_only_ipxe_gets() {
+    let mut settings = settings();
+    settings.subnets[0].boot.file = "undionly.kpxe".into();
+    let boot = Boot { script: "http://boot/3".into(), ..Boot::default() };
+    let mut fixture = with_host(settings, Host { boot, lease_seconds: Some(u32::MAX), ..host(3) });
+    let mut file_of = |ask: Ask| {
+        let octets = ask.encode();
+        let message = Message::decode(&octets).expect("a message");
+        let arrival = Arrival { source: RELAY, source_port: 67, local: OUR_ID, link: None };
+        fixture.with_context(|context, offers| {
+            let Intent::Reply(plan) =
+                decide(&ParsedMessage::new(&message), arrival, context, offers)
+            else {
+                panic!("no offer")
+            };
+            plan.parameters.expect("an offer has them").file().to_owned()
+        })
+    };
+    assert_eq!(file_of(Ask::discover(3)), "undionly.kpxe");
+    assert_eq!(file_of(Ask::discover(3).with(77, b"iPXE")), "http://boot/3");
+    assert_eq!(file_of(Ask::discover(4).with(77, b"iPXE")), "undionly.kpxe");
+
+    let address = fixture.obtain(3);
+    let ack = fixture.serve(&Ask::rebinding(3, address).with(51, &[0, 0, 1, 0])).expect("renewed");
+    assert_eq!((ack.number(51), ack.number(58)), (Some(u32::MAX), None));
+    put(&mut fixture, Host { lease_seconds: Some(9_000_000), ..host(5) });
+    assert_eq!(lease_seconds_max(fixture.table.globals()), 9_000_000, "a recovery waits for it");
 }

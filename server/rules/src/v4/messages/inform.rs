@@ -35,6 +35,7 @@ pub(super) fn inform<'m, V: LedgerView>(
     let reservation = reservation.map(Reserved::Reservation);
     let address = message.header.ciaddr;
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address);
-    let (identifier, ack) = (server_identifier(&request.relay, context), Some(MessageType::Ack));
+    let (identifier, ack) =
+        (server_identifier(request, &request.relay, context), Some(MessageType::Ack));
     Ok(Intent::Reply(ReplyPlan::configuration(message, settings, identifier, parameters, ack)))
 }

@@ -90,8 +90,29 @@ fn decide_for_client<'m, V: LedgerView>(
 /// Returns option 54 of a reply: the address that the relay agent sets, or else our own.
 // [O-14] Sub-option 11 becomes option 54. [O-15] If the client sends without its relay agent,
 // `relay` has the stored option 82, so the client gets the same identifier.
-fn server_identifier<V>(relay: &RelayOptions<'_>, context: &DecisionContext<'_, V>) -> Ipv4Addr {
-    relay.server_identifier_override.unwrap_or(context.me.server_identifier)
+fn server_identifier<V: LedgerView>(
+    request: &Request<'_>,
+    relay: &RelayOptions<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Ipv4Addr {
+    let identifier = relay.server_identifier_override.or_else(|| address_on_link(request, context));
+    identifier.unwrap_or(context.me.server_identifier)
+}
+
+/// Returns the address of this member in the subnet of a direct client, if it listens there and its
+/// usual identifier lies elsewhere. The link may have no router (RFC 2131 section 4.1).
+fn address_on_link<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Option<Ipv4Addr> {
+    let (me, Arrival { local, link, .. }) = (context.me, request.arrival);
+    let listens = |own: &Ipv4Addr| *own == local || own.is_unspecified();
+    if request.is_relayed() || local == me.server_identifier || !me.addresses.iter().any(listens) {
+        return None;
+    }
+    let prefix = context.settings().subnet_of(VpnAddress::global(local))?.prefix;
+    let is_direct = link.is_some() || prefix.contains(request.message.header.ciaddr);
+    (is_direct && !prefix.contains(me.server_identifier)).then_some(local)
 }
 
 /// An address that a client is to get.
@@ -154,7 +175,7 @@ fn promise<'m, V: LedgerView>(
     };
     let granted_times = GrantedTimes::new(&subnet.lease, lease_seconds, &request.client);
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);
-    let identifier = server_identifier(&grant.relay, context);
+    let identifier = server_identifier(request, &grant.relay, context);
     let ack = LeaseAck::new(
         ReplyPlan::configuration(message, settings, identifier, parameters, pending.reply_type()),
         address.ip,

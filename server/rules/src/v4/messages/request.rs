@@ -124,7 +124,7 @@ fn select<'m, V: LedgerView>(
     let link = subnet_selection::select(request, context).ok_or(DropReason::NoSubnet)?;
     let settings = context.settings();
     request.locate(context, link.subnets().next(), &relay)?;
-    let identifier = server_identifier(&request.relay, context);
+    let identifier = server_identifier(request, &request.relay, context);
     let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));
     if request.is_blocked() {
         return blocked(context, nak);
@@ -204,7 +204,7 @@ fn verify<'m, V: LedgerView>(
     let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
     let binding = binding_of(request, address, context);
     let relay = effective_relay(request, binding);
-    let identifier = server_identifier(&relay, context);
+    let identifier = server_identifier(request, &relay, context);
     let settings = context.settings();
     let nak = |text| Ok(Intent::Reply(ReplyPlan::nak(message, settings, identifier, text)));
     let subnet = match subnet_for(request, state, address, context)? {

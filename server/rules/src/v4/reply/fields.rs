@@ -20,6 +20,7 @@ pub(crate) fn header(plan: &ReplyPlan<'_>) -> Header {
         yiaddr: plan.yiaddr,
         // [H-24] The next server of this client, or else of its subnet.
         siaddr: plan.parameters.map_or(Ipv4Addr::UNSPECIFIED, |from| from.next_server()),
+        flags: request.flags | if plan.is_always_broadcast() { FLAG_BROADCAST } else { 0 },
         ..copied(request)
     }
 }

@@ -43,6 +43,11 @@ impl<'m> LeaseAck<'m> {
         self.0.yiaddr
     }
 
+    /// See [`ReplyPlan::is_always_broadcast`].
+    pub fn is_always_broadcast(&self) -> bool {
+        self.0.is_always_broadcast()
+    }
+
     /// Writes the reply to the end of `buffer`. Returns the options for which there was no room.
     // [AV-G4] The permit is used up.
     pub fn encode(&self, _permit: AckPermit, buffer: &mut Vec<u8>) -> OptionSet {

@@ -105,6 +105,12 @@ impl<'m> ReplyPlan<'m> {
         self.message_type
     }
 
+    /// True if the reply is broadcast on the client's link, whatever the client has asked for.
+    pub fn is_always_broadcast(&self) -> bool {
+        self.message.header.ciaddr.is_unspecified()
+            && self.parameters.is_some_and(|it| it.subnet.clients.always_broadcast)
+    }
+
     /// Returns the offered address, or 0.0.0.0.
     pub fn yiaddr(&self) -> Ipv4Addr {
         self.yiaddr

@@ -142,7 +142,7 @@ frozen_structs! {
     } with { ..today::Class::new("", Default::default()) };
     Condition { steps: Vec<Step> };
     Step { question: Question, yes: u16, no: u16 };
-    Part { field: Field, start: u16, end: u16 };
+    Part { field: Field, start: u16, end: u16 } with { ignores_case: false };
     DnsSettings {
         forward: Vec<DnsZone>,
         reverse: Vec<(Prefix, DnsZone)>,
