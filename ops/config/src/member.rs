@@ -61,6 +61,8 @@ impl MemberConfig {
 pub struct DhcpConfig {
     /// The addresses for relayed and unicast messages.
     pub listen: Vec<SocketAddrV4>,
+    /// The Linux VRF that has these addresses.
+    pub vrf: Option<String>,
     /// The interfaces with direct clients.
     pub interfaces: Vec<String>,
     /// Those interfaces whose switches add option 82 for direct clients.
@@ -206,6 +208,16 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
         }
         None => Some(AdminConfig { listen: default_admin(), token_file: None, tls: None }),
     };
+    let of_requestors = leasequery.iter().flat_map(|it| &it.listen_tcp).map(|it| (*it).into());
+    let mut ports: Vec<_> = of_requestors.map(|it| ("leasequery.listen_tcp", it)).collect();
+    ports.extend(peer.as_ref().map(|peer| ("peer.listen", peer.listen)));
+    let of_admin = admin.as_ref().map(|admin| ("admin.listen", admin.listen));
+    for (key, address) in ports.last().copied().into_iter().chain(of_admin) {
+        if let Some((other, _)) = ports.iter().find(|(it, at)| *it != key && overlap(*at, address))
+        {
+            root.fail(key, format!("{address} is in use by `{other}`; choose another port"));
+        }
+    }
     let log = root.section("log").map(read_log).unwrap_or_default();
     root.finish();
     let identity = identity?;
@@ -273,7 +285,8 @@ fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
 fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
     let listen = section
         .need("listen", "write for example listen = [\"192.0.2.1:67\"]")
-        .map(|item| item.parse_each(dhcp_socket));
+        .map(|item| sockets(&item, dhcp_socket));
+    let vrf = section.take("vrf").and_then(|item| item.parse(interface_name));
     let interfaces = section.take("interfaces").map(|item| {
         let names = item.parse_each(interface_name);
         let twice = names.iter().enumerate().find(|(at, name)| names[..*at].contains(name));
@@ -304,7 +317,40 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
         });
     let rates = section.section("rates").map(clients::rates).unwrap_or_default();
     section.finish();
-    Some(DhcpConfig { listen: listen?, interfaces, trust_option_82, server_id: server_id?, rates })
+    Some(DhcpConfig {
+        listen: listen?,
+        vrf,
+        interfaces,
+        trust_option_82,
+        server_id: server_id?,
+        rates,
+    })
+}
+
+/// Reads addresses that can all be bound at once.
+fn sockets(
+    item: &ConfigValue<'_>,
+    parse: fn(&str) -> Result<SocketAddrV4, String>,
+) -> Vec<SocketAddrV4> {
+    let all = item.parse_each(parse);
+    for (at, socket) in all.iter().enumerate() {
+        if socket.ip().is_broadcast() || socket.ip().is_multicast() {
+            item.fail(format!(
+                "{socket} is not an address of one server; write its own, or 0.0.0.0"
+            ));
+        }
+        if let Some(other) = all[..at].iter().find(|it| overlap((**it).into(), (*socket).into())) {
+            item.fail(format!("{other} and {socket} cannot both be bound; remove one"));
+        }
+    }
+    all
+}
+
+/// True if two sockets of one protocol cannot have these addresses.
+fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
+    let has_all = one.ip().is_unspecified() || other.ip().is_unspecified();
+    let shares_address = one.ip() == other.ip() || has_all && one.is_ipv4() == other.is_ipv4();
+    one.port() != 0 && one.port() == other.port() && shares_address
 }
 
 /// Checks a name of an interface: the kernel permits no slash, no colon (which starts the label of
@@ -330,7 +376,7 @@ fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
 }
 
 fn read_leasequery(mut section: Section<'_>, base: &Path) -> LeasequeryConfig {
-    let listen_tcp = section.take("listen_tcp").map(|item| item.parse_each(value::socket_v4));
+    let listen_tcp = section.take("listen_tcp").map(|item| sockets(&item, value::socket_v4));
     let mut tls = section.section("tls");
     let tls_required = tls.as_mut().and_then(|tls| tls.take("required")?.boolean());
     let tls = tls.and_then(|tls| read_tls(tls, base, "client_ca", true));

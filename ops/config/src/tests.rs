@@ -449,3 +449,21 @@ fn two_vendors_may_define_one_code_and_a_class_needs_no_match() {
     let both = text.replace("{ url", "{ controller = \"10.0.0.5\", url");
     assert!(lines(network("n.toml", &both).expect_err("one code"))[0].contains("given twice"));
 }
+
+#[test]
+fn addresses_that_cannot_be_bound_together_are_refused() {
+    let check = |listen: &str, rest: &str, expected: &str| {
+        let text = format!(
+            "[member]\ndata_dir = 'd'\n[peer]\nlisten = '192.0.2.1:6747'\n\
+             [dhcp]\nserver_id = '192.0.2.1'\nlisten = [{listen}]\n{rest}"
+        );
+        let found = member("m.toml", &text).err().map(lines).unwrap_or_default().concat();
+        assert!(found.contains(expected) && found.is_empty() == expected.is_empty(), "{found}");
+    };
+    check("'0.0.0.0:67'", "vrf = 'blue'", "");
+    check("'0.0.0.0:67', '192.0.2.1:67'", "", "cannot both be bound");
+    check("'192.0.2.1:67', '192.0.2.1:67'", "", "cannot both be bound");
+    check("'255.255.255.255:67'", "", "not an address of one server");
+    check("'192.0.2.1:67'", "[admin]\nlisten = '0.0.0.0:6747'", "in use by `peer.listen`");
+    check("'192.0.2.1:67'", "[leasequery]\nlisten_tcp = ['0.0.0.0:6747']", "in use by `leasequery");
+}

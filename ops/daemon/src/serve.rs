@@ -229,6 +229,7 @@ fn bind_dhcp(dhcp: &DhcpConfig) -> Result<Listeners, ServeError> {
     server_net::describe();
     let net = NetConfig {
         listen: dhcp.listen.clone(),
+        vrf: dhcp.vrf.clone(),
         interfaces: dhcp.interfaces.clone(),
         trust_option_82: dhcp.trust_option_82.clone(),
         ..NetConfig::default()

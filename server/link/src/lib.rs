@@ -14,7 +14,9 @@ pub mod fuzz;
 mod interfaces;
 mod listening;
 mod packet_socket;
+mod queue;
 
 pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces};
 pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
 pub use packet_socket::{EthernetAddress, PacketSocket, Wanted};
+pub use queue::Queue;

@@ -1,6 +1,7 @@
 //! A packet socket (`packet(7)`) on one interface. It receives DHCP messages and sends IPv4
 //! packets.
 
+use crate::Queue;
 use nix::errno::Errno;
 use nix::libc;
 use nix::sys::socket::sockopt::{RcvBuf, RcvBufForce, ReceiveTimeout};
@@ -9,7 +10,7 @@ use nix::sys::time::TimeVal;
 use server_wire::{BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER};
 use socket2::{Domain, SockAddr, SockAddrStorage, SockFilter, Socket, Type};
 use std::io::{self, IoSliceMut};
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -104,6 +105,11 @@ impl PacketSocket {
             self.was_down.store(true, Ordering::Relaxed);
         }
         received
+    }
+
+    /// Returns the state of the receive queue.
+    pub fn queue(&self) -> Queue {
+        Queue::of(self.socket.as_fd())
     }
 
     /// Returns a second descriptor of the socket, for a caller that waits for packets on many

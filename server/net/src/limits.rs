@@ -59,6 +59,20 @@ pub const REQUEST_LEN_MAX: usize = 4096;
 /// Promises that wait for their outcome, at most. Further requests are dropped as `overloaded`.
 pub const PROMISES_IN_FLIGHT_MAX: usize = 65_536;
 
+/// With more promises that wait for their outcome, DHCPDISCOVERs are dropped.
+pub const PROMISES_BACKLOG: usize = 16_384;
+
+/// After full batches for this long, DHCPDISCOVERs are dropped while the socket is half full.
+pub const BACKLOG_AFTER: Duration = Duration::from_millis(100);
+
+/// In a backlog, a DHCPDISCOVER that has waited for longer is dropped. Its DHCPREQUEST would wait as
+/// long again.
+pub const DISCOVER_AGE_MAX: Duration = Duration::from_secs(1);
+
+/// In a backlog, a message that has waited for longer is dropped. Clients repeat theirs after 3 to
+/// 5 s (RFC 2131 section 4.1).
+pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(3);
+
 /// Octets of the kernel's buffer for each direction of a socket. It holds the datagrams that arrive
 /// while a batch is processed.
 pub const SOCKET_BUFFER_LEN: usize = 8 << 20;

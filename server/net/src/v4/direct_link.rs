@@ -20,7 +20,7 @@ use nix::errno::Errno;
 use parking_lot::{Mutex, RwLock};
 use server_link::frame;
 use server_link::{Interface, LinkAddress};
-use server_link::{PacketSocket, Wanted};
+use server_link::{PacketSocket, Queue, Wanted};
 use server_rules::DropReason;
 use server_wire::{BOOTP_PORT_SERVER, DecodeReason};
 use std::io;
@@ -109,6 +109,10 @@ impl DirectLink {
     /// Returns the addresses of the interface. `None` if its clients are not served.
     pub(crate) fn addresses(&self) -> Option<Arc<[LinkAddress]>> {
         Some(Arc::clone(&self.open.read().as_ref()?.addresses))
+    }
+
+    pub(crate) fn queue(&self) -> Queue {
+        self.open.read().as_ref().map(|open| open.socket.queue()).unwrap_or_default()
     }
 
     /// True if messages of clients can arrive.
@@ -219,7 +223,12 @@ impl DirectLink {
                         let start = datagram.octets.as_ptr().addr() - buffer.as_ptr().addr();
                         let octets = start..start + datagram.octets.len();
                         let source = datagram.source;
-                        received.push(ReceivedDatagram { buffer: number, octets, source });
+                        received.push(ReceivedDatagram {
+                            buffer: number,
+                            octets,
+                            source,
+                            local: None,
+                        });
                     }
                     None => counters.dropped(DropReason::DamagedFrame),
                 },

@@ -11,6 +11,7 @@ use crate::targets;
 use crate::v4::limit_events::LimitEvents;
 use crate::v4::observations::Observations;
 use crate::v4::outbox::{Datagram, Outbox};
+use crate::v4::overload::Overload;
 use crate::v4::prober::ProbeResult;
 use crate::v4::rate::RateGuard;
 use crate::v4::reply_address::{Ports, ReplyAddress, answer_address, on_link, reply_address};
@@ -63,12 +64,14 @@ pub(crate) struct BatchOutput {
     pub(crate) limit_events: LimitEvents,
     /// Keeps its state from batch to batch.
     pub(crate) observations: Observations,
+    /// Keeps its state from batch to batch.
+    pub(crate) overload: Overload,
 }
 
 /// The socket that has received a batch of datagrams.
 pub(crate) struct ReceivedOn {
     pub(crate) socket_id: SocketId,
-    /// The address of the socket. 0.0.0.0 for a direct link.
+    /// The address of the socket. 0.0.0.0 for a direct link, and for a socket of all addresses.
     pub(crate) local: SocketAddrV4,
     pub(crate) ports: Ports,
     /// The addresses of the interface, for a direct link.
@@ -263,6 +266,7 @@ fn admit(
         // It was counted before its probe.
     } else if let Some(message_type) = message_type {
         counters.received(Some(message_type));
+        output.overload.admit(message_type)?;
         output.flood.admit(message_type, message.header.giaddr)?;
     } else if message.is_bootp() {
         counters.received(None);
@@ -287,8 +291,10 @@ fn process<P: LeaseBackend>(
 ) -> Result<MessageResult, DropReason> {
     let (message, is_new) = (parsed.message, datagram.probes == 0);
     let arrival = arrival(datagram, received_on, message, context);
-    let to = |message_type, yiaddr| {
+    let to = |message_type, yiaddr, is_always_broadcast: bool| {
         let source_port = datagram.source.port();
+        // A reply without an address to which it could go is broadcast.
+        let yiaddr = if is_always_broadcast { Ipv4Addr::UNSPECIFIED } else { yiaddr };
         let to = reply_address(message, message_type, yiaddr, source_port, received_on.ports);
         if received_on.link.is_some() { on_link(to, message) } else { to }
     };
@@ -299,7 +305,8 @@ fn process<P: LeaseBackend>(
         match may_repeat.then(|| repeat(parsed, arrival, context, offers, facts)).flatten() {
             Some(Repeated::FromMemory(ack, permit)) => {
                 let (message_type, yiaddr) = (ack.message_type(), ack.yiaddr());
-                let route = sockets.route(received_on.socket_id, to(message_type, yiaddr))?;
+                let to = to(message_type, yiaddr, ack.is_always_broadcast());
+                let route = sockets.route(received_on.socket_id, to)?;
                 output.outbox.put(route, message_type, |buffer| {
                     count_omitted(message, ack.encode(permit, buffer), counters);
                 });
@@ -338,7 +345,8 @@ fn process<P: LeaseBackend>(
         Intent::Probe(_) => Ok(MessageResult::Unrecorded),
         Intent::Reply(plan) => {
             let message_type = plan.message_type();
-            let route = sockets.route(received_on.socket_id, to(message_type, plan.yiaddr()))?;
+            let to = to(message_type, plan.yiaddr(), plan.is_always_broadcast());
+            let route = sockets.route(received_on.socket_id, to)?;
             output.outbox.put(route, message_type, |buffer| encode(&plan, buffer, counters));
             Ok(MessageResult::from_plan(&plan))
         }
@@ -365,8 +373,8 @@ fn process<P: LeaseBackend>(
             output.pending_outcomes.push(PendingOutcome::Ack {
                 pending,
                 ack: held,
-                ack_to: to(ack.message_type(), ack.yiaddr()),
-                nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED),
+                ack_to: to(ack.message_type(), ack.yiaddr(), ack.is_always_broadcast()),
+                nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED, false),
             });
             Ok(MessageResult::Proposed)
         }
@@ -409,7 +417,8 @@ fn arrival<V: LedgerView>(
         let addresses = addresses.iter().map(|link| link.address);
         address_of_link(message, addresses, context).unwrap_or(Ipv4Addr::UNSPECIFIED)
     });
-    Arrival { source, source_port, local: link.unwrap_or(*received_on.local.ip()), link }
+    let local = link.or(datagram.local).unwrap_or(*received_on.local.ip());
+    Arrival { source, source_port, local, link }
 }
 
 impl BatchOutput {

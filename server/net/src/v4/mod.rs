@@ -7,6 +7,7 @@ mod limit_events;
 mod link_watch;
 mod observations;
 mod outbox;
+mod overload;
 mod partner_watch;
 pub(crate) mod prober;
 pub(crate) mod rate;

@@ -3,7 +3,7 @@
 use crate::v4::sockets::ReplyRoute;
 use server_link::EthernetAddress;
 use server_wire::MessageType;
-use std::net::SocketAddrV4;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -11,6 +11,8 @@ use std::time::Duration;
 pub(crate) struct Datagram<'b> {
     pub(crate) octets: &'b [u8],
     pub(crate) source: SocketAddrV4,
+    /// The address to which it was sent, if its socket has all addresses.
+    pub(crate) local: Option<Ipv4Addr>,
     /// The number of addresses that were probed for it. It is processed again after each probe.
     pub(crate) probes: u8,
 }

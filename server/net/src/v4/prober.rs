@@ -16,6 +16,7 @@ use crate::v4::echo;
 use crate::v4::outbox::Datagram;
 use crate::v4::receive::{Dispatcher, serve_batch};
 use crate::v4::sockets::SocketId;
+use crate::v4::udp::join_vrf;
 use nix::errno::Errno;
 use nix::sys::socket::sockopt::ReceiveTimeout;
 use nix::sys::socket::{SockaddrIn, recvfrom, setsockopt};
@@ -199,7 +200,8 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
         if !prober.wait() {
             continue;
         }
-        let socket = match open.take().map_or_else(EchoSocket::open, Ok) {
+        let open_new = || EchoSocket::open(dispatcher.sockets.vrf.as_deref());
+        let socket = match open.take().map_or_else(open_new, Ok) {
             Ok(socket) => open.insert(socket),
             Err(error) => {
                 tracing::warn!(target: targets::PROBER, event = "ping_check_impossible", %error);
@@ -284,7 +286,7 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
             service.backend.propose_many(standing, commands, Box::new(done));
         }
         let DeferredMessage { octets, source, socket_id, received_at, probes } = message;
-        let datagram = Datagram { octets, source: *source, probes: *probes };
+        let datagram = Datagram { octets, source: *source, local: None, probes: *probes };
         serve_batch(
             self.dispatcher,
             *socket_id,
@@ -334,12 +336,13 @@ struct EchoSocket {
 impl EchoSocket {
     /// # Errors
     /// Neither `CAP_NET_RAW` nor `net.ipv4.ping_group_range` permits it.
-    fn open() -> io::Result<EchoSocket> {
+    fn open(vrf: Option<&str>) -> io::Result<EchoSocket> {
         let raw = Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::ICMPV4));
         let (socket, is_raw) = match raw {
             Ok(socket) => (socket, true),
             Err(_) => (Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::ICMPV4))?, false),
         };
+        join_vrf(&socket, vrf)?;
         // `PROBE_TICK` is less than a second.
         let timeout = TimeVal::new(0, i64::from(PROBE_TICK.subsec_micros()));
         setsockopt(&socket, ReceiveTimeout, &timeout)?;
@@ -388,7 +391,7 @@ mod tests {
     fn add(prober: &Prober, number: u8) -> bool {
         let probe = Probe { address: address(number), wait_millis: TIMEOUT_MILLIS };
         let source = SocketAddrV4::new(address(1).ip, 67);
-        let datagram = Datagram { octets: &[number], source, probes: 0 };
+        let datagram = Datagram { octets: &[number], source, local: None, probes: 0 };
         prober.add(probe, &datagram, SocketId::Udp(0))
     }
 
@@ -423,7 +426,7 @@ mod tests {
         for number in 0..PROBES_IN_FLIGHT_MAX {
             let address = VpnAddress::global(Ipv4Addr::from(number as u32));
             let probe = Probe { address, wait_millis: 1 };
-            let datagram = Datagram { octets: &[], source, probes: 0 };
+            let datagram = Datagram { octets: &[], source, local: None, probes: 0 };
             assert!(prober.add(probe, &datagram, SocketId::Udp(0)));
         }
         assert!(!add(&prober, 10));

@@ -9,9 +9,9 @@ use crate::v4::outbox::Datagram;
 use crate::v4::service::Service;
 use crate::v4::sockets::{SocketId, Sockets};
 use crate::v4::transmit::{Completed, Transmitter, transmit};
-use crate::v4::udp;
 use parking_lot::Mutex;
-use std::net::SocketAddrV4;
+use server_rules::DropReason;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -28,6 +28,8 @@ pub(crate) struct ReceivedDatagram {
     /// The position of the datagram in the buffer.
     pub(crate) octets: Range<usize>,
     pub(crate) source: SocketAddrV4,
+    /// The address to which it was sent, if its socket has all addresses.
+    pub(crate) local: Option<Ipv4Addr>,
 }
 
 /// The parts of the packet path that all threads need to process messages.
@@ -47,7 +49,8 @@ pub(crate) fn receive<P: LeaseBackend>(
     let mut buffers = vec![[0; REQUEST_LEN_MAX]; BATCH_LEN_MAX];
     let mut received: Vec<ReceivedDatagram> = Vec::with_capacity(BATCH_LEN_MAX);
     let (mut output, mut counters) = (BatchOutput::default(), ThreadCounters::default());
-    let mut headers = udp::headers(BATCH_LEN_MAX);
+    let mut headers = dispatcher.sockets.headers(socket_id);
+    let (mut drops, mut drops_read_at) = (0, Instant::now());
     while !stop.load(Ordering::Acquire) {
         dispatcher.sockets.receive(
             socket_id,
@@ -56,15 +59,26 @@ pub(crate) fn receive<P: LeaseBackend>(
             &mut received,
             &mut counters,
         );
+        let (received_at, is_full) = (Instant::now(), received.len() == BATCH_LEN_MAX);
+        let is_due = is_full || received_at - drops_read_at >= STOP_CHECK_EVERY;
+        let queue = is_due.then(|| dispatcher.sockets.queue(socket_id));
+        if let Some(queue) = queue {
+            // A link that was opened again counts from 0.
+            let new = queue.drops.checked_sub(drops).unwrap_or(queue.drops);
+            counters.dropped_many(DropReason::SocketFull, new.into());
+            (drops, drops_read_at) = (queue.drops, received_at);
+        }
+        let promises = dispatcher.service.promises_in_flight();
+        output.overload.begin(queue.filter(|_| is_full), promises, received_at);
         if received.is_empty() {
             counters.flush();
             dispatcher.service.recent.add(&mut output.recent);
             continue;
         }
-        let received_at = Instant::now();
         let datagrams = received.iter().map(|datagram| Datagram {
             octets: &buffers[datagram.buffer][datagram.octets.clone()],
             source: datagram.source,
+            local: datagram.local,
             probes: 0,
         });
         serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);

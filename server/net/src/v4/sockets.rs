@@ -6,7 +6,8 @@ use crate::v4::dispatch::ReceivedOn;
 use crate::v4::outbox::{Outbox, Recipient};
 use crate::v4::receive::{Buffer, ReceivedDatagram};
 use crate::v4::reply_address::{Ports, ReplyAddress};
-use crate::v4::udp::{DatagramHeaders, UdpEndpoint};
+use crate::v4::udp::{DatagramHeaders, UdpEndpoint, headers};
+use server_link::Queue;
 use server_rules::DropReason;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Instant;
@@ -16,6 +17,8 @@ use std::time::Instant;
 pub(crate) struct Sockets {
     pub(crate) udp: Vec<UdpEndpoint>,
     pub(crate) links: Vec<DirectLink>,
+    /// The Linux VRF of the UDP sockets, and of those for probes and for the partner.
+    pub(crate) vrf: Option<String>,
 }
 
 /// Identifies a socket by its position in [`Sockets`].
@@ -45,6 +48,21 @@ impl Sockets {
         match socket_id {
             SocketId::Udp(number) => format!("dhcp-{}", self.udp[number].local),
             SocketId::Link(number) => format!("dhcp-{}", self.links[number].name()),
+        }
+    }
+
+    /// Makes the headers for the batches of this socket.
+    pub(crate) fn headers(&self, socket_id: SocketId) -> DatagramHeaders {
+        match socket_id {
+            SocketId::Udp(number) => self.udp[number].headers(),
+            SocketId::Link(_) => headers(0),
+        }
+    }
+
+    pub(crate) fn queue(&self, socket_id: SocketId) -> Queue {
+        match socket_id {
+            SocketId::Udp(number) => self.udp[number].queue(),
+            SocketId::Link(number) => self.links[number].queue(),
         }
     }
 

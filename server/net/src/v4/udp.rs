@@ -2,7 +2,7 @@
 
 use crate::backend::LeaseBackend;
 use crate::error::ListenError;
-use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
+use crate::limits::{BATCH_LEN_MAX, SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::ThreadCounters;
 use crate::targets;
 use crate::v4::direct_link::DirectLink;
@@ -16,16 +16,19 @@ use crate::v4::sockets::Sockets;
 use crate::v4::transmit::{Transmitter, send_overflow};
 use crate::v4::{link_watch, partner_watch};
 use nix::errno::Errno;
-use nix::sys::socket::{MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, setsockopt, sockopt};
+use nix::libc::{INADDR_BROADCAST, in_pktinfo};
+use nix::sys::socket::{
+    ControlMessageOwned, MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, setsockopt, sockopt,
+};
 use parking_lot::Mutex;
 use server_link::InterfaceChanges;
-use server_link::PacketSocket;
+use server_link::{PacketSocket, Queue};
 use server_rules::DropReason;
 use server_wire::DecodeReason;
 use socket2::{Domain, Socket, Type};
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddrV4, UdpSocket};
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsFd, AsRawFd};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::channel;
@@ -35,9 +38,11 @@ use std::time::Instant;
 /// The sockets and ports of the packet path.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NetConfig {
-    /// Unicast addresses of this host with their ports. Only tests and demonstrations use another
+    /// Unicast addresses of this host, or 0.0.0.0 for all, with their ports. Only tests and demonstrations use another
     /// port than 67.
     pub listen: Vec<SocketAddrV4>,
+    /// The Linux VRF that has these addresses.
+    pub vrf: Option<String>,
     /// The port of relay agents and requestors. Default: the listening port.
     pub relay_port: Option<u16>,
     /// The port of clients. Default: the port after the listening port.
@@ -90,7 +95,7 @@ impl Listeners {
         let sockets = config.listen.iter().map(|address| {
             let address = *address;
             let ip = address.ip();
-            if ip.is_unspecified() || ip.is_broadcast() || ip.is_multicast() {
+            if ip.is_broadcast() || ip.is_multicast() {
                 return Err(ListenError::NotUnicast { address });
             }
             UdpEndpoint::bind(address, config)
@@ -113,7 +118,8 @@ impl Listeners {
                 Some(interface_changes)
             }
         };
-        Ok(Listeners { sockets: Sockets { udp: sockets, links }, interface_changes })
+        let sockets = Sockets { udp: sockets, links, vrf: config.vrf.clone() };
+        Ok(Listeners { sockets, interface_changes })
     }
 
     /// Returns the bound addresses. The system has replaced port 0 by a free one.
@@ -140,8 +146,8 @@ pub fn run<P: LeaseBackend>(
     let body = move || send_overflow(&shared, &all, &waiting, &stopping);
     threads.handles.push(spawn("dhcp-overflow", body)?);
     let port = sockets.udp.first().map_or(Ports::DHCP.relay, |socket| socket.local.port());
-    let (shared, stopping) = (Arc::clone(&service), Arc::clone(&stop));
-    let body = move || partner_watch::watch(&shared, port, &stopping);
+    let (shared, vrf, stopping) = (Arc::clone(&service), sockets.vrf.clone(), Arc::clone(&stop));
+    let body = move || partner_watch::watch(&shared, (port, vrf.as_deref()), &stopping);
     threads.handles.push(spawn("dhcp-partner", body)?);
     let watching = Arc::clone(&service);
     let transmitter = Mutex::new(Transmitter::new(overflow));
@@ -189,10 +195,19 @@ fn spawn(name: &str, body: impl FnOnce() + Send + 'static) -> Result<JoinHandle<
     thread::Builder::new().name(name.to_owned()).spawn(body).map_err(failed)
 }
 
+/// Lets a socket send and receive in this Linux VRF, if there is one.
+pub(crate) fn join_vrf(socket: &Socket, vrf: Option<&str>) -> io::Result<()> {
+    let Some(vrf) = vrf else { return Ok(()) };
+    let named = |error: io::Error| io::Error::new(error.kind(), format!("VRF {vrf}: {error}"));
+    socket.bind_device(Some(vrf.as_bytes())).map_err(named)
+}
+
 impl UdpEndpoint {
     fn bind(address: SocketAddrV4, config: &NetConfig) -> io::Result<UdpEndpoint> {
         // Without SO_REUSEADDR: it would permit a second process to receive our datagrams.
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
+        join_vrf(&socket, config.vrf.as_deref())?;
+        setsockopt(&socket, sockopt::Ipv4PacketInfo, &address.ip().is_unspecified())?;
         server_link::bind_even_if_absent(&socket, address.into())?;
         let socket = UdpSocket::from(socket);
         // Only root may exceed the limit of the system. For others, the limit applies.
@@ -209,6 +224,16 @@ impl UdpEndpoint {
             client: config.client_port.unwrap_or(beside.client),
         };
         Ok(UdpEndpoint { socket, local: SocketAddrV4::new(*address.ip(), port), ports })
+    }
+
+    /// Makes the headers for a batch.
+    pub(crate) fn headers(&self) -> DatagramHeaders {
+        let control = self.local.ip().is_unspecified().then(|| nix::cmsg_space!(in_pktinfo));
+        MultiHeaders::preallocate(BATCH_LEN_MAX, control)
+    }
+
+    pub(crate) fn queue(&self) -> Queue {
+        Queue::of(self.socket.as_fd())
     }
 
     /// Waits for a datagram, at most [`STOP_CHECK_EVERY`]. Then receives all that have arrived.
@@ -243,7 +268,17 @@ impl UdpEndpoint {
                 counters.dropped(DropReason::Undecodable(DecodeReason::TooLong));
             } else if let Some(source) = message.address {
                 let source = SocketAddrV4::new(source.ip(), source.port());
-                received.push(ReceivedDatagram { buffer, octets: 0..message.bytes, source });
+                let info =
+                    message.cmsgs().into_iter().flatten().find_map(|control| match control {
+                        ControlMessageOwned::Ipv4PacketInfo(info) => Some(info),
+                        _ => None,
+                    });
+                // A broadcast is for the packet socket of its link, if that link is served.
+                if info.is_some_and(|info| info.ipi_addr.s_addr == INADDR_BROADCAST) {
+                    continue;
+                }
+                let local = info.map(|info| u32::from_be(info.ipi_spec_dst.s_addr).into());
+                received.push(ReceivedDatagram { buffer, octets: 0..message.bytes, source, local });
             }
         }
     }

@@ -212,6 +212,19 @@ table! {
         "Too many leases wait until they are committed. Clients repeat their messages, and are \
          answered when the load is lower. If this lasts, look at `leasehold_commit_seconds` and at \
          the disks.";
+    /// A DHCPDISCOVER was dropped, so that begun exchanges can be finished.
+    Backlog => "backlog",
+        "The member gets more messages than it can serve, and finishes begun exchanges first. New \
+         clients repeat their messages, and are answered when the load is lower.";
+    /// The message has waited for so long that its client has repeated it.
+    TooOld => "too_old",
+        "The message waited for more than 3 s before the member read it, so its client has repeated \
+         it. If this happens often, the machine lacks processor time.";
+    /// The kernel dropped the message, because the buffer of the socket was full.
+    SocketFull => "socket_full",
+        "The kernel dropped the message, because the buffer of the socket was full. Clients repeat \
+         their messages. For a larger buffer, set `net.core.rmem_max` to 8388608 and restart the \
+         member.";
 
     // Addresses that a client requests to keep, or gives up.
     /// The client has no lease, or not of this address.
@@ -287,6 +300,9 @@ table! {
     "another client has the address",
         "The client renews an address that another client has got since `cluster resume`. It got a \
          DHCPNAK and now requests a new address. Nothing to do.";
+    "the server of the offer does not answer",
+        "The client accepted the offer of a member that has fallen silent since. It got a DHCPNAK \
+         in the name of that member and now starts again. Nothing to do.";
     "the offer has run out",
         "The client took so long that its address was offered to another one. It got a DHCPNAK \
          and now starts again. If this happens often, look for delays between client and server.";
@@ -294,7 +310,7 @@ table! {
     // The state of the member.
     "silent_starting",
         "The member has just started and has no contact with the others yet. Other members \
-         answer. If this lasts, look at `leasehold cluster status`.";
+         answer. If this lasts, `leasehold status` names the wait and its command.";
     "silent_no_quorum",
         "The member has had no contact with the others for so long that it may make no more \
          promises. Bring another member back. If they are down for good: `leasehold cluster \
@@ -309,8 +325,8 @@ table! {
         "The disk of the member does not finish its writes. Other members answer. Check the \
          disk.";
     "silent_disk_failed",
-        "The disk of the member refuses writes. Other members answer. Check the disk and its free \
-         space, then restart the member.";
+        "The disk of the member refuses writes. Other members answer. If the disk is full, make \
+         room: the member then serves again. Otherwise repair the disk and restart the member.";
     "silent_replaced",
         "The cluster continues without this member: it was removed, or there was a partner-down \
          or a restore. Bring it back with `leasehold cluster rejoin`.";
