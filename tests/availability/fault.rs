@@ -146,9 +146,10 @@ impl Fault {
             Fault::SlowDisk(_) | Fault::HungDisk(_) => turn(member, 8, 0),
             Fault::FullDisk => {
                 fs::remove_file(filler(&member.data_dir()))?;
-                // It may have ended by itself; it does not notice that there is room again.
-                member.kill()?;
-                member.start()
+                wait::until("service without a restart", wait::TIMEOUT, || {
+                    member.is_ready().then_some(())
+                })
+                .with_context(|| member.last_words())
             }
         }
     }

@@ -1,5 +1,6 @@
 //! The disk of one server fills up, in a pair with a witness. The server must log the reason and
-//! stop serving, the others must go on, and no acknowledged lease may be lost.
+//! stop serving, the others must go on, and no acknowledged lease may be lost. With room it serves
+//! again by itself.
 
 use std::time::{Duration, Instant};
 
@@ -37,17 +38,13 @@ pub(crate) fn play() -> Result<()> {
             .with_context(|| other.last_words())?;
     }
     new_clients_are_served(&stage, 2000).context("while the disk is full")?;
-    // The server may stay up. If it exits, its service manager must see a failure.
-    if let Some(status) = stage.cluster.members[FULL as usize - 1].exit_status() {
-        ensure!(!status.success(), "m{FULL} exited with {status}");
-    }
 
     let start = Instant::now();
     Fault::FullDisk.heal(&stage.lab, &mut stage.cluster, FULL)?;
     let took = start.elapsed();
-    ensure!(took < SERVICE_TIMEOUT, "the restart took {took:?}");
+    ensure!(took < SERVICE_TIMEOUT, "the recovery took {took:?}");
     stage.cluster.wait_ready()?;
-    new_clients_are_served(&stage, 500).context("after the restart")?;
+    new_clients_are_served(&stage, 500).context("with room again")?;
     stage.close(&[])?.clients_content()
 }
 

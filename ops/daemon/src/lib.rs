@@ -10,6 +10,7 @@
 
 mod answers;
 pub mod data_directory;
+mod disk_space;
 pub mod error;
 mod feed;
 mod history;

@@ -6,6 +6,7 @@
 //! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
 
 use crate::data_directory::DataDirectory;
+use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
 use crate::feed::console_records::{self, ConsoleRecords};
 use crate::feed::{lease_log, webhooks};
@@ -50,7 +51,7 @@ use tokio::runtime::Handle;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::Instant;
+use tokio::time::{Instant, MissedTickBehavior};
 
 /// The timeout for stopping each part.
 const STOP_DEADLINE: Duration = Duration::from_secs(5);
@@ -61,6 +62,8 @@ const HAND_OVER_DEADLINE: Duration = Duration::from_secs(1);
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
 /// The shortest time between two starts of a member that starts again because it has failed.
 const FAILURE_RETRY: Duration = Duration::from_secs(60);
+/// The same time after a full disk.
+const FULL_DISK_RETRY: Duration = Duration::from_secs(10);
 const LEADER_WATCH_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The reason why a member has stopped.
@@ -184,6 +187,7 @@ pub async fn serve(
         () = stop => Ended::Stopped,
         () = running.member.wants_restart() => Ended::Again,
         () = failed_until_restart(&running, started) => Ended::Again,
+        () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
@@ -406,6 +410,22 @@ async fn within<T, E: std::fmt::Display>(
 async fn failed_until_restart(running: &RunningMember, started: Instant) {
     running.member.failed_until_restart().await;
     tokio::time::sleep_until(started + FAILURE_RETRY).await;
+}
+
+/// Waits until the disk was full, and has room again. RocksDB takes no write after a failed one, so
+/// the member must open its stores anew.
+async fn has_room_again(running: &RunningMember, data_dir: &Path, started: Instant) {
+    running.member.failed_until_room().await;
+    let mut ticks = tokio::time::interval_at(started + FULL_DISK_RETRY, UPKEEP_INTERVAL);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        ticks.tick().await;
+        let data_dir = data_dir.to_owned();
+        let space = tokio::task::spawn_blocking(move || DiskSpace::of(&data_dir)).await;
+        if space.ok().flatten().is_some_and(DiskSpace::has_room) {
+            return tracing::info!(target: targets::SERVE, event = "disk_has_room");
+        }
+    }
 }
 
 async fn keep_metrics(metrics: PrometheusHandle) {

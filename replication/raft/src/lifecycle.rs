@@ -15,6 +15,8 @@ const THREADS_END_TIMEOUT: Duration = Duration::from_secs(2);
 const NO_DESCRIPTORS: &str = "Too many open files";
 /// RocksDB begins with this when it finds a damaged file. The next start repairs that.
 const DAMAGE: &str = "Corruption";
+/// The texts of ENOSPC and EDQUOT.
+const NO_ROOM: [&str; 2] = ["No space left", "quota exceeded"];
 
 #[derive(Default)]
 pub(crate) struct Lifecycle {
@@ -26,6 +28,8 @@ pub(crate) struct Lifecycle {
     pub(crate) restart: Notify,
     /// Signals a failure that the next start cures: no free file descriptor, or a damaged file.
     pub(crate) start_helps: Notify,
+    /// Signals a failure that a start cures once the disk has room.
+    pub(crate) room_helps: Notify,
     /// One receiver for each thread of this member. The thread drops the sender as its last step.
     threads: Mutex<Vec<oneshot::Receiver<()>>>,
 }
@@ -69,6 +73,8 @@ impl Lifecycle {
         tracing::error!(event = "disk_failed", error = text);
         if text.contains(NO_DESCRIPTORS) || text.contains(DAMAGE) {
             self.start_helps.notify_one();
+        } else if NO_ROOM.iter().any(|cause| text.contains(cause)) {
+            self.room_helps.notify_one();
         }
     }
 

@@ -391,6 +391,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.lifecycle.start_helps.notified().await;
     }
 
+    /// Waits until the member has failed because its disk is full.
+    pub async fn failed_until_room(&self) {
+        self.context.lifecycle.room_helps.notified().await;
+    }
+
     /// Returns the consequences that a partner-down assertion would have now.
     ///
     /// # Errors

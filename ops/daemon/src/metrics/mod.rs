@@ -5,6 +5,7 @@
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
 
+use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
 use crate::measurements::{Measurements, own_settled_index};
 use crate::running_member::RunningMember;
@@ -14,8 +15,6 @@ use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use ops_console::replies::{ReplyCounters, ReplyRecorder};
 use pool_gauges::PoolGauges;
 use replication_ledger::LedgerView;
-use rustix::fs::statvfs;
-use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -198,8 +197,7 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
 /// Shows the free space on the disk of the data directory, and the damaged files in it. If the disk
 /// hangs, this call waits.
 pub(crate) fn show_disk(data_dir: &Path) {
-    let free = statvfs(data_dir.as_os_str().as_bytes())
-        .map_or(f64::NAN, |disk| disk.f_bavail as f64 * disk.f_frsize as f64);
+    let free = DiskSpace::of(data_dir).map_or(f64::NAN, |disk| disk.free_bytes as f64);
     gauge!("leasehold_disk_free_bytes").set(free);
     gauge!("leasehold_damaged_folders").set(storage::repairs_kept(data_dir) as f64);
 }
