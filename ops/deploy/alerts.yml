@@ -171,6 +171,14 @@ groups:
           summary: "Clients get no address because their pools are full"
           action: "`leasehold why` names the clients. Add a pool to their subnet."
           page: docs/operate/monitoring.md#leaseholdnoaddress
+      - alert: LeaseholdClientsUnserved
+        expr: max by (cluster, kind) (leasehold_problems{kind=~"unserved|unseen_leases|buffer"}) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Not all clients are served ({{ $labels.kind }})"
+          action: "`leasehold status` names the cause and what to do."
+          page: docs/operate/monitoring.md#leaseholdclientsunserved
       - alert: LeaseholdDefaultLimitRefuses
         expr: sum by (cluster, key) (increase(leasehold_dhcp_default_limit_refusals_total[15m])) > 0
         labels: { severity: warning }

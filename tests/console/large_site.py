@@ -89,7 +89,7 @@ def measure(program, folder, browser):
     print(f"{SUBNETS * LEASES_PER_SUBNET:,} leases in {SUBNETS:,} subnets", flush=True)
     succeeds("lease", "import", folder / "leases.csv")
     browser.driver.get(succeeds("console").strip())
-    browser.heading("Everybody is served")
+    browser.heading("All clients are served")
     browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WATCH})
     times = []
     while len(times) < TRIES and min(times, default=FIRST_VIEW_MAX) >= FIRST_VIEW_MAX:

@@ -450,8 +450,8 @@ stage_conflict() {
   done
   write_authorities
   # Until the longest lease is over, the restored member gives nobody a new address.
-  fires "two clients have one address" LeaseholdLeaseConflict LeaseholdPoolNearlyFull LeaseholdPoolFillsUp?
-  fires "a minute later" LeaseholdPoolNearlyFull LeaseholdPoolFillsUp?
+  fires "two clients have one address" LeaseholdLeaseConflict LeaseholdPoolNearlyFull LeaseholdPoolFillsUp? LeaseholdClientsUnserved?
+  fires "a minute later" LeaseholdPoolNearlyFull LeaseholdPoolFillsUp? LeaseholdClientsUnserved?
 }
 all_are_free() { [ "$(admin server1 lease list --state released --output json | jq length)" = 0 ]; }
 # empty_member NAME ID: a stopped member gets an empty data directory and this id

@@ -95,6 +95,23 @@ tests:
               page: docs/operate/monitoring.md#leaseholddnsupdatesfail
       - { eval_time: 100m, alertname: LeaseholdDnsUpdatesFail, exp_alerts: *no_zone }
 
+  - name: clients without an address fire an alert, and a drained member does not
+    interval: 15s
+    input_series:
+      - series: leasehold_problems{cluster="c", kind="unseen_leases"}
+        values: 1x40
+      - series: leasehold_problems{cluster="c", kind="drained"}
+        values: 1x40
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: LeaseholdClientsUnserved
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: c, kind: unseen_leases }
+            exp_annotations:
+              summary: Not all clients are served (unseen_leases)
+              action: "`leasehold status` names the cause and what to do."
+              page: docs/operate/monitoring.md#leaseholdclientsunserved
+
   - name: one refusal by a default limit is enough
     interval: 15s
     input_series:

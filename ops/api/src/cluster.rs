@@ -121,6 +121,9 @@ pub struct Member {
     pub role: MemberRole,
     /// The address for the other members.
     pub address: String,
+    /// Its server identifier; null for a witness.
+    #[schema(value_type = Option<String>, format = Ipv4)]
+    pub server_id: Option<std::net::Ipv4Addr>,
     /// True if it leads.
     pub leader: bool,
     /// True if it votes.

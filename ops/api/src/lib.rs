@@ -29,5 +29,6 @@ pub mod sign_in;
 pub mod subnets;
 mod text;
 pub mod tokens;
+pub mod verdict;
 pub mod waits;
 pub mod why;

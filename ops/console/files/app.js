@@ -1,9 +1,9 @@
 /* The frame of the console: which screen is shown, who is signed in, and whether the page is live. */
 
-import { Unreachable, call, get, may, path, reader } from "./api.js";
+import { Unreachable, call, get, may, reader } from "./api.js";
 import { byId, done, field, h, show } from "./dom.js";
-import { POOLS, first, now } from "./now.js";
-import { judge } from "./problems.js";
+import { first, now } from "./now.js";
+import { problemsOf } from "./problems.js";
 import { time } from "./words.js";
 
 /** Each screen: the entry of the navigation that it belongs to, and what draws it. Only the first view is
@@ -100,7 +100,7 @@ function missed() {
   show(byId("stale"), h("b", {}, `Not live since ${since}. `), `${reader.member ?? "This member"} does not answer your browser; it is tried again every second. Everything below is from ${since}. `, others());
   byId("stale").hidden = false;
   const heading = document.querySelector("#view h1");
-  if (heading) heading.textContent = heading.textContent.replace("is served", `was served at ${since}`).replace("serves", "served");
+  if (heading) heading.textContent = heading.textContent.replace("are served", `were served at ${since}`).replace("is served", `was served at ${since}`).replace("serves", "served");
   show(byId("live"), "");
 }
 
@@ -154,8 +154,7 @@ async function open() {
 }
 
 async function watch(view) {
-  const [cluster, pools] = await Promise.all([get("v1/cluster", view), get(path("v1/pools", { limit: POOLS }), view)]);
-  view.problems(judge(cluster, pools.items).problems);
+  view.problems(problemsOf(await get("v1/problems", view)));
 }
 
 /** Signs in if this page was opened with a link of `leasehold console`. */

@@ -3,7 +3,7 @@
 import { call, get, may, path } from "./api.js";
 import { attempt, drain, lead, problemList, remove, undrain } from "./deeds.js";
 import { code, done, facts, h, rich, show } from "./dom.js";
-import { judge } from "./problems.js";
+import { problemsOf } from "./problems.js";
 import { SILENT, activity, count, day, duration, exactTime, list, now, number, serves, time } from "./words.js";
 
 /** Changes of the network that are listed with what they were for. */
@@ -13,7 +13,7 @@ export async function cluster(view) {
   const shown = {};
   const draw = () => shown.cluster && show(view.region, page(shown));
   view.every(2, async () => {
-    shown.cluster = await get("v1/cluster", view);
+    [shown.cluster, shown.verdict] = await Promise.all([get("v1/cluster", view), get("v1/problems", view)]);
     draw();
   });
   view.every(10, async () => {
@@ -25,10 +25,10 @@ export async function cluster(view) {
   view.title("Cluster");
 }
 
-function page({ cluster, events }) {
+function page({ cluster, verdict, events }) {
   const { members } = cluster, servers = members.filter(member => member.role === "server");
   const lost = members.filter(member => !member.contact);
-  const { problems } = judge(cluster);
+  const problems = problemsOf(verdict);
   if (!cluster.cluster) return [h("div", { class: "head" }, h("h1", {}, "No cluster yet")), problemList(problems)];
   const everyone = `${SMALL[servers.length] ?? servers.length} server${servers.length === 1 ? "" : "s"}${members.length > servers.length ? ` and ${members.length - servers.length === 1 ? "a witness" : count(members.length - servers.length, "witness", "witnesses")}` : ""}`;
   const me = members.find(member => member.id === cluster.member);

@@ -1,8 +1,8 @@
 /* Changes of the members, with the questions that come before them. */
 
-import { Refusal, call, get, may } from "./api.js";
+import { Refusal, call, get, may, path } from "./api.js";
 import { ask, done, h, rich } from "./dom.js";
-import { duration, list } from "./words.js";
+import { duration, list, sentence, time } from "./words.js";
 
 /** Runs a change, and shows why it was refused if it was. */
 export async function attempt(deed, ...success) {
@@ -24,6 +24,7 @@ const post = (path, json = {}) => call("POST", path, { json });
 const DEEDS = {
   "found": () => attempt(() => post("v1/cluster/init"), "This member is a cluster now. Next: say which addresses it may give out, and let the others join."),
   "partner-down": partnerDown,
+  "resume": resume,
   "undrain": undrain,
 };
 
@@ -92,6 +93,7 @@ async function partnerDown() {
       h("p", {}, `This is about ${list(names)}. Say yes only if somebody has switched them off, and they stay off. Then this server serves in full from now on. Addresses that they may have given out stay unused for ${duration(situation.wait_seconds)}.`),
       situation.lossy && h("p", {}, `The others may have promised addresses that this server never saw: it lacks ${situation.entries_behind} changes or more.`),
       situation.authority_over && h("p", {}, "This server has been alone for too long to know who has which address. Until that time is over it gives no new client an address."),
+      !situation.lossy && h("p", {}, "Do not start the lost server where it reaches clients but not this one: it would serve them."),
       h("p", {}, h("b", {}, "If one of them still runs, two clients can get the same address.")),
     ],
     confirmed: "I have made sure that all of them are off",
@@ -99,4 +101,34 @@ async function partnerDown() {
   });
   const { epoch, lossy, entries_behind } = situation;
   if (isYes) await attempt(() => post("v1/cluster/partner-down", { epoch, lossy, entries_behind }), "This server starts again and then serves alone. Add a second one soon.");
+}
+
+async function resume() {
+  const cluster = await attempt(() => get("v1/cluster"));
+  if (!cluster) return;
+  const waits = cluster.waits.filter(wait => wait.command.endsWith("resume"));
+  const isYes = await ask({
+    question: "End the wait?",
+    text: [
+      ...waits.map(wait => h("p", {}, `Kept back${wait.until ? ` until ${time(wait.until)}` : ""}: ${wait.scope}.`)),
+      h("p", {}, "Clients that renew then keep their addresses, and new clients get one after a probe."),
+      h("p", {}, h("b", {}, "A sleeping device whose lease this cluster lacks can find its address taken.")),
+    ],
+    confirmed: sentence([...new Set(waits.map(wait => wait.statement))].join("; ")),
+    deed: "End the wait",
+  });
+  if (isYes) await attempt(() => post("v1/cluster/resume", { applied_index: cluster.applied_index }), "The wait is over.");
+}
+
+/** Asks whether the device of a lease is gone, and frees its address if so. Returns true if that was done.
+ * @param {{ip: string, vpn: ?string, mac: string, client_id: ?string, cltt: number, wait: ?{kind: string}}} lease */
+export async function vacate({ ip, vpn, mac, client_id, cltt, wait }) {
+  const isQuarantine = wait?.kind === "quarantine";
+  const isYes = await ask({
+    question: isQuarantine ? `End the quarantine of ${ip}?` : `Is the device ${mac} gone?`,
+    text: h("p", {}, isQuarantine ? "If the host that was found there still uses the address, the next client declines it again."
+      : `Then ${ip} is free for another client within seconds. If the device still uses it, two clients can have the same address.`),
+    deed: isQuarantine ? "End the quarantine" : "It is gone",
+  });
+  return isYes && await attempt(() => post(path(`v1/leases/${ip}/vacate`, { vpn }), { mac, client_id, cltt }), `${ip} is free.`) !== null;
 }

@@ -1,7 +1,7 @@
 /* Find: who is this client, who had this address, and why does a client get none? */
 
 import { call, get, may, path } from "./api.js";
-import { attempt } from "./deeds.js";
+import { attempt, vacate } from "./deeds.js";
 import { ask, code, facts, h, rich, show, table } from "./dom.js";
 import { count, duration, exactTime, now, number, sentence, time } from "./words.js";
 
@@ -113,7 +113,7 @@ async function showLease(view, ip, vpn, typed) {
   const name = lease?.hostname ?? lease?.mac;
   remember(typed, isActive ? `${name} has ${ip}` : "in use by nobody");
   const release = async () => {
-    const isYes = await ask({ question: `Release ${ip}?`, deed: "Release", text: h("p", {}, `${name} goes on using it until its next renewal. Then it gets another address. Do this if the client is gone, or if you told it to restart.`) });
+    const isYes = await ask({ question: `Release ${ip}?`, deed: "Release", text: h("p", {}, `${name} goes on using it until its next renewal. Then it gets another address. No other client gets this one before the end of the lease; if the device is gone, use “Free it now”.`) });
     if (isYes && await attempt(() => call("DELETE", path(`v1/leases/${ip}`, { vpn })), `${ip} is released.`) !== null) await showLease(view, ip, vpn, typed);
   };
   const others = neighbours?.items.filter(other => other.state === "active") ?? [];
@@ -123,7 +123,9 @@ async function showLease(view, ip, vpn, typed) {
       may("operate") && lease && h("div", { class: "row" },
         h("a", { class: "button", href: host ? `#${path("host", { name: host.name })}` : newHost(lease) }, host ? "Change its host" : "Make it a host"),
         isActive && h("button", { onclick: release }, "Release…"),
+        (isActive || ["ended_lease", "quarantine"].includes(lease.wait?.kind)) && h("button", { onclick: async () => await vacate(lease) && showLease(view, ip, vpn, typed) }, "Free it now…"),
         !host && h("a", { class: "button", href: newHost(lease, true) }, "Block"))),
+    lease?.wait && waitNote(lease.wait),
     lease && h("div", { class: "two" },
       facts(["MAC", code(lease.mac)], ["Name", lease.hostname], ["Client identifier", lease.client_id && code(lease.client_id)], [isActive ? "Has it since" : "Since", time(lease.starts)], ["Last message", time(lease.cltt)], ["Host", host ? h("a", { href: `#${path("host", { name: host.name })}` }, host.name) : "none: an ordinary client of the pool"]),
       facts(["Network", lease.subnet ?? "in no subnet any more"], ["VPN", lease.vpn], ["Came through", lease.giaddr ? [code(lease.giaddr), h("span", { class: "soft" }, " relay agent")] : "its own link"],
@@ -157,6 +159,9 @@ function past(view, ip, vpn, history, moment) {
 }
 
 /** What clients send, and what they get, in words. Both have the words of the standard as keys. */
+/** @param {{scope: string, until: ?number, statement: string, command: string}} wait */
+const waitNote = wait => h("p", { class: "note" }, rich(`Kept back${wait.until ? ` until ${time(wait.until)}` : ""}: ${wait.scope}. If ${wait.statement}: \`${wait.command}\`.`));
+
 const MESSAGES = { discover: "asks for an address", request: "takes or renews an address", inform: "asks for settings only", release: "gives its address back", decline: "says that somebody else uses its address", bootp: "asks for an address by BOOTP", unreadable: "cannot be read" };
 const REPLIES = { offer: "offered", ack: "given", bootp: "given", nak: "told to ask for another address" };
 
@@ -174,7 +179,7 @@ function exchanges(why, isOpen) {
   return h("div", {}, h("h2", {}, "What came from it lately"),
     table("What came from it lately", [["When"], ["Message"], ["Reply"], ["By", "wide"]], shown.map(item => [
       h("span", { class: "t" }, exactTime(now() - item.seconds_ago)), [MESSAGES[item.message] ?? item.message, item.count > 1 && `, ${number(item.count)} times`, h("span", { class: "soft wide" }, ` ${item.message}`)],
-      [item.reply ? [item.address && item.reply !== "nak" && [code(item.address), " "], REPLIES[item.reply] ?? item.reply] : h("span", { class: LEFT.includes(item.reason) ? "soft" : "warn" }, "none"), item.advice && h("p", { class: "soft" }, rich(item.advice))], h("span", { class: "t" }, servers[item.member] ?? item.member)])),
+      [item.reply ? [item.address && item.reply !== "nak" && [code(item.address), " "], REPLIES[item.reply] ?? item.reply] : h("span", { class: LEFT.includes(item.reason) ? "soft" : "warn" }, "none"), item.advice && h("p", { class: "soft" }, rich(item.advice)), item.wait && waitNote(item.wait)], h("span", { class: "t" }, servers[item.member] ?? item.member)])),
     deaf.length > 0 && h("p", { class: "soft after" }, `Not asked: ${deaf.map(server => server.name).join(", ")}, which does not answer.`));
 }
 

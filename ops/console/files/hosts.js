@@ -1,7 +1,7 @@
 /* Hosts: clients that the operator knows, and what they get. */
 
 import { call, get, may, path } from "./api.js";
-import { attempt } from "./deeds.js";
+import { attempt, vacate } from "./deeds.js";
 import { ask, code, done, field, h, show, table } from "./dom.js";
 import { count, number, time } from "./words.js";
 
@@ -104,14 +104,20 @@ export async function host(view) {
     for (const [key] of KEYS) changed[key] = key === "circuit-id" ? [text(key)].filter(Boolean) : words(text(key) ?? "");
     changed.subnet = text("subnet");
     const call_ = () => name ? call("PUT", `v1/hosts/${encodeURIComponent(name)}`, { json: changed }) : call("POST", "v1/hosts", { json: [changed] });
+    const before = await leasesOf(known);
     if (await attempt(call_)) {
+      await freeAddresses(before);
       location.hash = "hosts";
       addEventListener("hashchange", () => done(`${changed.name} is saved, and in force at all servers.`), { once: true });
     }
   };
   const remove = async () => {
     const isYes = await ask({ question: `Remove ${name}?`, deed: "Remove", text: h("p", {}, "The client is an ordinary one then. It keeps its address only if that is in a pool. You can bring the host back from its history.") });
-    if (isYes && await attempt(() => call("DELETE", path(`v1/hosts/${encodeURIComponent(name)}`, { version: known.version })))) location.hash = "hosts";
+    const before = isYes && await leasesOf(known);
+    if (isYes && await attempt(() => call("DELETE", path(`v1/hosts/${encodeURIComponent(name)}`, { version: known.version })))) {
+      await freeAddresses(before);
+      location.hash = "hosts";
+    }
   };
   const canChange = may("operate");
   const input = (label, key, value, hint, more = {}) => field(label, { name: key, value: value ?? "", readonly: !canChange, ...more }, hint);
@@ -232,4 +238,20 @@ export async function bulk(view) {
       h("label", {}, h("input", { type: "checkbox", name: "replace" }), " Replace hosts that exist already"),
       h("p", {}, h("button", { class: "primary", disabled: !entries.length || problem !== "" }, entries.length ? `Import ${count(entries.length, "host")}` : "Import"))));
   draw();
+}
+
+/** Returns the records of a host's addresses.
+ * @param {?{address?: string[], vpn?: string}} host */
+async function leasesOf(host) {
+  const pages = await Promise.all((host?.address ?? []).map(ip => get(path("v1/leases", { ip, vpn: host.vpn ?? "" }))));
+  return pages.flatMap(page => page.items);
+}
+
+/** Offers to free the addresses that a change has taken from their old devices.
+ * @param {Array<{ip: string, vpn: ?string}>} before */
+async function freeAddresses(before) {
+  for (const lease of before) {
+    const [now] = await leasesOf({ address: [lease.ip], vpn: lease.vpn });
+    if (now?.wait?.kind === "ended_lease") await vacate(now);
+  }
 }

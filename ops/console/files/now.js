@@ -4,11 +4,11 @@ import { get, may, path } from "./api.js";
 import { chart, spark } from "./chart.js";
 import { problemList } from "./deeds.js";
 import { code, h, show, table } from "./dom.js";
-import { judge, poolName } from "./problems.js";
+import { poolName, problemsOf } from "./problems.js";
 import { activity, count, day, number, now as present } from "./words.js";
 
 /** Pools on the first view. */
-export const POOLS = 10;
+const POOLS = 10;
 
 export async function now(view) {
   const shown = {};
@@ -16,14 +16,12 @@ export async function now(view) {
   const draw = () => shown.cluster && show(view.region, page(shown, filter, typed => { filter = typed; pools(); }));
   const pools = async () => {
     shown.pools = await get(path("v1/pools", { limit: POOLS, search: filter }), view);
-    if (!filter) shown.fullest = shown.pools.items;
     draw();
   };
   view.every(2, async () => {
-    shown.cluster = await get("v1/cluster", view);
-    const judged = judge(shown.cluster, shown.fullest);
-    view.title(judged.headline);
-    view.problems(judged.problems);
+    [shown.cluster, shown.verdict] = await Promise.all([get("v1/cluster", view), get("v1/problems", view)]);
+    view.title(shown.verdict.headline);
+    view.problems(problemsOf(shown.verdict));
     draw();
   });
   view.every(60, pools);
@@ -33,8 +31,8 @@ export async function now(view) {
   });
 }
 
-function page({ cluster, pools, series, fullest }, filter, search) {
-  const { headline, problems } = judge(cluster, fullest);
+function page({ cluster, pools, series, verdict }, filter, search) {
+  const { headline } = verdict, problems = problemsOf(verdict);
   const hasNetwork = cluster.config_revision > 0;
   return [
     h("div", { class: "head" }, h("div", {}, h("h1", {}, headline),

@@ -32,6 +32,7 @@ pub const UNSERVED: &[&str] = &[
     "not_for_class",
     "not_known",
     "remote_id_limit",
+    "unseen_promises",
 ];
 
 /// The kind of a message, as the console shows it.

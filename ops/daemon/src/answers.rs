@@ -7,13 +7,13 @@ use crate::http::handlers::console::data as console_data;
 use crate::http::handlers::why;
 use crate::questions::ServerQuestion;
 use crate::running_member::RunningMember;
-use server_net::RecentClientTable;
+use crate::verdict::findings::PacketPath;
 use storage::encoding;
 
 /// Answers a question of another server or of this one. The result is empty if there is no answer.
 pub(crate) fn answer(
     question: &[u8],
-    recent: &RecentClientTable,
+    path: &PacketPath,
     running: &RunningMember,
     records: &ConsoleRecords,
     console_url: &str,
@@ -21,7 +21,7 @@ pub(crate) fn answer(
 ) -> Vec<u8> {
     match encoding::decode(question, "a question") {
         Ok(ServerQuestion::Why(question)) => {
-            why::answer(&question, running.member.member_id(), recent, running)
+            why::answer(&question, running.member.member_id(), &path.recent, running)
         }
         Ok(ServerQuestion::History(question)) => {
             history::copy::answer(&question, running).unwrap_or_default()
@@ -29,6 +29,7 @@ pub(crate) fn answer(
         Ok(ServerQuestion::Replies) => console_data::answer(records),
         Ok(ServerQuestion::ConsoleUrl) => console_url.into(),
         Ok(ServerQuestion::TokenFile) => token_file(tokens),
+        Ok(ServerQuestion::Findings) => path.answer(running),
         Err(_) => Vec::new(),
     }
 }

@@ -26,6 +26,7 @@ pub mod secrets;
 pub mod serve;
 pub mod tls;
 mod usage;
+mod verdict;
 mod waits;
 
 pub use storage::private_file;

@@ -17,4 +17,6 @@ pub(crate) enum ServerQuestion {
     ConsoleUrl,
     /// The text of tokens.toml. A witness answers this, too.
     TokenFile,
+    /// What keeps clients from an address at this server.
+    Findings,
 }

@@ -25,6 +25,7 @@ use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
+use crate::verdict::findings::PacketPath;
 use crate::{answers, history, restore};
 use metrics_exporter_prometheus::PrometheusHandle;
 use ops_config::{DhcpConfig, LeasequeryConfig, MemberConfig};
@@ -351,11 +352,13 @@ fn serve_dhcp(
     running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
     let rates = Rates::default().within(dhcp.rates);
     let service = Service::new(running.member.clone(), me, offers).with_rates(rates);
-    let (recent, backend, records) =
-        (service.recent_clients(), running.clone(), Arc::clone(records));
+    let (recent, health) = (service.recent_clients(), service.socket_health());
+    let listen = dhcp.listen.iter().filter(|_| dhcp.vrf.is_none()).map(|address| *address.ip());
+    let path = PacketPath { recent, health, listen: listen.collect() };
+    let (backend, records) = (running.clone(), Arc::clone(records));
     let (console_url, tokens) = (config.console_url(), Arc::clone(tokens));
     running.member.on_question(Arc::new(move |question| {
-        answers::answer(&question, &recent, &backend, &records, &console_url, &tokens).into()
+        answers::answer(&question, &path, &backend, &records, &console_url, &tokens).into()
     }));
     server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
 }
@@ -423,7 +426,7 @@ async fn has_room_again(running: &RunningMember, data_dir: &Path, started: Insta
         let data_dir = data_dir.to_owned();
         let space = tokio::task::spawn_blocking(move || DiskSpace::of(&data_dir)).await;
         if space.ok().flatten().is_some_and(DiskSpace::has_room) {
-            return tracing::info!(target: targets::SERVE, event = "disk_has_room");
+            return tracing::info!(target: targets::SERVE, event = events::DISK_HAS_ROOM);
         }
     }
 }

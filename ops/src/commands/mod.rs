@@ -15,6 +15,7 @@ mod leasequery;
 mod old_names;
 mod serve;
 mod setup;
+mod status;
 mod support;
 mod token;
 mod wait;
@@ -48,6 +49,8 @@ enum Command {
     Serve(serve::Arguments),
     /// Run a pair and a witness on loopback and send clients through them
     Demo(demo::Arguments),
+    /// Show whether all clients are served, and what to do if not
+    Status(status::Arguments),
     /// Show and change the members
     #[command(subcommand)]
     Cluster(cluster::Command),
@@ -116,6 +119,7 @@ pub fn run() -> ExitCode {
             ops_daemon::serve::set_test_version();
             cluster::run(command)
         }
+        Command::Status(arguments) => status::run(&arguments),
         Command::Config(command) => config::run(command),
         Command::Host(command) => host::run(*command),
         Command::Lease(command) => lease::run(command),

@@ -18,7 +18,7 @@ use replication_ledger::{
 };
 use replication_member::{
     DrainProgress, Event, LeaseClock, MemberView, Mode, Observation, PartnerDownCase,
-    PastWithJournal, PromiseLimit, Proposer, RepeatFacts,
+    PastWithJournal, PromiseLimit, Proposer, RepeatFacts, Sign,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -180,6 +180,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// True while this server of a pair looks for signs of its partner [AV-I7].
     pub fn is_unconfirmed(&self) -> bool {
         self.context.publication.load().standing.is_unconfirmed
+    }
+
+    /// The sign because of which this server of a pair does not go on alone [AV-I7].
+    pub fn sign(&self) -> Option<Sign> {
+        self.context.publication.load().member.sign()
     }
 
     /// Tells the member what the packet path has seen. Each call causes a turn of the driver.

@@ -14,6 +14,7 @@
 
 mod backend;
 mod error;
+mod health;
 mod leasequery;
 pub mod limits;
 mod metrics;
@@ -23,6 +24,7 @@ mod v4;
 
 pub use backend::{LeaseBackend, LeasequeryBackend, OnOutcomes};
 pub use error::ListenError;
+pub use health::SocketHealth;
 pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery};
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
 pub use metrics::describe;

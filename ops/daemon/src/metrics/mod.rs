@@ -12,6 +12,7 @@ use crate::running_member::RunningMember;
 use crate::usage::usage;
 use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
+use ops_api::verdict::{ProblemKind, Verdict};
 use ops_console::replies::{ReplyCounters, ReplyRecorder};
 use pool_gauges::PoolGauges;
 use replication_ledger::LedgerView;
@@ -137,6 +138,8 @@ fn describe() {
         "Requests of webhooks that failed one after the other, by the host of the URL; 0 as soon as \
          one is taken.",
     );
+    gauge("leasehold_all_served", "1 if all clients are served, as far as this member knows.");
+    gauge("leasehold_problems", "Problems of `leasehold status` that this member knows, by kind.");
     gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
     gauge("leasehold_addresses", "Bindings of a pool by state.");
     gauge("leasehold_free_addresses", "Addresses of a pool that a server can give out.");
@@ -192,6 +195,15 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
     // The count is committed. So it is the same on every member, even after a restart.
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
     pools.show(usage(backend));
+}
+
+/// Shows the verdict on the service.
+pub(crate) fn show_verdict(verdict: &Verdict) {
+    gauge!("leasehold_all_served").set(one_if(verdict.all_served));
+    for kind in ProblemKind::ALL {
+        let count = verdict.items.iter().filter(|problem| problem.kind == kind).count();
+        gauge!("leasehold_problems", "kind" => kind.to_string()).set(count as f64);
+    }
 }
 
 /// Shows the free space on the disk of the data directory, and the damaged files in it. If the disk

@@ -30,6 +30,8 @@ pub const RELOAD_FAILED: &str = "reload_failed";
 pub const FEW_DESCRIPTORS: &str = "few_descriptors";
 /// A thread panicked.
 pub const INTERNAL_ERROR: &str = "internal_error";
+/// The disk that was full has room again.
+pub const DISK_HAS_ROOM: &str = "disk_has_room";
 /// A part did not stop in time.
 pub const STOP_OVERDUE: &str = "stop_overdue";
 
@@ -293,7 +295,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "interface_not_serving",
         "Clients on the link of this interface are not served; `reason` has the cause: absent, \
-         down, not_ethernet, no_address, or refused by the system for the cause given. It is \
+         down, no_carrier, not_ethernet, no_address, or refused by the system for the cause given. It is \
          served as soon as that is over, without a restart.",
     ),
     (
@@ -420,8 +422,27 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "disk_failed",
         "The disk refused a write or a sync. The member serves no client until its process starts \
-         again. Check the disk and its free space. If the process had no file descriptor left, or \
-         a file is damaged, it starts again by itself.",
+         again. Check the disk and its free space. If the process had no file descriptor left, a \
+         file is damaged, or a full disk has room again, it starts again by itself.",
+    ),
+    (
+        DISK_HAS_ROOM,
+        "The disk that was full has room again. The member opens its files anew, and serves.",
+    ),
+    (
+        "paused_or_clock_stepped",
+        "The process did not run for `seconds`, or the wall clock was set forward by that time. The \
+         member treats this as a restart.",
+    ),
+    (
+        "serving_without_partner",
+        "This server of a pair has had no contact since it started or was paused, and has seen no \
+         sign of its partner. It serves as isolated, and probes new addresses. Bring the partner back.",
+    ),
+    (
+        "partner_may_serve",
+        "This server of a pair has seen a `sign` that its partner serves without it, so it stops when \
+         its authority ends. `leasehold status` says what to do.",
     ),
     (
         "store_damaged",

@@ -518,6 +518,7 @@ mod tests {
 
     fn member(id: u64, contact: bool) -> Member {
         Member {
+            server_id: None,
             id,
             name: format!("m{id}"),
             role: MemberRole::Server,

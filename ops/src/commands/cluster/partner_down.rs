@@ -75,6 +75,12 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
          not come back as they are: each needs `cluster rejoin`.",
         case.epoch
     );
+    if !case.lossy {
+        text.push_str(
+            "\nDo not start the lost server where it reaches clients but not this one: it would serve \
+             them.",
+        );
+    }
     if case.lossy {
         text.push_str(&format!(
             "\nLOSSY: this was more than a pair, so the others may have promised what member {me} \

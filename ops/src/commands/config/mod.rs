@@ -10,14 +10,17 @@ use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
 use files::ConfigFiles;
+use ops_api::cluster::{CLUSTER_PATH, Cluster};
 use ops_api::config::{
     CONFIG_HISTORY_PATH, CONFIG_PATH, CONFIG_ROLLBACK_PATH, Config, ConfigEffect, ConfigHistory,
     ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
 };
 use ops_daemon::error::chain;
 use ops_daemon::tls::pem;
-use replication_ledger::{ConfigChange, Settings};
+use replication_ledger::{ConfigChange, Settings, VpnAddress};
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use text_diff::diff;
 
@@ -132,6 +135,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Check { files, member: false } => {
             let (_, settings) = checked(&files)?;
+            warn_of_members(&settings, local_member().unwrap_or_default());
             println!(
                 "{}: valid: {} subnets, {} addresses in pools, {} reservations",
                 display(&files),
@@ -190,9 +194,11 @@ fn check_named_files(config: &ops_config::MemberConfig) -> Result<()> {
 }
 
 fn apply(arguments: &ApplyArguments) -> Result<()> {
-    let (text, _) = checked(&arguments.files)?;
+    let (text, settings) = checked(&arguments.files)?;
     let files = display(&arguments.files);
     let api = AdminClient::new(&arguments.target)?;
+    let members = api.get::<Cluster>(CLUSTER_PATH)?.members.into_iter();
+    warn_of_members(&settings, members.filter_map(|it| Some((it.name, it.server_id?))));
     let running: Config = api.get(CONFIG_PATH)?;
     let is_same = difference(&running, &text).is_empty();
     let number = running.entry.revision.to_string();
@@ -376,6 +382,28 @@ fn checked(paths: &[PathBuf]) -> Result<(String, Settings)> {
         eprintln!("warning: {}:{warning}", warning.file.as_deref().unwrap_or(&name));
     }
     Ok((files.text(), settings))
+}
+
+/// Warns about each member whose address is in a pool.
+fn warn_of_members(settings: &Settings, members: impl IntoIterator<Item = (String, Ipv4Addr)>) {
+    for (name, address) in members {
+        if settings.in_pool(VpnAddress::global(address)) {
+            eprintln!(
+                "warning: a pool has {address}, the address of the member {name}, which no client \
+                 gets; write exclude = [\"{address}\"] in its subnet"
+            );
+        }
+    }
+}
+
+/// Returns the addresses of the member on this machine, if its file can be read.
+fn local_member() -> Option<Vec<(String, Ipv4Addr)>> {
+    let text = std::fs::read_to_string(super::setup::CONFIG).ok()?;
+    let config = ops_config::member(super::setup::CONFIG, &text).ok()?;
+    let dhcp = config.dhcp?;
+    let all: BTreeSet<Ipv4Addr> =
+        dhcp.listen.iter().map(|it| *it.ip()).chain([dhcp.server_id]).collect();
+    Some(all.into_iter().map(|address| (config.name.clone(), address)).collect())
 }
 
 fn display(paths: &[PathBuf]) -> String {

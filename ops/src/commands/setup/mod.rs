@@ -34,7 +34,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 /// The configuration file in the unit of the package.
-const CONFIG: &str = "/etc/leasehold/member.toml";
+pub(super) const CONFIG: &str = "/etc/leasehold/member.toml";
 const SERVICE: &str = "leasehold.service";
 /// The time that a member has to answer, and then to serve clients.
 const START_TIMEOUT: Duration = Duration::from_secs(60);

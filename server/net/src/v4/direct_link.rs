@@ -115,9 +115,10 @@ impl DirectLink {
         self.open.read().as_ref().map(|open| open.socket.queue()).unwrap_or_default()
     }
 
-    /// True if messages of clients can arrive.
-    pub(crate) fn hears(&self) -> bool {
-        *self.state.lock() == LinkState::Serving
+    /// Returns its name and the reason, if its clients are not served.
+    pub(crate) fn fault(&self) -> Option<(String, &'static str)> {
+        let state = *self.state.lock();
+        (state != LinkState::Serving).then(|| (self.name.clone(), state.as_str()))
     }
 
     /// True if the address belongs to a subnet of this link.

@@ -4,6 +4,7 @@ use crate::backend::LeaseBackend;
 use crate::limits::INTERFACES_CHECK_EVERY;
 use crate::targets;
 use crate::v4::direct_link::DirectLink;
+use crate::v4::service::Service;
 use crate::v4::sockets::Sockets;
 use replication_member::Observation;
 use server_link::{InterfaceChanges, interfaces};
@@ -29,7 +30,7 @@ pub(crate) fn update_links(links: &[DirectLink]) -> io::Result<()> {
 /// Updates the links after each change that the kernel reports, and every
 /// [`INTERFACES_CHECK_EVERY`], until the member stops. It tells the member when all links are lost.
 pub(crate) fn watch(
-    backend: &impl LeaseBackend,
+    service: &Service<impl LeaseBackend>,
     sockets: &Sockets,
     interface_changes: &InterfaceChanges,
     stop: &AtomicBool,
@@ -37,10 +38,12 @@ pub(crate) fn watch(
     let mut updated_at = Instant::now();
     let mut was_deaf = false;
     while !stop.load(Ordering::Acquire) {
+        let unserved: Vec<_> = sockets.links.iter().filter_map(DirectLink::fault).collect();
         // [AV-Q7]
-        let is_deaf = !sockets.links.iter().any(DirectLink::hears);
+        let is_deaf = unserved.len() == sockets.links.len();
+        service.health.set_unserved_links(unserved);
         if std::mem::replace(&mut was_deaf, is_deaf) != is_deaf {
-            backend.observe(Observation::Deaf(is_deaf));
+            service.backend.observe(Observation::Deaf(is_deaf));
         }
         if !interface_changes.wait() && updated_at.elapsed() < INTERFACES_CHECK_EVERY {
             continue;

@@ -65,7 +65,10 @@ pub(crate) fn receive<P: LeaseBackend>(
         if let Some(queue) = queue {
             // A link that was opened again counts from 0.
             let new = queue.drops.checked_sub(drops).unwrap_or(queue.drops);
-            counters.dropped_many(DropReason::SocketFull, new.into());
+            if new > 0 {
+                counters.dropped_many(DropReason::SocketFull, new.into());
+                dispatcher.service.health.overflowed(received_at);
+            }
             (drops, drops_read_at) = (queue.drops, received_at);
         }
         let promises = dispatcher.service.promises_in_flight();

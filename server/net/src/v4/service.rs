@@ -1,6 +1,7 @@
 //! The state that all threads of the packet path share.
 
 use crate::backend::LeaseBackend;
+use crate::health::SocketHealth;
 use crate::limits::PROMISES_IN_FLIGHT_MAX;
 use crate::recent::RecentClientTable;
 use crate::v4::prober::Prober;
@@ -58,6 +59,7 @@ pub struct Service<P> {
     pending_gauge: metrics::Gauge,
     pub(crate) rates: Rates,
     pub(crate) recent: Arc<RecentClientTable>,
+    pub(crate) health: Arc<SocketHealth>,
 }
 
 impl<P: LeaseBackend> Service<P> {
@@ -76,12 +78,18 @@ impl<P: LeaseBackend> Service<P> {
             pending_gauge: metrics::gauge!("leasehold_dhcp_acks_pending"),
             rates: Rates::default(),
             recent: Arc::default(),
+            health: Arc::default(),
         }
     }
 
     /// Returns the table of recent clients.
     pub fn recent_clients(&self) -> Arc<RecentClientTable> {
         Arc::clone(&self.recent)
+    }
+
+    /// Returns the state of the sockets, which continues to change.
+    pub fn socket_health(&self) -> Arc<SocketHealth> {
+        Arc::clone(&self.health)
     }
 
     /// Sets the limits for the messages of one sender.

@@ -160,8 +160,7 @@ pub fn run<P: LeaseBackend>(
     let stopping = Arc::clone(&stop);
     threads.handles.push(spawn("dhcp-probe", move || probe(&dispatcher, &stopping))?);
     if let Some(interface_changes) = interface_changes {
-        let body =
-            move || link_watch::watch(&watching.backend, &sockets, &interface_changes, &stop);
+        let body = move || link_watch::watch(&watching, &sockets, &interface_changes, &stop);
         threads.handles.push(spawn("dhcp-interfaces", body)?);
     }
     Ok(threads)

@@ -41,7 +41,9 @@ async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
 }
 
 async fn metrics(State(api): State<Api>) -> impl IntoResponse {
-    let backend = api.backend.clone();
+    // Each server exports its own findings, so a scrape waits for no other member.
+    let (backend, me) = (api.backend.clone(), api.backend.member.member_id());
+    metrics::show_verdict(&super::problems::verdict(&api, |server| server == me).await);
     let rendered = tokio::task::spawn_blocking(move || {
         metrics::refresh(&backend, &api.pools);
         metrics::old_names::add_to(api.metrics.render())

@@ -10,6 +10,7 @@ mod health;
 mod history;
 mod hosts;
 mod leases;
+mod problems;
 mod subnets;
 mod tokens;
 mod waits;
@@ -30,6 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
         history::routes(),
         hosts::routes(),
         leases::routes(),
+        problems::routes(),
         subnets::routes(),
         tokens::routes(),
         waits::routes(),

@@ -6,6 +6,7 @@ use crate::feed::console_records::ConsoleRecords;
 use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::pem;
+use crate::verdict::findings::PacketPath;
 use replication_ledger::{Bind, Role};
 use replication_member::Mode;
 use replication_raft::{
@@ -99,11 +100,12 @@ impl TestMember {
 
     /// Makes a cluster. Only its founder answers questions, so other servers show as silent.
     fn founded(self) -> TestMember {
-        let (running, recent, records) =
-            (self.running.clone(), self.recent.clone(), self.records.clone());
+        let (running, records) = (self.running.clone(), self.records.clone());
+        let (recent, health) = (self.recent.clone(), Arc::default());
+        let path = PacketPath { recent, health, listen: Vec::new() };
         let (url, tokens) = ("https://192.0.2.1:6780", self.tokens.clone());
         self.running.member.on_question(Arc::new(move |question| {
-            answers::answer(&question, &recent, &running, &records, url, &tokens).into()
+            answers::answer(&question, &path, &running, &records, url, &tokens).into()
         }));
         self.runtime.block_on(self.running.init()).expect("it has no cluster yet");
         self.wait_for(Mode::Quorum);

@@ -83,8 +83,12 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn show(State(api): State<Api>) -> Json<Cluster> {
+    Json(shown(&api))
+}
+
+pub(super) fn shown(api: &Api) -> Cluster {
     let status = api.backend.status();
-    let cluster = api.backend.read(|view| {
+    api.backend.read(|view| {
         let globals = view.globals();
         let free = |member| {
             let pools = globals.settings.pools();
@@ -93,8 +97,7 @@ async fn show(State(api): State<Api>) -> Json<Cluster> {
         let certificates = all_certificates(globals, status.me, api.certificates.list());
         let needs_id = status.cluster.is_none() && api.rejoin.lets_cluster_choose();
         Cluster { certificates, needs_id, ..from_status(&status, globals, free) }
-    });
-    Json(cluster)
+    })
 }
 
 /// Sends the authority that callers of this port must trust, as a PEM text.

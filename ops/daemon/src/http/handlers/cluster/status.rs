@@ -26,6 +26,7 @@ pub(crate) fn from_status(
             name: member.name.clone(),
             role: member.role.into(),
             address: member.address.clone(),
+            server_id: globals.members.get(&member.id).and_then(|it| it.server_identifier),
             leader: status.leader == Some(member.id),
             voter: member.voter,
             contact: member.in_contact,

@@ -93,6 +93,11 @@ async fn pools(State(api): State<Api>, Query(query): Query<PoolQuery>) -> Json<P
     Json(blocking(move || find(&api, &query)).await)
 }
 
+/// Returns the pools that are full soonest. This may take some milliseconds.
+pub(crate) fn fullest(api: &Api, limit: usize) -> Vec<PoolTrend> {
+    find(api, &PoolQuery { limit: Some(limit), ..PoolQuery::default() }).items
+}
+
 fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
     let free: BTreeMap<_, _> = free_addresses(&api.backend).into_iter().collect();
     let search = query.search.to_lowercase();

@@ -1,0 +1,116 @@
+//! The JSON shapes of `/v1/problems`.
+
+use crate::open_enum::open_enum;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The state of the service.
+pub const PROBLEMS_PATH: &str = "/v1/problems";
+
+/// Whether all clients are served, and what needs an operator.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Verdict {
+    /// True if a server serves, and no problem keeps a client from an address.
+    pub all_served: bool,
+    /// The same in a sentence.
+    pub headline: String,
+    /// The problems, the most urgent first.
+    pub items: Vec<ServiceProblem>,
+    /// Always null.
+    pub next: Option<String>,
+}
+
+/// Something that needs an operator. In its texts, commands and keys stand between backticks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ServiceProblem {
+    /// What it is.
+    pub kind: ProblemKind,
+    /// How soon somebody must act.
+    pub severity: Severity,
+    /// The member that it concerns, if there is one.
+    pub member: Option<u64>,
+    /// The label of `leasehold why`, or the reason why the member is silent, if there is one.
+    pub reason: Option<String>,
+    /// The problem in one line.
+    pub title: String,
+    /// Whom it affects.
+    pub detail: String,
+    /// What to do.
+    pub advice: String,
+    /// When it gets worse, in seconds since 1970.
+    pub deadline: Option<u64>,
+    /// When it ends by itself, in seconds since 1970.
+    pub until: Option<u64>,
+}
+
+open_enum! {
+    /// How soon somebody must act.
+    Severity {
+        /// Now.
+        Critical = "critical",
+        /// Today, or before the deadline.
+        Warning = "warning",
+        /// When it is convenient.
+        Notice = "notice",
+    }
+}
+
+open_enum! {
+    /// A kind of problem.
+    ProblemKind {
+        /// The member belongs to no cluster.
+        NoCluster = "no_cluster",
+        /// A server has no quorum, and makes short promises.
+        Isolated = "isolated",
+        /// A server serves no clients.
+        Silent = "silent",
+        /// A member does not answer.
+        NoContact = "no_contact",
+        /// Only one of two members can connect to the other.
+        OneWay = "one_way",
+        /// The clocks of two members differ.
+        ClockSkew = "clock_skew",
+        /// A member is drained.
+        Drained = "drained",
+        /// Leases may be missing since a restore or a lossy partner-down.
+        UnseenLeases = "unseen_leases",
+        /// Addresses are kept back for a lost server or a lost journal.
+        Wait = "wait",
+        /// A pool has no free address.
+        PoolFull = "pool_full",
+        /// A pool will be full within two weeks.
+        PoolFilling = "pool_filling",
+        /// A limit that the operator has not set refuses clients.
+        DefaultLimit = "default_limit",
+        /// Clients got no address lately, for a reason that the operator did not configure.
+        Unserved = "unserved",
+        /// A server does not serve an interface, or lacks an address of `dhcp.listen`.
+        Link = "link",
+        /// The kernel dropped messages lately, because a socket was full.
+        Buffer = "buffer",
+        /// A certificate has ended, or ends within two weeks.
+        Certificate = "certificate",
+    }
+}
+
+impl ProblemKind {
+    /// All kinds that this release knows.
+    pub const ALL: [ProblemKind; 16] = [
+        ProblemKind::NoCluster,
+        ProblemKind::Isolated,
+        ProblemKind::Silent,
+        ProblemKind::NoContact,
+        ProblemKind::OneWay,
+        ProblemKind::ClockSkew,
+        ProblemKind::Drained,
+        ProblemKind::UnseenLeases,
+        ProblemKind::Wait,
+        ProblemKind::PoolFull,
+        ProblemKind::PoolFilling,
+        ProblemKind::DefaultLimit,
+        ProblemKind::Unserved,
+        ProblemKind::Link,
+        ProblemKind::Buffer,
+        ProblemKind::Certificate,
+    ];
+}

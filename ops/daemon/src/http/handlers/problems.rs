@@ -1,0 +1,52 @@
+//! `/v1/problems`: gathers the evidence for the verdict on the service.
+
+use super::{cluster, console};
+use crate::http::openapi::Operation;
+use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
+use crate::questions::ServerQuestion;
+use crate::verdict::{Evidence, judge};
+use axum::Json;
+use axum::extract::State;
+use ops_api::cluster::{Member, MemberRole};
+use ops_api::tokens::Permission::Read;
+use ops_api::verdict::{PROBLEMS_PATH, Verdict};
+use replication_ledger::MemberId;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// The most pools that are named.
+const POOLS_MAX: usize = 10;
+/// A server that has just stopped must not delay the answer for longer.
+const QUESTION_TIMEOUT: Duration = Duration::from_millis(700);
+
+pub(super) fn routes() -> Vec<Route> {
+    let summary = "Says whether all clients are served, and what needs an operator";
+    vec![Operation::get(PROBLEMS_PATH, summary).returns::<Verdict>().route(Read, show)]
+}
+
+async fn show(State(api): State<Api>) -> Json<Verdict> {
+    Json(verdict(&api, |_| true).await)
+}
+
+/// Returns the verdict, with the findings of those servers in contact for which `asks` holds.
+pub(super) async fn verdict(api: &Api, asks: impl Fn(MemberId) -> bool + Send) -> Verdict {
+    let shared = api.clone();
+    let (cluster, pools) =
+        blocking(move || (cluster::shown(&shared), console::data::fullest(&shared, POOLS_MAX)))
+            .await;
+    let answers = |member: &&Member| member.role == MemberRole::Server && member.contact;
+    let servers: Vec<MemberId> =
+        cluster.members.iter().filter(answers).map(|it| MemberId(it.id)).collect();
+    let mut findings = BTreeMap::new();
+    for server in servers {
+        if asks(server)
+            && let asked = api.backend.ask_one(server, &ServerQuestion::Findings)
+            && let Ok(Ok(answer)) = tokio::time::timeout(QUESTION_TIMEOUT, asked).await
+        {
+            // A server of an earlier release answers nothing.
+            findings.extend(serde_json::from_slice(&answer).ok().map(|found| (server.0, found)));
+        }
+    }
+    judge(&Evidence { cluster, pools, findings, now: api.now().seconds() })
+}

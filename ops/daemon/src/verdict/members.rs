@@ -1,0 +1,186 @@
+//! The problems of members: their modes, their contact, their clocks and their certificates.
+
+use super::{Evidence, SOON_SECONDS, problem};
+use ops_api::certificates::Certificate;
+use ops_api::cluster::{Member, MemberMode, MemberRole};
+use ops_api::verdict::Severity::{Critical, Notice, Warning};
+use ops_api::verdict::{ProblemKind, ServiceProblem};
+use ops_config::value::display_duration;
+
+/// Clocks that differ by more are a problem, in seconds.
+const SKEW_SECONDS_MAX: f64 = 5.0;
+
+const PARTNER_DOWN: &str = "Bring another member back. If the others are switched off: `leasehold \
+                            cluster partner-down`.";
+const REJOIN: &str = "Bring it back with `leasehold cluster rejoin` on its machine.";
+
+/// For each reason of silence: what it says about the server, and what to do.
+const SILENT: [(&str, &str, &str); 8] = [
+    ("starting", "has had no contact with the others since its start", PARTNER_DOWN),
+    ("no_quorum", "has lost the others, and may promise no address by itself", PARTNER_DOWN),
+    ("returning", "sends the others what it promised without them", "Wait. It serves by itself."),
+    ("not_voter", "is new and still learns the leases", "Wait. It serves by itself."),
+    ("disk_slow", "serves nobody, because its disk does not finish writes", "Check the disk."),
+    (
+        "disk_failed",
+        "serves nobody, because its disk refuses writes",
+        "If the disk is full, make room: it then serves again. Otherwise repair the disk and \
+         restart the service.",
+    ),
+    ("replaced", "was replaced: the cluster went on without it", REJOIN),
+    ("state_differs", "has other data than all others, so it serves nobody", REJOIN),
+];
+
+pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
+    let cluster = &evidence.cluster;
+    if cluster.cluster.is_none() {
+        return vec![problem(
+            ProblemKind::NoCluster,
+            Critical,
+            "This member belongs to no cluster yet".to_owned(),
+            "It serves no clients.",
+            "Found one with `leasehold cluster init`. Or run `leasehold cluster token` on a member \
+             of another one, and `leasehold cluster join` here.",
+        )];
+    }
+    let of_member = |member| {
+        let found = [mode(member, evidence), contact(member, evidence), clock(member, evidence)];
+        let all = found.into_iter().chain([drained(member)]).flatten();
+        all.map(move |problem| ServiceProblem { member: Some(member.id), ..problem })
+    };
+    let certificates = cluster.certificates.iter().filter_map(|it| certificate(it, evidence));
+    cluster.members.iter().flat_map(of_member).chain(certificates).collect()
+}
+
+fn mode(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
+    match member.mode.as_ref().filter(|_| member.role == MemberRole::Server)? {
+        MemberMode::Isolated => Some(isolated(member, evidence)),
+        MemberMode::Silent => Some(silent(member, evidence)),
+        _ => None,
+    }
+    .map(|found| with_sign(found, member, evidence))
+}
+
+fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
+    let cluster = &evidence.cluster;
+    let advice = match cluster.members.iter().all(|other| other.contact) {
+        true => "Look at the load and the disks of the members. It serves in full again by itself.",
+        false => PARTNER_DOWN,
+    };
+    let left = cluster.isolated_seconds_left.filter(|_| member.id == cluster.member);
+    ServiceProblem {
+        deadline: left.map(|left| evidence.now + left),
+        ..problem(
+            ProblemKind::Isolated,
+            Critical,
+            format!("{} is on its own (`isolated`)", member.name),
+            "It has no quorum. It renews leases for a short time, and gives new clients addresses of \
+             its own share.",
+            advice,
+        )
+    }
+}
+
+fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
+    let reason = member.reason.as_ref().map(|reason| reason.replace(' ', "_"));
+    let known = SILENT.iter().find(|(known, ..)| Some(*known) == reason.as_deref());
+    let (_, state, advice) = known.unwrap_or(&("", "serves nobody", "Look at its log."));
+    let severity = if evidence.serving().is_empty() { Critical } else { Warning };
+    let title = format!("{} {state}", member.name);
+    let found = problem(ProblemKind::Silent, severity, title, stand_ins(evidence), *advice);
+    ServiceProblem { reason, ..found }
+}
+
+/// Adds why a server of a pair does not go on alone.
+fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) -> ServiceProblem {
+    if let Some(sign) = evidence.findings.get(&member.id).and_then(|it| it.sign.as_ref()) {
+        found.detail +=
+            &format!(" It has seen a sign that its partner serves without it (`{sign}`).");
+        found.advice =
+            "Mend the network to the partner, and run `leasehold cluster rejoin` here if \
+                        that has gone on alone. If it is switched off: `leasehold cluster \
+                        partner-down`."
+                .to_owned();
+    }
+    found
+}
+
+fn stand_ins(evidence: &Evidence) -> String {
+    match &evidence.serving()[..] {
+        [] => "No server in contact answers its clients.".to_owned(),
+        [only] => format!("{only} answers its clients."),
+        all => format!("{} answer its clients.", all.join(" and ")),
+    }
+}
+
+fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
+    let (name, me) = (&member.name, evidence.name_of(evidence.cluster.member));
+    if !member.contact {
+        let since = member.heard_seconds_ago.map(|ago| format!(" for {}", display_duration(ago)));
+        let detail = match member.role {
+            MemberRole::Server => stand_ins(evidence),
+            _ => "It serves no clients.".to_owned(),
+        };
+        return Some(problem(
+            ProblemKind::NoContact,
+            Warning,
+            format!("{name} has not answered{}", since.unwrap_or_default()),
+            detail + " If another member fails as well, clients may be without service.",
+            "Start its machine or its service again. It catches up by itself.",
+        ));
+    }
+    let (from, to) = if member.heard { (name, &me) } else { (&me, name) };
+    (member.id != evidence.cluster.member && member.hears != member.heard).then(|| {
+        problem(
+            ProblemKind::OneWay,
+            Notice,
+            format!("{from} reaches {to}, but not the other way round"),
+            "Both serve clients, but they may lose each other sooner than they should.",
+            format!("Open the way from {to} to the peer port of {from}, in firewalls and routes."),
+        )
+    })
+}
+
+fn clock(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
+    let skew = member.clock_skew_seconds.map(f64::abs).filter(|it| *it > SKEW_SECONDS_MAX)?;
+    let (me, skew) = (evidence.name_of(evidence.cluster.member), display_duration(skew as u64));
+    Some(problem(
+        ProblemKind::ClockSkew,
+        Notice,
+        format!("The clocks of {me} and {} differ by {skew}", member.name),
+        "Leases do not depend on it, but times in logs and in the history are wrong.",
+        "Mend the time service of the machine whose clock is wrong.",
+    ))
+}
+
+fn drained(member: &Member) -> Option<ServiceProblem> {
+    member.drain.as_ref().filter(|drain| drain.done)?;
+    Some(problem(
+        ProblemKind::Drained,
+        Notice,
+        format!("{} is out of service", member.name),
+        "It was drained, so that it can be stopped. Until it is back, no other server may fail.",
+        format!("When the work is done: `leasehold cluster undrain {}`.", member.id),
+    ))
+}
+
+fn certificate(certificate: &Certificate, evidence: &Evidence) -> Option<ServiceProblem> {
+    let end = u64::try_from(certificate.end?).unwrap_or(0);
+    let (severity, state) = match end.checked_sub(evidence.now) {
+        None => (Critical, "has ended"),
+        Some(left) if left < SOON_SECONDS => (Warning, "ends soon"),
+        Some(_) => return None,
+    };
+    let advice = match &certificate.file {
+        Some(file) => format!("Put a new one into {file}, and run `systemctl reload leasehold`."),
+        None => "The cluster renews it. If this lasts, look at the log of the member.".to_owned(),
+    };
+    let (name, port) = (evidence.name_of(certificate.member), &certificate.port);
+    let title = format!("The certificate of {name} for its {port} port {state}");
+    let detail = "After its end, callers of this port refuse it.";
+    Some(ServiceProblem {
+        member: Some(certificate.member),
+        deadline: (severity != Critical).then_some(end),
+        ..problem(ProblemKind::Certificate, severity, title, detail, advice)
+    })
+}

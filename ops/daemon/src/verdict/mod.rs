@@ -1,0 +1,90 @@
+//! The one verdict on the service, for the console, `leasehold status` and the alerts.
+//!
+//! [`judge`] is a pure function of the cluster's status, its pools and the [`Findings`] of its servers.
+
+mod clients;
+pub(crate) mod findings;
+mod members;
+
+use findings::Findings;
+use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
+use ops_api::console::PoolTrend;
+use ops_api::verdict::{ProblemKind, ServiceProblem, Severity, Verdict};
+use std::collections::BTreeMap;
+
+/// A pool or a certificate that ends within this time is a problem, in seconds.
+const SOON_SECONDS: u64 = 14 * 86_400;
+
+/// Everything from which the verdict follows.
+pub(crate) struct Evidence {
+    pub(crate) cluster: Cluster,
+    /// The pools that are full soonest.
+    pub(crate) pools: Vec<PoolTrend>,
+    /// The findings of the servers that have answered, by member id.
+    pub(crate) findings: BTreeMap<u64, Findings>,
+    /// The time of day, in seconds since 1970.
+    pub(crate) now: u64,
+}
+
+impl Evidence {
+    fn name_of(&self, id: u64) -> String {
+        let member = self.cluster.members.iter().find(|member| member.id == id);
+        member.map_or_else(|| format!("member {id}"), |member| member.name.clone())
+    }
+
+    fn servers(&self) -> impl Iterator<Item = &Member> {
+        self.cluster.members.iter().filter(|member| member.role == MemberRole::Server)
+    }
+
+    /// The names of the servers that answer clients.
+    fn serving(&self) -> Vec<&str> {
+        let serves =
+            |member: &&Member| member.mode.as_ref().is_some_and(|it| *it != MemberMode::Silent);
+        self.servers().filter(serves).map(|member| &member.name[..]).collect()
+    }
+}
+
+/// Returns the verdict.
+pub(crate) fn judge(evidence: &Evidence) -> Verdict {
+    let mut items = members::problems(evidence);
+    items.extend(clients::problems(evidence));
+    let rank = |severity: &Severity| {
+        [Severity::Critical, Severity::Warning].iter().take_while(|it| *it != severity).count()
+    };
+    items.sort_by_key(|problem| (rank(&problem.severity), problem.deadline));
+    let (cluster, serving) = (&evidence.cluster, evidence.serving());
+    let has = |kind| items.iter().any(|problem| problem.kind == kind);
+    let lacking = [ProblemKind::PoolFull, ProblemKind::DefaultLimit, ProblemKind::Unserved];
+    let may_lack = [ProblemKind::Link, ProblemKind::Buffer, ProblemKind::UnseenLeases];
+    let (all_served, headline) = match serving[..] {
+        _ if cluster.config_revision == 0 => (false, "Nobody is served yet".to_owned()),
+        [] if evidence.servers().all(|server| server.contact) => (false, "Nobody is served".into()),
+        [] => (false, "No server in contact serves clients".to_owned()),
+        _ if lacking.into_iter().any(has) => (false, "Some clients get no address".to_owned()),
+        _ if may_lack.into_iter().any(has) => (false, "Some clients may get no address".into()),
+        _ if cluster.mode == MemberMode::Isolated => {
+            (true, format!("{} serves all clients that reach it", evidence.name_of(cluster.member)))
+        }
+        [only] if evidence.servers().count() > 1 => {
+            (true, format!("All clients are served, by {only} alone"))
+        }
+        _ => (true, "All clients are served".to_owned()),
+    };
+    Verdict { all_served, headline, items, next: None }
+}
+
+/// Returns a problem of no particular member or time.
+fn problem(
+    kind: ProblemKind,
+    severity: Severity,
+    title: String,
+    detail: impl Into<String>,
+    advice: impl Into<String>,
+) -> ServiceProblem {
+    let (detail, advice) = (detail.into(), advice.into());
+    let (member, reason, deadline, until) = (None, None, None, None);
+    ServiceProblem { kind, severity, member, reason, title, detail, advice, deadline, until }
+}
+
+#[cfg(test)]
+mod tests;

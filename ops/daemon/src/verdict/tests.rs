@@ -1,0 +1,128 @@
+//! Verdicts on states that are hard to stage with real members.
+
+use super::findings::UnservedClient;
+use super::*;
+use serde_json::{Value, json};
+
+const NOW: u64 = 1_800_000_000;
+
+fn merged(mut base: Value, more: &Value) -> Value {
+    for (key, value) in more.as_object().into_iter().flatten() {
+        base[key] = value.clone();
+    }
+    base
+}
+
+/// A pair of m1 and m2, with these differences from a healthy one.
+fn pair(cluster: &Value, [first, second]: [Value; 2]) -> Evidence {
+    let member = |id: u64, more| {
+        let usual = json!({
+            "id": id, "name": format!("m{id}"), "role": "server", "address": "", "leader": false,
+            "voter": true, "contact": true, "hears": true, "heard": true, "unreached_from": [],
+            "settled_index": 0, "free_addresses": 0, "mode": "quorum", "buckets": 128,
+        });
+        merged(usual, more)
+    };
+    let usual = json!({
+        "cluster": "c", "member": 1, "mode": "quorum", "rebuilding": false, "term": 1,
+        "last_log_index": 1, "committed_index": 1, "applied_index": 1, "settled_index": 1,
+        "config_revision": 1, "version": 7, "legacy_output": false, "free_addresses": 0,
+        "conflicts": 0, "members": [member(1, &first), member(2, &second)], "removed": [],
+        "waits": [], "removal_wait_seconds": 0, "next_id": 3, "needs_id": false, "certificates": [],
+    });
+    let cluster = serde_json::from_value(merged(usual, cluster)).expect("a cluster");
+    Evidence { cluster, pools: Vec::new(), findings: BTreeMap::new(), now: NOW }
+}
+
+fn healthy() -> Evidence {
+    pair(&json!({}), [json!({}), json!({})])
+}
+
+fn pool(free: u64, full_in_days: u64) -> PoolTrend {
+    let pool = json!({
+        "subnet": "10.0.0.0/24", "range": "10.0.0.1-10.0.0.9", "size": 9, "free": free,
+        "full_at": NOW + full_in_days * 86_400, "day": [],
+    });
+    serde_json::from_value(pool).expect("a pool")
+}
+
+fn said(evidence: &Evidence) -> Vec<String> {
+    let Verdict { headline, items, .. } = judge(evidence);
+    let titles = items.iter().map(|problem| format!("{}: {}", problem.severity, problem.title));
+    [headline].into_iter().chain(titles).collect()
+}
+
+#[test]
+fn each_state_of_a_member_is_named() {
+    let (usual, gone) = (|| json!({}), || json!({ "contact": false, "mode": null }));
+    let check =
+        |cluster, members, expected: &[&str]| assert_eq!(said(&pair(&cluster, members)), expected);
+    let well = "All clients are served";
+    check(usual(), [usual(), usual()], &[well]);
+    check(json!({ "config_revision": 0 }), [usual(), usual()], &["Nobody is served yet"]);
+    let no_contact = "warning: m2 has not answered";
+    check(
+        json!({ "mode": "isolated" }),
+        [json!({ "mode": "isolated" }), gone()],
+        &[
+            "m1 serves all clients that reach it",
+            "critical: m1 is on its own (`isolated`)",
+            no_contact,
+        ],
+    );
+    let failed = || json!({ "mode": "silent", "reason": "disk failed" });
+    let refuses = "m1 serves nobody, because its disk refuses writes";
+    check(
+        usual(),
+        [failed(), gone()],
+        &["No server in contact serves clients", &format!("critical: {refuses}"), no_contact],
+    );
+    check(
+        usual(),
+        [failed(), usual()],
+        &[&format!("{well}, by m2 alone"), &format!("warning: {refuses}")],
+    );
+    let one_way = "notice: m1 reaches m2, but not the other way round";
+    check(usual(), [usual(), json!({ "heard": false })], &[well, one_way]);
+    let skewed = "notice: The clocks of m1 and m2 differ by 1m30s";
+    check(usual(), [usual(), json!({ "clock_skew_seconds": -90 })], &[well, skewed]);
+    let ended = json!([{ "member": 2, "port": "admin", "issuer": "", "end": NOW - 5 }]);
+    let title = "critical: The certificate of m2 for its admin port has ended";
+    check(json!({ "certificates": ended }), [usual(), usual()], &[well, title]);
+}
+
+#[test]
+fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
+    let with_pool = |pool| Evidence { pools: vec![pool], ..healthy() };
+    assert_eq!(said(&with_pool(pool(5, 100))), ["All clients are served"]);
+    assert_eq!(said(&with_pool(pool(5, 3)))[1], "warning: 10.0.0.0/24 runs out of addresses");
+    assert_eq!(said(&with_pool(pool(0, 0)))[0], "Some clients get no address");
+
+    let client = |mac: &str| UnservedClient {
+        mac: mac.to_owned(),
+        reason: "no_subnet".to_owned(),
+        place: String::new(),
+    };
+    let found = |unserved| Findings { unserved, ..Findings::default() };
+    let findings = [(1, found(vec![client("a"), client("b")])), (2, found(vec![client("a")]))];
+    assert_eq!(
+        said(&Evidence { findings: findings.into(), ..healthy() }),
+        ["Some clients get no address", "critical: 2 clients get no address (`no_subnet`)"]
+    );
+    let overflowed = Findings { has_overflowed: true, ..Findings::default() };
+    assert!(!judge(&Evidence { findings: [(2, overflowed)].into(), ..healthy() }).all_served);
+}
+
+#[test]
+fn after_a_restore_the_one_problem_is_the_wait() {
+    let wait = json!({
+        "kind": "unseen_leases", "scope": "", "until": NOW + 9, "command": "c", "statement": "s",
+    });
+    let restored = pair(&json!({ "waits": [wait] }), [json!({}), json!({})]);
+    let verdict = judge(&Evidence { pools: vec![pool(0, 0)], ..restored });
+    let [only] = &verdict.items[..] else { panic!("{verdict:?}") };
+    assert_eq!(
+        (verdict.all_served, only.until, &only.advice[..]),
+        (false, Some(NOW + 9), "If s: `c`.")
+    );
+}
