@@ -3,7 +3,8 @@
 //!
 //! A seed draws the events. They follow each other: a fault of one or two members, or the work of
 //! an operator. During most of them there is also an attack. After each event the cluster must be
-//! healthy again. While one member fails, the other servers must serve; while two fail, none has
+//! healthy again. While one member fails, the other servers must serve, even a client that
+//! reaches only one of them and always sends `secs` = 0; while two fail, none has
 //! to. A round of events ends with the checks of every story, for all DHCPACKs since the beginning
 //! (`stage.rs`).
 //!
@@ -13,9 +14,11 @@
 //! `SOAK_SECONDS` and `SOAK_SEED` in the environment set the length and the seed.
 
 use std::path::PathBuf;
+use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use tests::client::{Client, Relay};
 use tests::cluster::has_its_share;
 use tests::lab::relay;
 use tests::load::AckTail;
@@ -52,6 +55,8 @@ const RATE: f64 = 300.0;
 const WORK: &str = "dora=4,renew=9,release=3,query-ip=2,query-mac=2";
 /// Many fewer addresses than the stories have, so that released ones are needed again.
 const POOL: &str = "10.16.1.0-10.16.48.255";
+/// The first number of the clients that check invariant 7.
+const ODD_CLIENTS: u32 = 0x0200_0000;
 /// The version of this release. The next releases are this one, pretending.
 const VERSION: u64 = 7;
 
@@ -199,7 +204,9 @@ impl Soak {
             let fault = if is_damaged { Fault::Damage(self.random.draw()) } else { fault };
             self.stage.merged()?;
             self.note(&format!("m{id}: {fault:?} for {hold:.1?}{beside}"));
-            return stories::once(&mut self.stage, fault, hold, id).map(drop);
+            let odd_client = self.odd_client(id);
+            stories::once(&mut self.stage, fault, hold, id)?;
+            return odd_client.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         }
         let both = [(id, fault), (id % members + 1, self.random.pick(&FAULTS))];
         self.note(&format!("{both:?} for {hold:.1?}{beside}"));
@@ -207,6 +214,16 @@ impl Soak {
         both.iter().try_for_each(|(id, fault)| fault.strike(lab, cluster, *id))?;
         wait::hold(hold);
         both.iter().try_for_each(|(id, fault)| fault.heal(lab, cluster, *id))
+    }
+
+    /// Checks invariant 7 with a new client that reaches only one server, which is not `failing`.
+    fn odd_client(&mut self, failing: u64) -> JoinHandle<Result<()>> {
+        let server = self.stage.cluster.servers()[usize::from(failing == 1)];
+        let client = Client::new(ODD_CLIENTS + self.start.elapsed().as_secs() as u32);
+        let namespace = self.stage.lab.clients().clone();
+        std::thread::spawn(move || {
+            namespace.run(|| client.obtain_oddly(&Relay::bind(relay(4), server)?).map(drop))
+        })
     }
 
     fn work(&mut self, beside: &str) -> Result<()> {

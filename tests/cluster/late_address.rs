@@ -10,6 +10,7 @@ use tests::member::{ListenAddresses, MemberProcess, Role};
 use tests::netns::Namespace;
 use tests::wait;
 
+use crate::advice::{has_no_problem, problem};
 use crate::machine_shared;
 
 const RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 1, 1);
@@ -73,6 +74,7 @@ fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<(
     let warnings = || second.log().matches("listen_address_absent").count();
     wait::until("warning for each port", wait::TIMEOUT, || (warnings() == 4).then_some(()))
         .with_context(|| second.last_words())?;
+    ensure!(problem(&cluster.members[0], "link")?.starts_with("Give an interface this address"));
 
     addresses("add")?;
     for (number, member) in (1..).zip(&cluster.members) {
@@ -87,5 +89,5 @@ fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<(
             Client::new(number).obtain(&relay)
         })?;
     }
-    Ok(())
+    has_no_problem(&cluster.members[0])
 }

@@ -1,6 +1,7 @@
 //! The cluster suite: tests with real processes, sockets and kills. Each is about something that
 //! only whole processes can show. Tests wait for conditions, and not for a fixed time.
 
+mod advice;
 mod backup;
 mod bulk_truth;
 mod certificates;
@@ -28,13 +29,16 @@ mod proxy;
 mod reconciliation;
 mod rejoin;
 mod restart_alone;
+mod resume;
 mod secrets;
 mod takeover;
 mod tokens;
 mod truth;
 mod upgrade;
 mod vpns;
+mod waits;
 mod why;
+mod wildcard;
 
 use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 

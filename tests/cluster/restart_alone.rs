@@ -1,6 +1,8 @@
 //! Both servers of a pair fail at the same time, and one comes back without the other. It must
 //! serve the clients that it knows (docs/develop/promises.md, I4).
 
+use std::time::Duration;
+
 use anyhow::{Context, Result, ensure};
 use tests::client::Client;
 use tests::cluster::Cluster;
@@ -66,5 +68,60 @@ fn a_damaged_pointer_to_the_ledger_loses_no_lease() -> Result<()> {
     ensure!(member.data_dir().join("ledger-1").exists(), "the ledger was deleted");
     ensure!(member.log().contains("ledger_pointer_repaired"), "{}", member.last_words());
     ensure!(member.leases()?.leases.iter().any(|lease| lease.ip == address), "{address} is lost");
+    Ok(())
+}
+
+/// A pair with a pool of 200 addresses, whose authority ends after 2 s.
+fn pair_with_short_authority() -> Result<Cluster> {
+    let network = crate::waits::NETWORK.replace("198.18.0.10", "198.18.0.10-198.18.0.209");
+    let cluster = Cluster::start_with(2, false, &format!("[cluster]\nmclt = \"2s\"\n{network}"))?;
+    tests::cluster::has_its_share(&cluster.members[0], 2)?;
+    Ok(cluster)
+}
+
+// proves [AV-I7] [AV-Q8]
+#[test]
+fn the_only_server_that_boots_after_a_long_power_failure_serves_old_and_new_clients() -> Result<()>
+{
+    let _machine = machine_shared();
+    let mut cluster = pair_with_short_authority()?;
+    let relay = cluster.relay(1, 1)?;
+    let known = Client::new(1).obtain(&relay)?.yiaddr;
+    cluster.members.iter().try_for_each(stores_what_is_committed)?;
+    cluster.members.iter_mut().try_for_each(MemberProcess::kill)?;
+    wait::hold(Duration::from_secs(3));
+    cluster.members[1].start()?;
+    let ack = relay.exchange(&Client::new(1).request_extension(known), TIMEOUT)?;
+    ensure!((ack.kind(), ack.yiaddr) == (kind::ACK, known), "{ack:?}");
+    Client::new(2).obtain_oddly(&relay)?;
+    ensure!(cluster.members[1].log().contains("serving_without_partner"));
+    Ok(())
+}
+
+// proves [AV-I7]
+#[test]
+fn a_lost_server_that_reaches_only_the_dhcp_port_of_the_survivor_stays_silent() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = pair_with_short_authority()?;
+    cluster.members.iter().try_for_each(stores_what_is_committed)?;
+    cluster.members[1].kill()?;
+    wait::success(|| cluster.members[0].succeed(&["cluster", "partner-down", "--yes"]).map(drop))?;
+    // Both move to other peer ports, as if a firewall were between them.
+    cluster.members[0].stop()?;
+    for member in &mut cluster.members {
+        let (old, text) = (member.addresses.peer, std::fs::read_to_string(member.config_path())?);
+        let new = tests::member::free_tcp_port(*old.ip())?;
+        let text = text.replace(&format!("listen = \"{old}\""), &format!("listen = \"{new}\""));
+        std::fs::write(member.config_path(), text)?;
+        member.start()?;
+        wait::until("the survivor", TIMEOUT, || {
+            (member.id == 2 || member.is_ready()).then_some(())
+        })?;
+    }
+    let lost = &cluster.members[1];
+    wait::until("the sign", TIMEOUT, || lost.log().contains("partner_may_serve").then_some(()))?;
+    wait::hold(Duration::from_secs(3));
+    let status = lost.succeed(&["status"])?;
+    ensure!(!lost.is_ready() && status.contains("dhcp_address"), "{status}");
     Ok(())
 }

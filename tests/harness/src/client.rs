@@ -323,4 +323,34 @@ impl Client {
         ensure!(ack.yiaddr == offer.yiaddr, "offered {}, given {}", offer.yiaddr, ack.yiaddr);
         Ok(ack)
     }
+
+    /// Gets a lease as a small device does: `secs` is always 0, and each message is repeated after
+    /// a second. Returns the DHCPACK.
+    ///
+    /// # Errors
+    /// The client has no address after 10 s (invariant 7 of docs/develop/promises.md).
+    pub fn obtain_oddly(&self, relay: &Relay) -> Result<Packet> {
+        const SERVICE: Duration = Duration::from_secs(10);
+        let (start, mut next) = (Instant::now(), self.discover());
+        while start.elapsed() < SERVICE {
+            let xid = relay.send(&next)?;
+            let reply = loop {
+                match relay.receive(Duration::from_secs(1))? {
+                    Some(reply) if reply.xid != xid => {}
+                    reply => break reply,
+                }
+            };
+            match reply {
+                Some(offer) if offer.kind() == kind::OFFER => next = self.request_offered(&offer),
+                Some(ack) if ack.kind() == kind::ACK => return Ok(ack),
+                Some(_) => next = self.discover(),
+                None => {}
+            }
+        }
+        bail!(
+            "{}: no address in {SERVICE:?}; the last message had type {}",
+            relay.server,
+            next.kind()
+        )
+    }
 }

@@ -75,7 +75,7 @@ impl Clients {
         }
     }
 
-    fn bind(&self, at: &Machine, client: u32, address: VpnAddress, lease_seconds: u32) {
+    pub(crate) fn bind(&self, at: &Machine, client: u32, address: VpnAddress, lease_seconds: u32) {
         let limit = at.member.with_view(|view| view.lease_limit_seconds());
         let lease_seconds = limit.map_or(lease_seconds, |limit| limit.min(lease_seconds));
         if lease_seconds == 0 {
@@ -151,7 +151,12 @@ fn some_address(pool: VpnRange, draws: &mut Draws) -> VpnAddress {
 
 /// Chooses an address in the order of RFC 2131 section 4.3.1: the client's present one, its
 /// previous one, a free one.
-fn choose(at: &Machine, client: u32, start: VpnAddress, pool: VpnRange) -> Option<VpnAddress> {
+pub(crate) fn choose(
+    at: &Machine,
+    client: u32,
+    start: VpnAddress,
+    pool: VpnRange,
+) -> Option<VpnAddress> {
     let (key, me) = (key(client), at.member.member_id());
     let now = at.member.lease_time();
     at.member.with_view(|view| {

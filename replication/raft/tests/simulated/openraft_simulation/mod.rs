@@ -30,6 +30,7 @@ mod faults;
 mod machine;
 mod oracle;
 mod partner_down;
+mod service;
 mod world;
 
 use self::oracle::{Counts, Oracle};
@@ -55,6 +56,9 @@ async fn play(seed: u64, oracle: Oracle) {
             world.assert_partner_down(assertion < 2).await;
         }
         world.hurt().await;
+        if fault % 3 == 0 {
+            world.check_service(fault).await;
+        }
         if oracle.failure().is_some() {
             break;
         }

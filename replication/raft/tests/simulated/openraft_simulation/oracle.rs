@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use replication_ledger::{
     BindingState, Globals, LedgerView, ReferenceTable, Timestamp, VpnAddress, VpnNumber,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// The time of a correct wall clock at the start of a run, in milliseconds since 1970.
@@ -52,7 +52,9 @@ struct State {
     running: BTreeMap<VpnAddress, Vec<Promise>>,
     given_up: BTreeMap<(u32, VpnAddress), u64>,
     /// The last client of each address.
-    last: BTreeMap<VpnAddress, u32>,
+    last: BTreeMap<VpnAddress, (u32, u64)>,
+    /// Addresses that both sides of a false assertion have given to different clients.
+    disputed: BTreeSet<VpnAddress>,
     counts: Counts,
     /// True after a false partner-down. Then both sides may promise one address to two clients.
     falsely_asserted: bool,
@@ -162,7 +164,8 @@ impl Oracle {
         theirs.max_by_key(|known| known.acked_at).map(|known| known.address)
     }
 
-    /// Returns the newest promise of each address that runs for at least `millis` more.
+    /// Returns the newest promise of each address that runs for at least `millis` more. Those of a
+    /// disputed address are left out: they must only be kept, or shown as conflicts.
     pub(crate) fn running(&self, millis: u64) -> Vec<Promise> {
         let now = true_millis();
         let state = self.0.lock();
@@ -170,7 +173,7 @@ impl Oracle {
         let newest = state.running.values().filter_map(|promises| {
             promises.iter().filter(|known| known.over > later).max_by_key(|known| known.cltt)
         });
-        newest.cloned().collect()
+        newest.filter(|promise| !state.disputed.contains(&promise.address)).cloned().collect()
     }
 
     /// Checks at the end of a run that a ledger has every promise that still runs, for its client
@@ -232,14 +235,19 @@ impl State {
         self.counts.isolated += u64::from(promise.is_isolated);
         let (now, clock_error) = (promise.acked_at, self.clock_error);
         let running = self.running.entry(promise.address).or_default();
-        let last = self.last.insert(promise.address, promise.client);
-        self.counts.reused += u64::from(last.is_some_and(|last| last != promise.client));
+        let last = self.last.insert(promise.address, (promise.client, promise.epoch));
+        let last = last.filter(|(client, _)| *client != promise.client);
+        self.counts.reused += u64::from(last.is_some());
+        if self.falsely_asserted && last.is_some_and(|(_, epoch)| epoch != promise.epoch) {
+            self.disputed.insert(promise.address);
+        }
         let mut wrong = None;
         let other =
             running.iter().find(|k| k.client != promise.client && k.over > now + clock_error);
         if let Some(other) = other {
             if self.falsely_asserted && other.epoch != promise.epoch {
                 self.counts.overlaps += 1;
+                self.disputed.insert(promise.address);
             } else {
                 wrong = Some(format!("two clients have one address: {other:?} and {promise:?}"));
             }
