@@ -15,6 +15,7 @@ mod history;
 mod leasequery;
 mod measure;
 mod new_member;
+mod overload;
 mod overview;
 mod parts;
 mod relaying;

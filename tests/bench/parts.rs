@@ -13,8 +13,8 @@ use crate::measure::{self, Measure};
 use crate::overview::{self, Overview};
 use crate::turns::{self, Compared};
 use crate::{
-    Options, attacks, baseline, bindings, history, leasequery, new_member, relaying, report, scale,
-    slow_disk,
+    Options, attacks, baseline, bindings, history, leasequery, new_member, overload, relaying,
+    report, scale, slow_disk,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -40,6 +40,8 @@ pub(crate) enum Part {
     Join,
     /// Every sync takes 2 ms longer
     SlowDisk,
+    /// Twice as many new clients as the servers can serve
+    Overload,
     /// A network.toml with thousands of subnets
     LargeConfig,
     /// leasehold-relay beside ISC dhcrelay
@@ -58,7 +60,7 @@ impl Part {
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
             Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
             Part::Join => &[WITNESS],
-            Part::SlowDisk => &[PAIR],
+            Part::SlowDisk | Part::Overload => &[PAIR],
             Part::RelayAgents => &[NULL_SERVER],
             Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
         }
@@ -141,6 +143,10 @@ impl<'a> Bench<'a> {
             Part::SlowDisk => {
                 let delay = |case: &Case| slow_disk::measure(lab, case, duration, rounds);
                 slow_disk::table(out, &self.each(&cases, delay));
+            }
+            Part::Overload => {
+                let offer = |case: &Case| overload::measure(lab, case, duration, rounds);
+                overload::table(out, &self.each(&cases, offer));
             }
             Part::LargeConfig => {
                 let apply = |case: &Case| scale::measure(lab, case, subnets, duration, rounds);
