@@ -194,6 +194,15 @@ impl Stage {
         .with_context(|| member.last_words())
     }
 
+    /// Waits until a member has a quorum, under another leader than member `lost`.
+    pub(crate) fn follows_another(&self, member: &MemberProcess, lost: u64) -> Result<()> {
+        wait::until(&format!("a quorum without m{lost}"), wait::TIMEOUT, || {
+            let status = tests::cluster::status(member).ok()?;
+            (status["mode"] == "quorum" && status["leader"].as_u64()? != lost).then_some(())
+        })
+        .with_context(|| self.cluster.last_words())
+    }
+
     /// Ends the load, waits until all members are level and demands what must hold when every fault
     /// is healed. `mine` are further ACK files.
     pub(crate) fn close(&mut self, mine: &[PathBuf]) -> Result<Verdict> {

@@ -261,6 +261,10 @@ fn meanwhile(stage: &Stage, fault: Fault, id: u64) -> Result<Option<Window>> {
         stage.isolated(id)?;
         alone.push(address(id));
     }
+    if stage.shape.outvotes_one() && (gone || fault.isolates()) {
+        // An election may take longer than the others wait before they are isolated, too.
+        stage.servers_but(id).try_for_each(|member| stage.follows_another(member, id))?;
+    }
     let window = Window { from_us: wall_us(), to_us: 0, alone };
     let since = AckTail::at_end(&stage.acks());
     for member in stage.servers_but(id) {
