@@ -89,5 +89,12 @@ fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<(
             Client::new(number).obtain(&relay)
         })?;
     }
-    has_no_problem(&cluster.members[0])
+    has_no_problem(&cluster.members[0])?;
+
+    // A machine that answers for the whole pool itself must not put all of it into quarantine.
+    ip(&format!("-n {name} route add local 10.16.0.0/12 dev lo"))?;
+    cluster.apply(&format!("{NETWORK}\n[clients]\nping_check = \"100ms\"\n"))?;
+    let server = cluster.members[0].addresses.dhcp;
+    namespace.run(|| Client::new(3).obtain(&Relay::bind(SocketAddrV4::new(RELAY, 67), server)?))?;
+    Ok(())
 }

@@ -12,7 +12,7 @@ use nix::sys::socket::{
 use nix::sys::time::TimeVal;
 use std::collections::BTreeMap;
 use std::io;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, UdpSocket};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::thread;
 use std::time::Duration;
@@ -24,6 +24,9 @@ const ETHERNET: u16 = 1;
 const LINKS_AND_ADDRESSES: u32 = 0x1 | 0x10;
 /// The octets that are read of a notice. Its content is ignored.
 const NOTICE_LEN: usize = 4096;
+
+/// Any port will do to look up a route. Nothing is sent to it.
+const DISCARD_PORT: u16 = 9;
 
 /// One interface.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,6 +68,19 @@ impl LinkAddress {
 /// The kernel does not return them.
 pub fn interfaces() -> io::Result<BTreeMap<String, Interface>> {
     Ok(gather(getifaddrs()?))
+}
+
+/// True if this machine answers for an address that no interface has, because a route of the type
+/// `local` covers it. Such an answer says nothing about hosts on the network.
+pub fn is_routed_here(address: Ipv4Addr) -> bool {
+    // The kernel chooses the destination as the source only for an address of its own.
+    let source = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).and_then(|socket| {
+        socket.connect((address, DISCARD_PORT))?;
+        socket.local_addr()
+    });
+    let has = |interface: &Interface| interface.addresses.iter().any(|it| it.address == address);
+    source.is_ok_and(|source| source.ip() == address)
+        && interfaces().is_ok_and(|all| !all.values().any(has))
 }
 
 /// Makes one record for each interface. The kernel's list has one line for each address of each

@@ -16,7 +16,7 @@ mod listening;
 mod packet_socket;
 mod queue;
 
-pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces};
+pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces, is_routed_here};
 pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
 pub use packet_socket::{EthernetAddress, PacketSocket, Wanted};
 pub use queue::Queue;

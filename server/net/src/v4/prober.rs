@@ -223,7 +223,11 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
             && let address = VpnAddress::global(address)
             && let Some(sequel) = prober.take_answered(address, sequence)
         {
-            second.dispatch(address, &sequel, ProbeResult::Answered);
+            let result = match server_link::is_routed_here(address.ip) {
+                true => ProbeResult::Silent,
+                false => ProbeResult::Answered,
+            };
+            second.dispatch(address, &sequel, result);
         }
         for (address, sequel) in prober.take_silent(Instant::now()) {
             second.dispatch(address, &sequel, ProbeResult::Silent);
