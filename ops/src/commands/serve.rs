@@ -7,9 +7,12 @@ use ops_daemon::error::ServeError;
 use ops_daemon::metrics;
 use ops_daemon::process::{events, logging, panics, service_manager, targets};
 use ops_daemon::serve::{self, Ended};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use std::io::ErrorKind;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
@@ -61,6 +64,12 @@ fn serve_member(arguments: Arguments) -> Result<()> {
     panics::install();
     let json = config.log.format == LogFormat::Json;
     let counted = metrics::install()?;
+    // A signal may come while the member stops in order to start again.
+    let must_stop = Arc::new(AtomicBool::new(false));
+    for signal in [SIGTERM, SIGINT] {
+        signal_hook::flag::register(signal, Arc::clone(&must_stop))
+            .context("no signals can be caught")?;
+    }
     let member_runtime = runtime("member")?;
     let admin_runtime = runtime("admin")?;
     let runtimes = vec![member_runtime.handle().clone(), admin_runtime.handle().clone()];
@@ -94,8 +103,8 @@ fn serve_member(arguments: Arguments) -> Result<()> {
         );
     }
     match served? {
-        Ended::Stopped => Ok(()),
-        Ended::Again => start_again(),
+        Ended::Again if !must_stop.load(Ordering::Acquire) => start_again(),
+        Ended::Again | Ended::Stopped => Ok(()),
     }
 }
 
