@@ -149,6 +149,8 @@ shows "$address"
 
 page docs/operate/why.md "Why has this customer no address?"
 shows "$address"
+page docs/operate/why.md "Are all clients served?"
+page docs/operate/waits.md "Waits"
 page docs/operate/history.md "Find out who had an address"
 page docs/operate/admin-port.md "On the member's machine"
 on a mkdir -p /etc/prometheus
@@ -194,6 +196,7 @@ on a sh -c 'cp /root/site/20-north.toml /root/north.toml; echo "[history]" >/roo
 
 page docs/operate/hosts.md "A boot file for one modem"
 page docs/operate/hosts.md "An address for one client"
+page docs/operate/hosts.md "A lease time and a boot script for one machine"
 page docs/operate/hosts.md "No address for one client"
 awk '/^```csv/ { on = 1; next } /^```/ { on = 0 } on' docs/operate/hosts.md >"$work/a/modems.csv"
 on a cp /exchange/modems.csv /root
