@@ -1,6 +1,6 @@
 //! Takes over leases of other DHCP servers.
 
-use super::record::{renew, unpromised};
+use super::record::{after_former, renew, unpromised};
 use super::{Applied, Applying};
 use crate::leases::binding::BindingEvent;
 use crate::log::command::ImportedLease;
@@ -125,6 +125,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             });
             return true;
         }
+        binding.cltt = after_former(&*self.table, address, cltt);
         if is_declined {
             binding.advance(BindingEvent::Decline, now);
             binding.end_index = self.index;

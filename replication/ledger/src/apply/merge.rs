@@ -3,6 +3,7 @@
 mod holdings;
 
 use self::holdings::Span;
+use super::record::after_former;
 use super::{Applied, Applying};
 use crate::cluster::partner_down::promised_in_this_epoch;
 use crate::leases::binding::BindingEvent;
@@ -211,7 +212,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             state_since: since,
             held_since,
             until,
-            cltt,
+            cltt: after_former(&*self.table, record.address, cltt),
             end_index: 0,
             changed_index: self.index,
             promised_by: record.member,

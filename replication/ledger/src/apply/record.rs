@@ -2,7 +2,20 @@
 
 use crate::leases::binding::BindingEvent;
 use crate::log::command::Bind;
-use crate::{Binding, BindingState, HeldSince, MemberId, Octets, Timestamp};
+use crate::view::LedgerView;
+use crate::{Binding, BindingState, HeldSince, MemberId, Octets, Timestamp, VpnAddress};
+
+/// Returns the CLTT for a record that replaces that of the address's former client. A merge or an
+/// import brings a time in the past, and the log's time may have stood still since.
+// [AV-I6] The CLTT of an address grows, so the reply of a lagging member never looks like the newest.
+pub(super) fn after_former(
+    view: &impl LedgerView,
+    address: VpnAddress,
+    cltt: Timestamp,
+) -> Timestamp {
+    let former = view.binding(address).filter(|_| view.globals().version >= HeldSince::SINCE);
+    former.map_or(cltt, |former| cltt.max(former.cltt.plus_millis(1)))
+}
 
 /// Makes a record for the client of `bind`, still without a promise.
 pub(super) fn unpromised(bind: Bind, promised_by: MemberId, index: u64, at: Timestamp) -> Binding {

@@ -40,6 +40,22 @@ fn client(number: u8) -> ClientKey {
     ClientKey::from_hardware(&hardware(number))
 }
 
+fn bind_of(address: u8, number: u8) -> Bind {
+    Bind {
+        address: ip(address),
+        client: client(number),
+        hardware: hardware(number),
+        lease_seconds: 3600,
+        reservation: None,
+        giaddr: Ipv4Addr::UNSPECIFIED,
+        relay_agent_information: Octets::default(),
+        host_name: Octets::default(),
+        vendor_class_identifier: Octets::default(),
+        classes: Default::default(),
+        names: RequestedNames::Unsaid,
+    }
+}
+
 struct Cluster {
     table: ReferenceTable,
     index: u64,
@@ -79,20 +95,7 @@ impl Cluster {
     }
 
     fn bind(&mut self, sender: MemberId, address: u8, number: u8) {
-        let bind = Bind {
-            address: ip(address),
-            client: client(number),
-            hardware: hardware(number),
-            lease_seconds: 3600,
-            reservation: None,
-            giaddr: Ipv4Addr::UNSPECIFIED,
-            relay_agent_information: Octets::default(),
-            host_name: Octets::default(),
-            vendor_class_identifier: Octets::default(),
-            classes: Default::default(),
-            names: RequestedNames::Unsaid,
-        };
-        let outcome = self.commit(sender, Command::Bind(Box::new(bind)));
+        let outcome = self.commit(sender, Command::Bind(Box::new(bind_of(address, number))));
         assert!(matches!(outcome, Outcome::Bound { .. }), "{outcome:?}");
     }
 

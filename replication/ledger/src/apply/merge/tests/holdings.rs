@@ -1,7 +1,7 @@
 //! The history and the events after a merge. Times are seconds of the wall clock since the start.
 
 use super::*;
-use crate::{Event, FirstTransaction, HeldSince, Holding, LeaseEnd};
+use crate::{Event, FirstTransaction, HeldSince, Holding, ImportedLease, LeaseEnd, Ownership};
 
 impl Cluster {
     /// Client 1 has .1 until second 3,603. B is lost from second 3,000 on.
@@ -170,4 +170,40 @@ fn a_release_from_before_a_pause_does_not_end_a_holding_that_was_renewed_since()
     cluster.commit(B, Command::ContactRestored { member: B, session: Session(1) });
     cluster.expire_at(7301, 1);
     assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Expired), 0, 7103)]);
+}
+
+// proves [AV-I6]
+#[test]
+fn the_next_client_of_an_address_has_a_later_transaction_than_the_former_one() {
+    type Takes = fn(&mut Cluster, MemberId);
+    let merged: Takes = |cluster, owner| {
+        let record = promise(cluster, owner, 1, 5, 9000);
+        cluster.merge_after(record, 5000, 0);
+    };
+    let released: Takes = |cluster, owner| {
+        let kind = JournalKind::Release;
+        let record = JournalRecord { kind, ..promise(cluster, owner, 1, 5, 9000) };
+        cluster.merge_after(record, 5000, 0);
+    };
+    let imported: Takes = |cluster, _| {
+        let ranges = vec![VpnRange::one(ip(1))];
+        cluster.commit(A, Command::AnnounceImport(ranges));
+        let indexes = vec![(A, cluster.index), (B, cluster.index)];
+        cluster.commit(A, Command::Settle { indexes });
+        let lease =
+            ImportedLease { bind: bind_of(1, 5), seen_seconds_ago: 5000, is_declined: false };
+        cluster.commit(A, Command::ImportLeases(vec![lease]));
+    };
+    for takes in [merged, released, imported] {
+        let mut cluster = Cluster::without_b();
+        cluster.expire_at(3604, 1);
+        cluster.free_with_b(1);
+        let former = cluster.table.binding(ip(1)).expect("a free address keeps its record").cltt;
+        let Some(Ownership::Owned(owner)) = cluster.table.globals().ownership.of(ip(1)) else {
+            panic!("a free address has an owner");
+        };
+        takes(&mut cluster, owner);
+        let binding = cluster.table.binding(ip(1)).expect("it is taken");
+        assert_eq!((&binding.client, binding.cltt), (&client(5), former.plus_millis(1)));
+    }
 }
