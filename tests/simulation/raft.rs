@@ -69,6 +69,9 @@ pub(crate) enum Message {
     },
 }
 
+/// A merge that needs longer into the log was held up on its way, as by a proxy that stores data.
+const LATE_MERGE_MILLIS: i64 = 20_000;
+
 impl World {
     /// Forms a cluster of the first `len` members. The first one leads.
     pub(crate) fn form(&mut self, len: usize) {
@@ -593,7 +596,12 @@ impl World {
                 let may_hide = merge.is_over
                     && (self.nodes[sequence.0].clocks.was_set_forward
                         || self.applied_proposals.contains(&(proposal.member, proposal.sequence)));
-                if !may_hide {
+                // A promise that ran when it was sent may have ended on the way (the same section).
+                let arrived_at = self.nodes[sequence.0].promise_time(self.now).running;
+                let came_late = *merged == Merged::Conflict
+                    && record.until <= arrived_at
+                    && arrived_at.millis_since(merge.sent_at) > LATE_MERGE_MILLIS;
+                if !may_hide && !came_late {
                     let checked =
                         self.oracle.merged(address, &client, sequence, *merged, lineage, self.now);
                     self.check(checked);
