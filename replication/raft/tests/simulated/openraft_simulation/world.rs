@@ -13,6 +13,7 @@ use replication_ledger::{
     Subnet, Vpn, VpnAddress, VpnRange,
 };
 use replication_member::Mode;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -208,13 +209,24 @@ impl World {
         }
     }
 
+    /// Within an epoch, all members count by one log. After a false partner-down there are two logs
+    /// with two times, so only the ages of their answers can be compared.
     fn newest_answer(&self, address: VpnAddress) -> (Option<Binding>, u64) {
-        let running = self.machines.iter().filter(|machine| machine.up);
-        let answers = running.map(|machine| {
+        let mut of_epoch: BTreeMap<_, (Binding, &Machine)> = BTreeMap::new();
+        for machine in self.machines.iter().filter(|machine| machine.up) {
             let binding = machine.member.with_view(|view| view.binding(address).cloned());
-            (binding, machine.id)
-        });
-        answers.max_by_key(|(binding, _)| binding.as_ref().map(|b| b.cltt)).unwrap_or((None, 0))
+            let epoch = machine.member.status().epoch;
+            let is_newest =
+                |it: &Binding| of_epoch.get(&epoch).is_none_or(|(known, _)| it.cltt >= known.cltt);
+            if let Some(binding) = binding.filter(is_newest) {
+                of_epoch.insert(epoch, (binding, machine));
+            }
+        }
+        let age = |(binding, machine): &(Binding, &Machine)| {
+            machine.member.lease_time().millis_since(binding.cltt)
+        };
+        let newest = of_epoch.into_values().min_by_key(age);
+        newest.map_or((None, 0), |(binding, machine)| (Some(binding), machine.id))
     }
 
     /// Ends all faults. From here on the cluster must recover by itself.
