@@ -24,7 +24,7 @@ const ACTIONS = {
   pool_full: () => [ADD_ADDRESSES],
   pool_filling: () => [ADD_ADDRESSES],
   default_limit: () => [UNSERVED],
-  unserved: () => [UNSERVED],
+  unserved: ({ reason }) => reason === "send_failed" ? [] : [UNSERVED],
 };
 
 /** Returns the problems of a verdict as `problemList` shows them.

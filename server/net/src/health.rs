@@ -1,13 +1,37 @@
-//! What keeps messages of clients from reaching this member. The admin API reads it.
+//! What keeps messages of clients from reaching this member, and its replies from leaving. The admin API reads it.
 
+use crate::limits::SOCKET_BUFFER_LEN;
 use parking_lot::Mutex;
-use std::time::{Duration, Instant};
+use std::io;
+use std::net::Ipv4Addr;
+use std::time::Instant;
 
 /// The state of the sockets of a packet path.
 #[derive(Debug, Default)]
 pub struct SocketHealth {
     unserved_links: Mutex<Vec<(String, &'static str)>>,
-    overflowed_at: Mutex<Option<Instant>>,
+    overflow: Mutex<Option<SocketOverflow>>,
+    refused: Mutex<Option<RefusedReply>>,
+}
+
+/// The kernel has dropped messages because a socket was full.
+#[derive(Clone, Copy, Debug)]
+pub struct SocketOverflow {
+    /// The time at which that was noticed.
+    pub at: Instant,
+    /// True if the system has given the socket a smaller buffer than was requested.
+    pub is_buffer_small: bool,
+}
+
+/// A reply that the system has refused to send.
+#[derive(Clone, Copy, Debug)]
+pub struct RefusedReply {
+    /// The arrival of the message that it answers.
+    pub at: Instant,
+    /// Its destination.
+    pub to: Ipv4Addr,
+    /// The reason.
+    pub error: io::ErrorKind,
 }
 
 impl SocketHealth {
@@ -16,16 +40,29 @@ impl SocketHealth {
         self.unserved_links.lock().clone()
     }
 
-    /// The time since the kernel last dropped a message because a socket was full.
-    pub fn since_overflow(&self) -> Option<Duration> {
-        self.overflowed_at.lock().map(|at| at.elapsed())
+    /// The newest overflow of any socket.
+    pub fn overflow(&self) -> Option<SocketOverflow> {
+        *self.overflow.lock()
+    }
+
+    /// The newest reply that was not sent.
+    pub fn refused_reply(&self) -> Option<RefusedReply> {
+        *self.refused.lock()
     }
 
     pub(crate) fn set_unserved_links(&self, links: Vec<(String, &'static str)>) {
         *self.unserved_links.lock() = links;
     }
 
-    pub(crate) fn overflowed(&self, now: Instant) {
-        *self.overflowed_at.lock() = Some(now);
+    /// `capacity` is that of the socket, which is twice the size that it was given (`socket(7)`).
+    pub(crate) fn overflowed(&self, capacity: u32, at: Instant) {
+        let is_buffer_small = capacity as usize / 2 < SOCKET_BUFFER_LEN;
+        *self.overflow.lock() = Some(SocketOverflow { at, is_buffer_small });
+    }
+
+    pub(crate) fn note_refused(&self, reply: Option<RefusedReply>) {
+        if reply.is_some() {
+            *self.refused.lock() = reply;
+        }
     }
 }

@@ -24,7 +24,7 @@ mod v4;
 
 pub use backend::{LeaseBackend, LeasequeryBackend, OnOutcomes};
 pub use error::ListenError;
-pub use health::SocketHealth;
+pub use health::{RefusedReply, SocketHealth, SocketOverflow};
 pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery};
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
 pub use metrics::describe;

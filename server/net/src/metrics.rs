@@ -1,5 +1,6 @@
 //! Every metric of this crate. Each thread counts for itself, and adds its counts once per batch.
 
+use crate::health::RefusedReply;
 use crate::v4::prober::ProbeResult;
 use metrics::{Counter, Histogram, counter, describe_counter, describe_gauge, describe_histogram};
 use metrics::{Unit, gauge, histogram};
@@ -81,6 +82,8 @@ pub(crate) struct ThreadCounters {
     queries: CountsByLabel<(&'static str, &'static str, &'static str)>,
     omitted: CountsByLabel<()>,
     seconds: Vec<(Option<MessageType>, Histogram)>,
+    /// The newest reply that was not sent, until the thread passes it on.
+    pub(crate) refused: Option<RefusedReply>,
 }
 
 impl ThreadCounters {
@@ -110,6 +113,11 @@ impl ThreadCounters {
 
     pub(crate) fn dropped_many(&mut self, reason: DropReason, count: u64) {
         self.drops.add(reason, count);
+    }
+
+    pub(crate) fn not_sent(&mut self, reply: RefusedReply) {
+        self.dropped(DropReason::SendFailed);
+        self.refused = Some(reply);
     }
 
     pub(crate) fn refused_by_default(&mut self, limit: DefaultLimit) {

@@ -107,8 +107,24 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             Warning,
             format!("{name} has lost messages of clients"),
             "They came faster than it could read them.",
-            server_rules::advice("socket_full"),
+            match findings.is_buffer_small {
+                true => server_rules::advice("socket_full"),
+                false => {
+                    "Clients repeat their messages. If this happens often, the machine lacks \
+                          processor time."
+                }
+            },
         )
     });
-    links.chain(absent).chain(overflow).collect()
+    let refused = findings.refused_reply.iter().map(|(to, error)| {
+        let found = problem(
+            ProblemKind::Unserved,
+            Critical,
+            format!("{name} cannot send replies to {to}"),
+            format!("Its system says: {error}."),
+            server_rules::advice("send_failed"),
+        );
+        ServiceProblem { reason: Some("send_failed".to_owned()), ..found }
+    });
+    links.chain(absent).chain(overflow).chain(refused).collect()
 }

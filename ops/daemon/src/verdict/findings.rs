@@ -56,6 +56,10 @@ pub(crate) struct Findings {
     pub(super) absent: Vec<Ipv4Addr>,
     /// The kernel has dropped messages lately.
     pub(super) has_overflowed: bool,
+    /// That socket has a smaller buffer than the server has requested.
+    pub(super) is_buffer_small: bool,
+    /// The destination of a reply that the system has refused lately, and the reason.
+    pub(super) refused_reply: Option<(Ipv4Addr, String)>,
     /// The sign because of which it does not go on alone.
     pub(super) sign: Option<String>,
 }
@@ -81,11 +85,15 @@ impl PacketPath {
     /// Answers the question of a member, as JSON.
     pub(crate) fn answer(&self, running: &RunningMember) -> Vec<u8> {
         let links = self.health.unserved_links().into_iter();
+        let overflow = self.health.overflow().filter(|it| it.at.elapsed() < LATELY);
+        let refused = self.health.refused_reply().filter(|it| it.at.elapsed() < LATELY);
         let findings = Findings {
             unserved: self.unserved(running),
             links: links.map(|(name, reason)| (name, reason.to_owned())).collect(),
             absent: self.listen.iter().copied().filter(|ip| is_absent(*ip)).collect(),
-            has_overflowed: self.health.since_overflow().is_some_and(|ago| ago < LATELY),
+            has_overflowed: overflow.is_some(),
+            is_buffer_small: overflow.is_some_and(|it| it.is_buffer_small),
+            refused_reply: refused.map(|it| (it.to, it.error.to_string())),
             sign: running.member.sign().map(|sign| sign.as_str().to_owned()),
         };
         // These values always have a JSON form.

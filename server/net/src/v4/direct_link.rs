@@ -11,6 +11,7 @@
 //! Any host on the link can send messages with false addresses. So replies leave on this link only,
 //! to `chaddr` or as a broadcast.
 
+use crate::health::RefusedReply;
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, show_interface};
 use crate::targets;
@@ -285,7 +286,11 @@ impl DirectLink {
                     %error,
                     "dhcp.send_failed"
                 );
-                counters.dropped(DropReason::SendFailed);
+                counters.not_sent(RefusedReply {
+                    at: received_at,
+                    to: *to.ip(),
+                    error: error.kind(),
+                });
             }
         }
         true

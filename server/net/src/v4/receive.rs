@@ -67,7 +67,7 @@ pub(crate) fn receive<P: LeaseBackend>(
             let new = queue.drops.checked_sub(drops).unwrap_or(queue.drops);
             if new > 0 {
                 counters.dropped_many(DropReason::SocketFull, new.into());
-                dispatcher.service.health.overflowed(received_at);
+                dispatcher.service.health.overflowed(queue.capacity, received_at);
             }
             (drops, drops_read_at) = (queue.drops, received_at);
         }
@@ -116,6 +116,7 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend>(
         return;
     }
     sockets.send(socket_id, &output.outbox, received_at, counters, None);
+    service.health.note_refused(counters.refused.take());
     output.outbox.clear();
     propose(dispatcher, socket_id, output, received_at);
     service.recent.add(&mut output.recent);

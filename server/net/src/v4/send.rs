@@ -4,6 +4,7 @@
 //! takes several of them as one long datagram and divides it when it leaves (`UDP_SEGMENT`,
 //! `udp(7)`). That costs much less than as many datagrams.
 
+use crate::health::RefusedReply;
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
 use crate::targets;
@@ -12,7 +13,6 @@ use crate::v4::sockets::ReplyRoute;
 use crate::v4::udp::headers;
 use nix::errno::Errno;
 use nix::sys::socket::{ControlMessage, MsgFlags, SockaddrIn, sendmmsg, sendmsg};
-use server_rules::DropReason;
 use std::io::IoSlice;
 use std::net::{SocketAddrV4, UdpSocket};
 use std::os::fd::AsRawFd;
@@ -100,7 +100,8 @@ fn send_each(
                     %error,
                     "dhcp.send_failed"
                 );
-                counters.dropped(DropReason::SendFailed);
+                let (to, error) = (*part[0].to.ip(), std::io::Error::from(error).kind());
+                counters.not_sent(RefusedReply { at: received_at, to, error });
                 left = &left[1..];
             }
         }

@@ -81,6 +81,7 @@ pub(crate) fn send_overflow<P: LeaseBackend>(
         match waiting.recv_timeout(STOP_CHECK_EVERY) {
             Ok(next) => {
                 sockets.send(next.socket_id, &next.outbox, next.received_at, &mut counters, None);
+                service.health.note_refused(counters.refused.take());
                 counters.flush();
                 service.remove_pending(next.replies_len());
             }
@@ -135,6 +136,7 @@ fn send_due<P: LeaseBackend>(dispatcher: &Dispatcher<P>) {
         }
     }
     service.recent.add(recent);
+    service.health.note_refused(counters.refused.take());
     counters.flush();
     service.remove_pending(due.drain(..).map(|batch| batch.pending_outcomes.len()).sum());
 }
