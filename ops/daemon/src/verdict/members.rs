@@ -172,6 +172,10 @@ fn certificate(certificate: &Certificate, evidence: &Evidence) -> Option<Service
         Some(_) => return None,
     };
     let advice = match &certificate.file {
+        // systemd copies the files of this folder for the service, and only at its start.
+        Some(file) if file.starts_with("/etc/leasehold/tls/") => {
+            format!("Put a new one into {file}, and run `systemctl restart leasehold`.")
+        }
         Some(file) => format!("Put a new one into {file}, and run `systemctl reload leasehold`."),
         None => "The cluster renews it. If this lasts, look at the log of the member.".to_owned(),
     };

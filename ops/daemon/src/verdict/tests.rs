@@ -92,6 +92,16 @@ fn each_state_of_a_member_is_named() {
 }
 
 #[test]
+fn a_certificate_that_systemd_has_copied_needs_a_restart() {
+    for (file, verb) in [("/etc/leasehold/tls/admin.pem", "restart"), ("/srv/admin.pem", "reload")]
+    {
+        let ended = json!([{ "member": 1, "port": "admin", "issuer": "", "end": 1, "file": file }]);
+        let verdict = judge(&pair(&json!({ "certificates": ended }), [json!({}), json!({})]));
+        assert!(verdict.items[0].advice.contains(&format!("systemctl {verb}")), "{file}");
+    }
+}
+
+#[test]
 fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
     let with_pool = |pool| Evidence { pools: vec![pool], ..healthy() };
     assert_eq!(said(&with_pool(pool(5, 100))), ["All clients are served"]);
