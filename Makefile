@@ -95,7 +95,7 @@ mutations: toolchain
 
 endurance: build
 	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test cluster -- --nocapture \
-	  kill_loop day_alone damage
+	  kill_loop day_alone damage advised_buffer
 	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test availability -- "disk hangs"
 
 soak: build

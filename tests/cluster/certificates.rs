@@ -13,7 +13,7 @@ use crate::formation::refused;
 use crate::machine_shared;
 
 /// Replaces a text in `member.toml`, for the next start.
-fn configure(member: &MemberProcess, from: &str, to: &str) -> Result<()> {
+pub(crate) fn configure(member: &MemberProcess, from: &str, to: &str) -> Result<()> {
     let text = fs::read_to_string(member.config_path())?;
     ensure!(text.contains(from), "{from:?} is not in {text}");
     fs::write(member.config_path(), text.replace(from, to)).context("cannot write member.toml")

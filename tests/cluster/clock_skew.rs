@@ -13,6 +13,7 @@ use tests::member::MemberProcess;
 use tests::packet::{kind, option};
 use tests::wait;
 
+use crate::advice::{has_no_problem, problem};
 use crate::machine_shared;
 
 /// The lease time. It is shorter than the difference of the clocks, so a member that used its own
@@ -142,10 +143,12 @@ fn a_member_that_starts_with_a_clock_a_year_ahead_serves_and_ends_no_lease() -> 
     Client::new(2).obtain(&cluster.relay(1, 0)?)?;
     active_everywhere(&cluster)?;
 
+    ensure!(problem(&cluster.members[0], "clock_skew")?.starts_with("Mend the time service"));
     cluster.members[1].stop()?;
     cluster.members[1].set_environment("LD_PRELOAD", "");
     cluster.members[1].start()?;
     cluster.wait_ready()?;
+    has_no_problem(&cluster.members[0])?;
     active_everywhere(&cluster)?;
     renew(&cluster, 0)
 }

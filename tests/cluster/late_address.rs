@@ -1,34 +1,18 @@
 //! After a power cut, a server may start before its interface has an address.
 
 use std::net::{Ipv4Addr, SocketAddrV4};
-use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
 use tests::client::{Client, Relay};
 use tests::cluster::{Cluster, NETWORK};
 use tests::member::{ListenAddresses, MemberProcess, Role};
-use tests::netns::Namespace;
 use tests::wait;
 
 use crate::advice::{has_no_problem, problem};
 use crate::machine_shared;
+use crate::own_host::Host;
 
 const RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 1, 1);
-
-fn ip(arguments: &str) -> Result<()> {
-    let status = Command::new("ip").args(arguments.split(' ')).status().context("no `ip`")?;
-    ensure!(status.success(), "ip {arguments}: {status}");
-    Ok(())
-}
-
-/// A network namespace with nothing but loopback. Dropping it deletes it.
-struct Host(String);
-
-impl Drop for Host {
-    fn drop(&mut self) {
-        let _ = ip(&format!("netns delete {}", self.0));
-    }
-}
 
 #[test]
 fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<()> {
@@ -37,13 +21,10 @@ fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<(
         return Ok(());
     }
     let _machine = machine_shared();
-    let host = Host(format!("late-address-{}", std::process::id()));
-    let (name, namespace) = (&host.0, Namespace::named(&host.0));
-    ip(&format!("netns add {name}"))?;
-    ip(&format!("-n {name} link set lo up"))?;
-    let addresses = |verb| {
-        (1..=2).try_for_each(|id| ip(&format!("-n {name} addr {verb} 192.0.2.{id}/32 dev lo")))
-    };
+    let host = Host::new("late-address")?;
+    let namespace = &host.namespace;
+    let addresses =
+        |verb| (1..=2).try_for_each(|id| host.ip(&format!("addr {verb} 192.0.2.{id}/32 dev lo")));
     let folder = tempfile::tempdir()?;
     let mut members = Vec::new();
     addresses("add")?;
@@ -92,7 +73,7 @@ fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<(
     has_no_problem(&cluster.members[0])?;
 
     // A machine that answers for the whole pool itself must not put all of it into quarantine.
-    ip(&format!("-n {name} route add local 10.16.0.0/12 dev lo"))?;
+    host.ip("route add local 10.16.0.0/12 dev lo")?;
     cluster.apply(&format!("{NETWORK}\n[clients]\nping_check = \"100ms\"\n"))?;
     let server = cluster.members[0].addresses.dhcp;
     namespace.run(|| Client::new(3).obtain(&Relay::bind(SocketAddrV4::new(RELAY, 67), server)?))?;

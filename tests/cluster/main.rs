@@ -24,6 +24,7 @@ mod member_ids;
 mod mutual_tls;
 mod names;
 mod older_disk;
+mod own_host;
 mod packets;
 mod proxy;
 mod reconciliation;

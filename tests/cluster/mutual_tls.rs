@@ -11,6 +11,7 @@ use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait;
 
+use crate::advice::{has_no_problem, problem};
 use crate::formation::refused;
 use crate::machine_shared;
 use crate::rejoin::{done, rejoin, replace_second};
@@ -33,10 +34,15 @@ impl Authority {
 
     /// Returns a certificate and its key in PEM for the member with this id.
     fn issue(&self, id: u64) -> Result<(String, String)> {
+        self.issue_until(id, 4096)
+    }
+
+    fn issue_until(&self, id: u64, year: i32) -> Result<(String, String)> {
         let key = KeyPair::generate()?;
         let names = vec![format!("member-{id}"), "leasehold-peer".to_owned()];
-        let certificate = CertificateParams::new(names)?.signed_by(&key, &self.issuer)?;
-        Ok((certificate.pem(), key.serialize_pem()))
+        let mut parameters = CertificateParams::new(names)?;
+        parameters.not_after = rcgen::date_time_ymd(year, 1, 1);
+        Ok((parameters.signed_by(&key, &self.issuer)?.pem(), key.serialize_pem()))
     }
 }
 
@@ -193,4 +199,25 @@ fn who_has_no_certificate_of_the_cluster_is_refused_and_told_why() -> Result<()>
         cluster.join(&cluster.members[1], &token).with_context(|| stranger.what)?;
     }
     Ok(())
+}
+
+#[test]
+fn a_new_certificate_and_a_reload_end_the_problem_of_an_expired_one() -> Result<()> {
+    let _machine = machine_shared();
+    let authority = Authority::new("the cluster")?;
+    let mut cluster = Cluster::unformed(1, false)?;
+    equip(&cluster.members[0], &authority.issue_until(1, 2020)?, &authority)?;
+    cluster.members[0].start()?;
+    cluster.form()?;
+    cluster.apply(NETWORK)?;
+    let at = &cluster.members[0];
+    let advice = problem(at, "certificate")?;
+    let file = advice.strip_prefix("Put a new one into ").context(advice.clone())?;
+    let file =
+        file.strip_suffix(", and run `systemctl reload leasehold`.").context(advice.clone())?;
+    let (certificate, key) = authority.issue(1)?;
+    fs::write(file, certificate)?;
+    fs::write(file.replace("certificate.pem", "key.pem"), key)?;
+    at.reload()?;
+    has_no_problem(at)
 }

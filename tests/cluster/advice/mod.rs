@@ -1,6 +1,9 @@
 //! Each test stages a problem, does what `leasehold why` and `leasehold status` advise, and sees the
 //! client served.
 
+mod addresses;
+mod machine;
+
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use tests::client::{Client, Relay};

@@ -1,0 +1,250 @@
+//! Advice about the machine of a member: its routes, interfaces, ports and buffers.
+
+use std::fs;
+use std::net::{Ipv4Addr, SocketAddrV4, TcpListener, TcpStream, UdpSocket};
+use std::os::unix::fs::PermissionsExt;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use tests::client::{Client, Relay};
+use tests::cluster::Cluster;
+use tests::member::{ListenAddresses, MemberProcess, Role, binary, free_tcp_port};
+use tests::packet::{Packet, kind};
+use tests::wait;
+
+use super::{advice_for, has_no_problem, problem};
+use crate::certificates::configure;
+use crate::own_host::Host;
+use crate::{is_long, machine_alone, machine_shared};
+
+const SERVER: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(192, 0, 2, 1), 67);
+/// The link of the server, and one behind a relay agent.
+const NETWORK: &str = r#"
+[[subnet]]
+prefix = "192.0.2.0/24"
+pools = ["192.0.2.10-192.0.2.99"]
+options = { routers = ["192.0.2.2"] }
+
+[[subnet]]
+prefix = "198.18.0.0/24"
+pools = ["198.18.0.10-198.18.0.250"]
+options = { routers = ["198.18.0.1"] }
+"#;
+const RMEM_MAX: &str = "/proc/sys/net/core/rmem_max";
+
+fn is_root() -> bool {
+    let is_root = nix::unistd::geteuid().is_root();
+    if !is_root {
+        eprintln!("SKIPPED: this test needs root");
+    }
+    is_root
+}
+
+/// A single server, and a router on its link that relays for 198.18.0.0/24.
+struct Site {
+    cluster: Cluster,
+    server: Host,
+    router: Host,
+}
+
+impl Site {
+    fn start(name: &str) -> Result<Site> {
+        let (server, router) = (Host::new(name)?, Host::new(&format!("{name}-router"))?);
+        server.ip(&format!("link add eth0 type veth peer eth0 netns {}", router.name))?;
+        for (host, address) in [(&server, "192.0.2.1"), (&router, "192.0.2.2")] {
+            host.ip(&format!("addr add {address}/24 dev eth0"))?;
+            host.ip("link set eth0 up")?;
+        }
+        router.ip("addr add 198.18.0.1/32 dev lo")?;
+        router.ip("route add default dev eth0")?;
+        // Otherwise the kernel would drop messages from an address to which it has no route.
+        server.namespace.run(|| {
+            let off = |name| fs::write(format!("/proc/sys/net/ipv4/conf/{name}/rp_filter"), "0");
+            Ok(["all", "eth0"].into_iter().try_for_each(off)?)
+        })?;
+        let local = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
+        let (peer, admin, leasequery) = (local(6747), local(6780), local(67));
+        let listen = ListenAddresses { dhcp: SERVER, peer, admin, leasequery };
+        let folder = tempfile::tempdir()?;
+        let mut member = MemberProcess::new(folder.path().join("1"), 1, Role::Server, listen)?;
+        member.live_in(server.namespace.clone());
+        member.start()?;
+        let cluster = Cluster::of(vec![member], folder, 67);
+        cluster.form()?;
+        cluster.apply(NETWORK)?;
+        cluster.wait_ready()?;
+        Ok(Site { cluster, server, router })
+    }
+
+    /// Lets a client on the link of the server broadcast until it has an offer.
+    fn direct_client_gets_an_offer(&self, number: u32) -> Result<()> {
+        let bind =
+            || wait::until("free port", wait::TIMEOUT, || UdpSocket::bind("0.0.0.0:68").ok());
+        let socket = self.router.namespace.run(bind)?;
+        socket.set_broadcast(true)?;
+        socket.set_read_timeout(Some(Duration::from_millis(500)))?;
+        let discover = Packet { flags: 0x8000, ..Client::new(number).discover() };
+        wait::success(|| {
+            socket.send_to(&discover.encode(), (Ipv4Addr::BROADCAST, 67))?;
+            let mut octets = [0; 1500];
+            let len = socket.recv(&mut octets)?;
+            let reply = Packet::decode(&octets[..len])?;
+            ensure!((reply.kind(), reply.chaddr) == (kind::OFFER, discover.chaddr), "{reply:?}");
+            Ok(())
+        })
+    }
+}
+
+#[test]
+fn the_advice_about_a_network_behind_a_router_serves_its_clients() -> Result<()> {
+    if !is_root() {
+        return Ok(());
+    }
+    let _machine = machine_shared();
+    let Site { cluster, server, router } = &Site::start("routes")?;
+    let at = &cluster.members[0];
+    let giaddr = SocketAddrV4::new(Ipv4Addr::new(198, 18, 0, 1), 67);
+    let relay = router.namespace.run(|| Relay::bind(giaddr, SERVER))?;
+    has_no_problem(at)?;
+
+    relay.send(&Client::new(1).discover())?;
+    ensure!(problem(at, "unserved")?.contains("Check the routes"));
+    let status = at.command(&["status", "--check"])?;
+    let text = String::from_utf8(status.stdout)?;
+    ensure!(!status.status.success() && text.contains("replies to 198.18.0.1"), "{text}");
+    server.ip("route add 198.18.0.0/24 via 192.0.2.2")?;
+    Client::new(1).obtain(&relay)?;
+
+    router.ip("route add local 198.18.0.0/24 dev lo")?;
+    cluster.apply(&format!("{NETWORK}[clients]\nping_check = '100ms'"))?;
+    let advice = advice_for(at, &relay, &Client::new(2).discover(), "addresses_in_use")?;
+    let event = advice.split('`').nth(1).context("an event")?;
+    ensure!(at.log().contains(event), "{}", at.last_words());
+    router.ip("route delete local 198.18.0.0/24 dev lo")?;
+    Client::new(2).obtain(&relay).map(drop)
+}
+
+#[test]
+fn the_advice_about_an_interface_serves_the_clients_of_its_link() -> Result<()> {
+    if !is_root() {
+        return Ok(());
+    }
+    let _machine = machine_shared();
+    let mut site = Site::start("links")?;
+    let anywhere = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 68);
+    let direct = site.router.namespace.run(|| Relay::bind(anywhere, SERVER))?;
+    let member = &mut site.cluster.members[0];
+    let names_its_subnet = Client::new(1).discover().with(118, [192, 0, 2, 0]);
+    let advice = advice_for(member, &direct, &names_its_subnet, "no_path")?;
+    ensure!(advice.contains("`dhcp.interfaces`"), "{advice}");
+    drop(direct);
+    member.stop()?;
+    configure(member, "[dhcp]\n", "[dhcp]\ninterfaces = ['eth0']\n")?;
+    member.start()?;
+    site.direct_client_gets_an_offer(1)?;
+
+    site.server.ip("link set eth0 down")?;
+    ensure!(problem(&site.cluster.members[0], "link")?.starts_with("Bring eth0 up"));
+    site.server.ip("link set eth0 up")?;
+    site.direct_client_gets_an_offer(2)?;
+    has_no_problem(&site.cluster.members[0])
+}
+
+#[test]
+fn an_open_way_to_the_peer_port_ends_the_problem_of_a_one_way_link() -> Result<()> {
+    let _machine = machine_shared();
+    let mut cluster = Cluster::start(2, false)?;
+    // The second member is behind a gateway, which does not forward its port yet.
+    let second = &mut cluster.members[1];
+    let (outer, inner) = (second.addresses.peer, free_tcp_port(*second.addresses.peer.ip())?);
+    second.stop()?;
+    configure(second, &format!("listen = \"{outer}\""), &format!("listen = \"{inner}\""))?;
+    second.start()?;
+    let is_named = |at| {
+        let advice = problem(at, "one_way")?;
+        ensure!(advice.starts_with("Open the way from m1 to the peer port of m2"), "{advice}");
+        Ok(())
+    };
+    cluster.members.iter().try_for_each(|at| wait::success(|| is_named(at)))?;
+
+    let gateway = TcpListener::bind(outer)?;
+    std::thread::spawn(move || -> std::io::Result<()> {
+        loop {
+            let (caller, member) = (gateway.accept()?.0, TcpStream::connect(inner)?);
+            for (from, to) in [(&caller, &member), (&member, &caller)] {
+                to.set_nodelay(true)?;
+                let (mut from, mut to) = (from.try_clone()?, to.try_clone()?);
+                std::thread::spawn(move || std::io::copy(&mut from, &mut to));
+            }
+        }
+    });
+    has_no_problem(&cluster.members[0])
+}
+
+/// Sends so many DHCPDISCOVERs while the member reads none. Returns the number that the kernel has
+/// dropped.
+fn burst(cluster: &Cluster, count: u32) -> Result<f64> {
+    let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
+    at.pause()?;
+    (0..count).try_for_each(|number| relay.send(&Client::new(number).discover()).map(drop))?;
+    at.resume()?;
+    let metric = |name, labels: &[&str]| Some(at.metric(name, labels).ok()?.unwrap_or(0.0));
+    wait::until("count of each message", wait::TIMEOUT, || {
+        let received = metric("leasehold_dhcp_messages_total", &["type=\"discover\""])?;
+        let dropped = metric("leasehold_dhcp_drops_total", &["reason=\"socket_full\""])?;
+        (received + dropped >= f64::from(count)).then_some(dropped)
+    })
+}
+
+#[test]
+fn a_buffer_of_full_size_gets_no_advice_to_enlarge_it() -> Result<()> {
+    if !is_root() {
+        return Ok(());
+    }
+    let _machine = machine_shared();
+    let cluster = Cluster::start(1, false)?;
+    ensure!(burst(&cluster, 40_000)? > 0.0);
+    let advice = problem(&cluster.members[0], "buffer")?;
+    ensure!(advice.starts_with("Clients repeat") && !advice.contains("rmem_max"), "{advice}");
+    Client::new(39_999).obtain(&cluster.relay(2, 0)?).map(drop)
+}
+
+/// The former value of `net.core.rmem_max`. Dropping it sets it again.
+struct FormerLimit(String);
+
+impl Drop for FormerLimit {
+    fn drop(&mut self) {
+        let _ = fs::write(RMEM_MAX, &self.0);
+    }
+}
+
+#[test]
+fn the_advised_buffer_takes_a_burst_whole() -> Result<()> {
+    if !is_long() || !is_root() {
+        eprintln!("SKIPPED: it sets net.core.rmem_max of the machine; `make endurance` runs it");
+        return Ok(());
+    }
+    let _machine = machine_alone();
+    let _former = FormerLimit(fs::read_to_string(RMEM_MAX)?);
+    fs::write(RMEM_MAX, "212992")?;
+    let mut cluster = Cluster::unformed(1, false)?;
+    // Like the packaged service, it may not exceed the limit.
+    let program = cluster.folder().join("unprivileged");
+    let script = "#!/bin/sh\nexec setpriv --bounding-set -net_admin --inh-caps -net_admin";
+    fs::write(&program, format!("{script} '{}' \"$@\"\n", binary()?.display()))?;
+    fs::set_permissions(&program, fs::Permissions::from_mode(0o755))?;
+    cluster.members[0].install(&program);
+    cluster.members[0].start()?;
+    cluster.form()?;
+    cluster.apply(tests::cluster::NETWORK)?;
+    ensure!(burst(&cluster, 2_000)? > 0.0);
+
+    let advice = problem(&cluster.members[0], "buffer")?;
+    let (_, rest) = advice.split_once("`net.core.rmem_max` to ").context(advice.clone())?;
+    fs::write(RMEM_MAX, rest.split(' ').next().unwrap_or_default())?;
+    cluster.members[0].stop()?;
+    cluster.members[0].start()?;
+    cluster.wait_ready()?;
+    ensure!(burst(&cluster, 2_000)? == 0.0);
+    has_no_problem(&cluster.members[0])
+}
