@@ -126,6 +126,8 @@ pub(crate) struct Sample {
     pub(crate) done: f64,
     /// Exchanges per second that were completed.
     pub(crate) rate: f64,
+    /// Exchanges per second that were begun.
+    pub(crate) offered: f64,
     pub(crate) p50_ms: f64,
     pub(crate) p99_ms: f64,
     pub(crate) drop_percent: f64,
@@ -151,6 +153,7 @@ impl Sample {
             measure: Measure::Dora64,
             done: rate,
             rate,
+            offered: rate,
             p50_ms: 1.0,
             p99_ms: 1.0,
             drop_percent: 0.0,
@@ -206,6 +209,7 @@ pub(crate) fn take_with(
         measure,
         done,
         rate: number("rate"),
+        offered: number("started") / number("seconds"),
         p50_ms: latency("p50_ms"),
         p99_ms: latency("p99_ms"),
         drop_percent: number("drop_percent"),

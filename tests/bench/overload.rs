@@ -1,7 +1,8 @@
 //! Measures new clients while twice as many come as the servers can serve.
 //!
-//! Each round starts the servers afresh for its peak, and again for the overload. The generator shares
-//! the cores, so it may not reach twice the peak. The table has the load that it did offer.
+//! The speed of the machine changes within seconds. So a round has several turns, each with a peak and
+//! an overload on fresh servers. The generator shares the cores, so it saves CPU time by `--joined`. The
+//! table has the load that it did offer.
 
 use std::fmt::Write;
 use std::time::Duration;
@@ -10,27 +11,47 @@ use anyhow::Result;
 
 use crate::bindings::large_network;
 use crate::case::{Case, Lab};
-use crate::measure::{self, Measure, Sample};
+use crate::measure::{self, Measure};
 use crate::report::thousands;
 
-/// The peak and the overload of each round.
+/// The turns of a round.
+const TURNS: usize = 3;
+
+/// New clients per second in one round, as the mean of its turns.
+#[derive(Default)]
+struct Round {
+    peak: f64,
+    offered: f64,
+    completed: f64,
+}
+
+/// The rounds of one case.
 pub(crate) struct Overload {
     case: &'static str,
-    rounds: Vec<[Sample; 2]>,
+    rounds: Vec<Round>,
 }
 
 pub(crate) fn measure(lab: &Lab, case: &Case, duration: Duration, rounds: u32) -> Result<Overload> {
     let network = large_network(lab, "")?;
     let take = |arguments: &str| {
         let running = lab.start_with(case, &[("NETWORK", &*network)])?;
+        // What is completed after the end of the load does not count.
+        let arguments = format!("--joined --linger 1ms {arguments}");
         let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
         measure::take_with(lab, case, &running, Measure::Dora512, &arguments, duration)
     };
     let round = |_| {
-        let peak = take("--outstanding 512")?;
-        // A dropped exchange keeps its place until the timeout, and the places are limited.
-        let twice = format!("--rate {:.0} --outstanding 65535 --timeout 500ms", 2.0 * peak.rate);
-        Ok([peak, take(&twice)?])
+        let mut round = Round::default();
+        for _ in 0..TURNS {
+            let peak = take("--outstanding 512")?.rate;
+            // A dropped exchange keeps its place until the timeout, and the places are limited.
+            let twice = format!("--rate {:.0} --outstanding 65535 --timeout 500ms", 2.0 * peak);
+            let overload = take(&twice)?;
+            round.peak += peak / TURNS as f64;
+            round.offered += overload.offered / TURNS as f64;
+            round.completed += overload.rate / TURNS as f64;
+        }
+        Ok(round)
     };
     Ok(Overload { case: case.name, rounds: (0..rounds).map(round).collect::<Result<_>>()? })
 }
@@ -43,10 +64,8 @@ pub(crate) fn table(out: &mut String, measured: &[Overload]) {
          | server | peak | offered, of the peak | completed, of the peak |\n|---|---:|---:|---:|"
     );
     for Overload { case, rounds } in measured {
-        for [peak, overload] in rounds {
-            let completed = overload.rate / peak.rate;
-            let offered = completed / (1.0 - overload.drop_percent / 100.0);
-            let peak = thousands(peak.rate);
+        for Round { peak, offered, completed } in rounds {
+            let (offered, completed, peak) = (offered / peak, completed / peak, thousands(*peak));
             let _ = writeln!(out, "| {case} | {peak} | {offered:.2} | {completed:.2} |");
         }
     }

@@ -163,6 +163,7 @@ fn joined(turns: &[Sample], server_seconds: f64) -> Sample {
     Sample {
         done,
         rate: mean(|turn| turn.rate),
+        offered: mean(|turn| turn.offered),
         p50_ms: mean(|turn| turn.p50_ms),
         p99_ms: mean(|turn| turn.p99_ms),
         drop_percent: mean(|turn| turn.drop_percent),

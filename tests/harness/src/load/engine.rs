@@ -86,12 +86,13 @@ impl<'a> Engine<'a> {
             options.link.is_none() || gateway.is_some() || !options.work.has(ExchangeKind::Release),
             "clients on a link release by unicast: name the gateway's Ethernet address (--gateway)"
         );
-        let sockets = match &options.link {
+        let mut sockets: Vec<BatchSocket> = match &options.link {
             Some(link) => vec![BatchSocket::on_link(link, gateway.unwrap_or_default())?],
             None => {
                 options.relays.iter().map(|at| BatchSocket::bind(*at)).collect::<Result<_>>()?
             }
         };
+        sockets.iter_mut().for_each(|socket| socket.joins = options.joined);
         Ok(Engine {
             options,
             style,
@@ -137,6 +138,12 @@ impl<'a> Engine<'a> {
             self.flush();
             let received = self.receive();
             self.flush();
+            // An exchange has two replies. In an open loop they would otherwise wait in our socket,
+            // and count as too late.
+            if received >= BATCH && self.options.rate.is_some() {
+                self.receive();
+                self.flush();
+            }
             if now >= next_scan {
                 self.overdue(now);
                 self.flush();
@@ -164,6 +171,9 @@ impl<'a> Engine<'a> {
             Some(rate) => {
                 let due = (now as f64 * rate / 1e9) as u64;
                 let behind = due.saturating_sub(started + starved);
+                if behind < self.begun_at_once().min(room) {
+                    return;
+                }
                 for _ in 0..behind.min(BATCH as u64).min(room) {
                     if !self.begin(now) {
                         self.counters.summary.starved += 1;
@@ -178,6 +188,11 @@ impl<'a> Engine<'a> {
                 }
             }
         }
+    }
+
+    /// The least number of exchanges that an open loop begins together.
+    fn begun_at_once(&self) -> u64 {
+        if self.options.joined { BATCH as u64 } else { 1 }
     }
 
     /// Starts one exchange. Returns false if the table is full or there is no lease to use.
@@ -538,7 +553,7 @@ impl<'a> Engine<'a> {
         let mut until = next_scan;
         if let (Some(rate), true) = (self.options.rate, beginning) {
             let begun = self.counters.summary.started + self.counters.summary.starved;
-            until = until.min(((begun + 1) as f64 * 1e9 / rate) as u64);
+            until = until.min(((begun + self.begun_at_once()) as f64 * 1e9 / rate) as u64);
         }
         if until <= now {
             return;

@@ -245,6 +245,9 @@ pub struct LoadOptions {
     /// All clients are behind one line: the same circuit-id and remote-id
     #[arg(long)]
     pub one_line: bool,
+    /// Save CPU time: begin 64 exchanges at once, and send them as one packet (UDP segmentation)
+    #[arg(long, conflicts_with = "link")]
+    pub joined: bool,
 
     /// Write every ACK to this file
     #[arg(long, value_name = "FILE")]
@@ -302,6 +305,7 @@ impl LoadOptions {
             clients_per_relay: None,
             one_mac: false,
             one_line: false,
+            joined: false,
             acks: None,
             leases: None,
             seed: 1,

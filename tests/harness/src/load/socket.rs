@@ -10,7 +10,8 @@ use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use anyhow::{Context, Result};
 use nix::errno::Errno;
 use nix::sys::socket::{
-    ControlMessage, MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, sendmmsg, setsockopt, sockopt,
+    ControlMessage, MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, sendmmsg, sendmsg, setsockopt,
+    sockopt,
 };
 
 use super::link::{self, HEADERS, Route};
@@ -32,6 +33,8 @@ pub(super) struct BatchSocket {
     socket: OwnedFd,
     /// On a link: the hardware address of the gateway. Messages are sent as whole frames then.
     gateway: Option<[u8; 6]>,
+    /// Datagrams of one length for one server pass the kernel as one packet (`UDP_SEGMENT`).
+    pub(super) joins: bool,
     send_headers: MultiHeaders<SockaddrIn>,
     /// The buffers for messages to be sent. Each has room for the headers of a frame before the
     /// message.
@@ -78,6 +81,7 @@ impl BatchSocket {
         Ok(BatchSocket {
             socket,
             gateway,
+            joins: false,
             send_headers: MultiHeaders::preallocate(BATCH, None),
             send_buffers: vec![[0; HEADERS + BUF]; BATCH],
             queue: Vec::with_capacity(BATCH),
@@ -139,6 +143,9 @@ impl BatchSocket {
     /// Sends the queue. If the kernel refuses a datagram because its server has ended, the datagram
     /// is counted and dropped. The load on the other servers continues.
     pub(super) fn flush(&mut self) {
+        if self.joins {
+            self.send_joined();
+        }
         let mut done = 0;
         while done < self.queue.len() {
             let part = &self.queue[done..];
@@ -168,6 +175,28 @@ impl BatchSocket {
         }
         self.queue.clear();
         self.used_buffers = 0;
+    }
+
+    fn send_joined(&mut self) {
+        let kind = |(_, octets, to): &(usize, Range<usize>, Option<SockaddrIn>)| {
+            (to.map(SocketAddrV4::from), octets.len())
+        };
+        self.queue.sort_by_key(kind);
+        for alike in self.queue.chunk_by(|one, other| kind(one) == kind(other)) {
+            let slices: Vec<IoSlice<'_>> = alike
+                .iter()
+                .map(|(buffer, octets, _)| {
+                    IoSlice::new(&self.send_buffers[*buffer][octets.clone()])
+                })
+                .collect();
+            let (fd, len) = (self.socket.as_raw_fd(), slices[0].len() as u16);
+            let segments = [ControlMessage::UdpGsoSegments(&len)];
+            match sendmsg(fd, &slices, &segments, MsgFlags::empty(), alike[0].2.as_ref()) {
+                Ok(_) => self.sent += alike.len() as u64,
+                Err(_) => self.send_errors += alike.len() as u64,
+            }
+        }
+        self.queue.clear();
     }
 
     /// Receives the datagrams that have arrived. If `wait` is true, waits for one datagram. Returns
