@@ -130,9 +130,9 @@ pub struct Member {
     pub voter: bool,
     /// True if it answers the member that was asked.
     pub contact: bool,
-    /// True if it can connect to the member that was asked.
-    pub hears: bool,
     /// True if the member that was asked can connect to it.
+    pub hears: bool,
+    /// True if it can connect to the member that was asked.
     pub heard: bool,
     /// Seconds since its last message; null for the member that was asked, and if none came since
     /// the start.
