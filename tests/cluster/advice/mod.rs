@@ -3,6 +3,7 @@
 
 mod addresses;
 mod machine;
+mod memory;
 
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
