@@ -11,7 +11,7 @@ use anyhow::Result;
 
 use crate::bindings::large_network;
 use crate::case::{Case, Lab};
-use crate::measure::{self, Measure};
+use crate::measure::{self, Measure, Sample};
 use crate::report::thousands;
 
 /// The turns of a round.
@@ -23,6 +23,8 @@ struct Round {
     peak: f64,
     offered: f64,
     completed: f64,
+    /// The CPU time that the generator leaves to the servers, as a share of that at the peak.
+    cpu_left: f64,
 }
 
 /// The rounds of one case.
@@ -40,14 +42,17 @@ pub(crate) fn measure(lab: &Lab, case: &Case, duration: Duration, rounds: u32) -
         let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
         measure::take_with(lab, case, &running, Measure::Dora512, &arguments, duration)
     };
+    let cores = std::thread::available_parallelism()?.get() as f64;
+    let cores_left = |sample: &Sample| cores - sample.generator_us * sample.rate / 1e6;
     let round = |_| {
         let mut round = Round::default();
         for _ in 0..TURNS {
-            let peak = take("--outstanding 512")?.rate;
+            let peak = take("--outstanding 512")?;
             // A dropped exchange keeps its place until the timeout, and the places are limited.
-            let twice = format!("--rate {:.0} --outstanding 65535 --timeout 500ms", 2.0 * peak);
-            let overload = take(&twice)?;
-            round.peak += peak / TURNS as f64;
+            let twice = 2.0 * peak.rate;
+            let overload = take(&format!("--rate {twice:.0} --outstanding 65535 --timeout 500ms"))?;
+            round.cpu_left += cores_left(&overload) / cores_left(&peak) / TURNS as f64;
+            round.peak += peak.rate / TURNS as f64;
             round.offered += overload.offered / TURNS as f64;
             round.completed += overload.rate / TURNS as f64;
         }
@@ -61,12 +66,16 @@ pub(crate) fn table(out: &mut String, measured: &[Overload]) {
     let _ = writeln!(
         out,
         "### New clients per second under overload\n\n\
-         | server | peak | offered, of the peak | completed, of the peak |\n|---|---:|---:|---:|"
+         | server | peak | offered, of the peak | completed, of the peak \
+         | CPU time left by the generator, of that at the peak |\n|---|---:|---:|---:|---:|"
     );
     for Overload { case, rounds } in measured {
-        for Round { peak, offered, completed } in rounds {
+        for Round { peak, offered, completed, cpu_left } in rounds {
             let (offered, completed, peak) = (offered / peak, completed / peak, thousands(*peak));
-            let _ = writeln!(out, "| {case} | {peak} | {offered:.2} | {completed:.2} |");
+            let _ = writeln!(
+                out,
+                "| {case} | {peak} | {offered:.2} | {completed:.2} | {cpu_left:.2} |"
+            );
         }
     }
     let _ = writeln!(out);
