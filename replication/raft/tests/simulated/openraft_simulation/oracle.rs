@@ -118,6 +118,10 @@ impl Oracle {
         self.0.lock().falsely_asserted = true;
     }
 
+    pub(crate) fn was_asserted_falsely(&self) -> bool {
+        self.0.lock().falsely_asserted
+    }
+
     pub(crate) fn allow_clock_error(&self, millis: u64) {
         self.0.lock().clock_error = millis;
     }

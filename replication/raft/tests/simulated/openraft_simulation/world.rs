@@ -13,7 +13,6 @@ use replication_ledger::{
     Subnet, Vpn, VpnAddress, VpnRange,
 };
 use replication_member::Mode;
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -201,7 +200,7 @@ impl World {
             if !self.machines.iter().any(knows) {
                 continue;
             }
-            let (newest, at) = self.newest_answer(promise.address);
+            let (newest, at) = self.newest_answer(&promise);
             if !is_truthful(newest.as_ref(), &promise) {
                 self.oracle
                     .fail(format!("{at} answers {newest:?}, but it was promised: {promise:?}"));
@@ -209,24 +208,18 @@ impl World {
         }
     }
 
-    /// Within an epoch, all members count by one log. After a false partner-down there are two logs
-    /// with two times, so only the ages of their answers can be compared.
-    fn newest_answer(&self, address: VpnAddress) -> (Option<Binding>, u64) {
-        let mut of_epoch: BTreeMap<_, (Binding, &Machine)> = BTreeMap::new();
-        for machine in self.machines.iter().filter(|machine| machine.up) {
+    /// After a false partner-down two logs go on, whose times cannot be compared. Then only the side
+    /// of the promise answers.
+    fn newest_answer(&self, promise: &Promise) -> (Option<Binding>, u64) {
+        let (address, is_split) = (promise.address, self.oracle.was_asserted_falsely());
+        let running = self.machines.iter().filter(|machine| {
+            machine.up && (!is_split || machine.member.status().epoch == promise.epoch)
+        });
+        let answers = running.map(|machine| {
             let binding = machine.member.with_view(|view| view.binding(address).cloned());
-            let epoch = machine.member.status().epoch;
-            let is_newest =
-                |it: &Binding| of_epoch.get(&epoch).is_none_or(|(known, _)| it.cltt >= known.cltt);
-            if let Some(binding) = binding.filter(is_newest) {
-                of_epoch.insert(epoch, (binding, machine));
-            }
-        }
-        let age = |(binding, machine): &(Binding, &Machine)| {
-            machine.member.lease_time().millis_since(binding.cltt)
-        };
-        let newest = of_epoch.into_values().min_by_key(age);
-        newest.map_or((None, 0), |(binding, machine)| (Some(binding), machine.id))
+            (binding, machine.id)
+        });
+        answers.max_by_key(|(binding, _)| binding.as_ref().map(|b| b.cltt)).unwrap_or((None, 0))
     }
 
     /// Ends all faults. From here on the cluster must recover by itself.
