@@ -309,8 +309,9 @@ fn simulate(servers: &[SimulatedServer], asked: &[Duration], seed: u64) -> Simul
         }
         while let Some((_, index, xid, address)) = replies.pop_first_if(now) {
             let reply = ServerMessage::new(ACTIVE, xid).about(address.octets());
-            let received = deliver(&mut querier, now, server(index as u8 + 1).address, &reply);
-            has_answered[index] |= received == ReceivedReply::Answer;
+            deliver(&mut querier, now, server(index as u8 + 1).address, &reply);
+            // A late answer ends no query, but it shows that the server knows leasequeries.
+            has_answered[index] = true;
         }
         let (sent, others) = drain(&mut querier, now);
         run.polls += 1;
