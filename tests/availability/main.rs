@@ -26,6 +26,7 @@ mod attack;
 mod fault;
 mod files;
 mod full_disk;
+mod late_ack;
 mod scarce;
 mod sides;
 mod soak;

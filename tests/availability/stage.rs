@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
-use tests::check::{Listing, check};
+use tests::check::{Listing, Violation, check, events_around};
 use tests::cluster::Cluster;
 use tests::lab::{Lab, address, relay};
 use tests::load::{Ack, AckKind, AckTail, Background, LoadOptions, Retransmit, Summary, read_acks};
@@ -249,11 +249,21 @@ impl Stage {
             listings.push(Listing { member: member.name.clone(), leases });
         }
         let checked = check(acks, &listings, wall_us() / 1_000_000);
-        let shown: Vec<String> =
-            checked.violations.iter().take(10).map(ToString::to_string).collect();
+        let first = &checked.violations[..checked.violations.len().min(10)];
+        let mut shown: Vec<String> = first.iter().map(ToString::to_string).collect();
+        let addresses: BTreeSet<Ipv4Addr> = first.iter().map(Violation::address).collect();
+        shown.extend(addresses.into_iter().map(|address| self.past_of(address, acks)));
         let count = checked.violations.len();
         ensure!(count == 0, "{count} broken promises:\n{}", shown.join("\n"));
         Ok(())
+    }
+
+    /// What the clients and the cluster know about the past of an address.
+    fn past_of(&self, address: Ipv4Addr, acks: &[Ack]) -> String {
+        let command = ["lease", "history", "--ip", &address.to_string()];
+        let history = self.cluster.members[0].succeed(&command);
+        let history = history.unwrap_or_else(|error| format!("{error:#}"));
+        format!("\naround {address}:\n{}{history}", events_around(acks, address))
     }
 
     /// What every member lists, once they all list the same: released addresses become free a while

@@ -9,6 +9,7 @@ use tests::member::Role;
 
 use crate::fault::Fault;
 use crate::full_disk;
+use crate::late_ack;
 use crate::scarce;
 use crate::sides;
 use crate::soak;
@@ -103,6 +104,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
     add("pair with witness: addresses are scarce and a member is split off", || {
         scarce::hands_change(Shape::PairWithWitness, Split, 10 * SECOND)
     });
+    add("three servers: a mute server acknowledges too late", late_ack::play);
     add("soak", soak::play);
     if long {
         add("pair: a member is killed 50 times", || kill_often(Shape::Pair));

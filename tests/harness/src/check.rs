@@ -11,11 +11,12 @@
 //! The ACK file does not show everything. A binding may end later than the promise, because a
 //! DHCPACK may have been lost. A DHCPRELEASE may have been lost, too, so a released binding may be
 //! active or not. A DHCPACK that is read after the DHCPRELEASE of its client was sent before that
-//! arrived.
+//! arrived. A promise that came too late for its client to take it may end when that client renews
+//! another address (W2).
 //!
 //! The caller passes the time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
@@ -28,6 +29,9 @@ use crate::load::{Ack, AckKind};
 /// The largest difference between the clock of a member and that of the generator, in seconds.
 /// Times may differ by this, and by one second more because they are rounded down.
 pub const CLOCK_TOLERANCE_SECONDS: u64 = 1;
+
+/// The number of events that explain a violation.
+const EVENTS_SHOWN: usize = 16;
 
 /// One object of `leasehold lease list --output json`, with the fields that the checker needs.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
@@ -121,6 +125,18 @@ pub enum Violation {
     },
 }
 
+impl Violation {
+    /// Returns the address.
+    pub fn address(&self) -> Ipv4Addr {
+        match self {
+            Violation::TwoHolders { address, .. }
+            | Violation::ListedTwice { address, .. }
+            | Violation::Lost { address, .. }
+            | Violation::Disagreement { address, .. } => *address,
+        }
+    }
+}
+
 impl fmt::Display for Violation {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -188,10 +204,25 @@ pub fn check(acks: &[Ack], listings: &[Listing], now: u64) -> Checked {
     Checked { acks: acks.len(), promises: standing.len(), violations }
 }
 
+/// Returns the last events of an address, and of its last client at any address, one in each line.
+pub fn events_around(acks: &[Ack], address: Ipv4Addr) -> String {
+    let client = acks.iter().rfind(|ack| ack.address == address).map(|ack| ack.mac);
+    let is_related = |ack: &&Ack| ack.address == address || Some(ack.mac) == client;
+    let events: Vec<&Ack> = acks.iter().filter(is_related).collect();
+    let lines = events[events.len().saturating_sub(EVENTS_SHOWN)..].iter().map(|ack| {
+        let Ack { wall_us, address, lease_seconds, server, .. } = ack;
+        let (time, kind, mac) = (*wall_us as f64 / 1e6, ack.kind.name(), mac_text(ack.mac));
+        format!("{time:.3} {kind} {address} {mac} for {lease_seconds} s by {server}\n")
+    });
+    lines.collect()
+}
+
 /// Returns the last promise of each address, or its release. Adds a violation for each address that
 /// was promised to two clients at once.
 fn promises<'a>(acks: &'a [Ack], violations: &mut Vec<Violation>) -> BTreeMap<Ipv4Addr, &'a Ack> {
     let mut last: BTreeMap<Ipv4Addr, &Ack> = BTreeMap::new();
+    // For each client, the addresses of which it has only late DHCPACKs.
+    let mut not_taken: BTreeMap<[u8; 6], BTreeSet<Ipv4Addr>> = BTreeMap::new();
     for ack in acks.iter().filter(|ack| ack.kind != AckKind::Refused) {
         let before = last.get(&ack.address).copied();
         let given_back = before.is_some_and(|before| before.kind == AckKind::Release);
@@ -212,6 +243,20 @@ fn promises<'a>(acks: &'a [Ack], violations: &mut Vec<Violation>) -> BTreeMap<Ip
             });
         }
         last.insert(ack.address, ack);
+        if ack.kind == AckKind::Late {
+            if !same_client {
+                not_taken.entry(ack.mac).or_default().insert(ack.address);
+            }
+        } else if let Some(addresses) = not_taken.get_mut(&ack.mac) {
+            addresses.remove(&ack.address);
+            if ack.kind == AckKind::Renew {
+                for address in std::mem::take(addresses) {
+                    if last.get(&address).is_some_and(|left| left.mac == ack.mac) {
+                        last.remove(&address);
+                    }
+                }
+            }
+        }
     }
     last
 }
@@ -416,6 +461,20 @@ mod tests {
         assert!(matches!(second.violations[0], Violation::TwoHolders { .. }), "{second:?}");
         let after = found(&[dora, released, late(1, 3)]);
         assert_eq!((after.promises, after.violations), (0, Vec::new()));
+    }
+
+    #[test]
+    fn a_renewal_ends_only_a_promise_that_its_client_never_took() {
+        use AckKind::{Dora, Late, Renew};
+        let promises = |acks: &[Ack]| check(acks, &[], WALL + 10).promises;
+        let (moved, renewed) = (ack(1, 2, 3, Dora), ack(1, 2, 4, Renew));
+        assert_eq!(promises(&[ack(1, 1, 0, Late), moved.clone()]), 2, "before the renewal");
+        assert_eq!(promises(&[ack(1, 1, 0, Late), moved.clone(), renewed.clone()]), 1);
+        assert_eq!(promises(&[ack(2, 1, 0, Late), moved.clone(), renewed.clone()]), 2, "another");
+        for (first, second) in [(Late, Dora), (Dora, Late)] {
+            let acks = [ack(1, 1, 0, first), ack(1, 1, 1, second), moved.clone(), renewed.clone()];
+            assert_eq!(promises(&acks), 2, "it was taken");
+        }
     }
 
     #[test]
