@@ -199,8 +199,10 @@ const RETURN: u16 = 0x06;
 const PROTOCOL: u32 = 0xffff_f000;
 const PACKET_TYPE: u32 = PROTOCOL + 4;
 const INTERFACE_INDEX: u32 = PROTOCOL + 8;
-/// The number and priority of the VLAN. 0 without a tag.
+/// The number and priority of the VLAN. Before Linux 6.2 it stays when the tag is removed.
 const VLAN_TAG: u32 = PROTOCOL + 44;
+/// 0 if the frame has no tag.
+const HAS_VLAN_TAG: u32 = PROTOCOL + 48;
 /// PACKET_HOST is 0, and PACKET_BROADCAST is 1. Higher types are multicasts, frames for other
 /// hosts, and outgoing frames.
 const PACKET_BROADCAST: u32 = 1;
@@ -228,6 +230,7 @@ fn filter(index: u32, wanted: Wanted) -> Vec<Instruction> {
     if wanted == Wanted::DhcpTraffic {
         // Before the interface of the VLAN gets such a frame, only its tag shows that it is not for
         // this one.
+        program.extend([(LOAD_WORD, 0, 0, HAS_VLAN_TAG), (IS_EQUAL, 2, 0, 0)]);
         program.extend([(LOAD_WORD, 0, 0, VLAN_TAG), (HAS_BITS, REFUSE, 0, 0x0fff)]);
         program.extend([(LOAD_WORD, 0, 0, PACKET_TYPE)]);
         program.extend([
@@ -256,7 +259,7 @@ fn filter(index: u32, wanted: Wanted) -> Vec<Instruction> {
     for (at, (_, yes, no, _)) in program.iter_mut().enumerate() {
         for jump in [yes, no].into_iter().filter(|jump| **jump >= TAKE) {
             let target = len - usize::from(REFUSE - *jump) - 1;
-            // The program has at most 24 instructions.
+            // The program has at most 26 instructions.
             *jump = (target - at - 1) as u8;
         }
     }
@@ -271,7 +274,7 @@ mod tests {
 
     /// Runs the filter like the kernel.
     fn passes(wanted: Wanted, packet: &[u8], packet_type: u32, interface: u32) -> bool {
-        is_taken(wanted, packet, packet_type, interface, 0)
+        is_taken(wanted, packet, packet_type, interface, None)
     }
 
     fn is_taken(
@@ -279,7 +282,7 @@ mod tests {
         packet: &[u8],
         packet_type: u32,
         interface: u32,
-        vlan_tag: u32,
+        vlan_tag: Option<u32>,
     ) -> bool {
         let program = filter(7, wanted);
         let octet = |at: u32| packet.get(at as usize).map(|octet| u32::from(*octet));
@@ -293,7 +296,9 @@ mod tests {
                 LOAD_WORD if k == PACKET_TYPE => Some(packet_type),
                 LOAD_WORD if k == INTERFACE_INDEX => Some(interface),
                 LOAD_WORD if k == PROTOCOL => Some(ETHERTYPE_IPV4.into()),
-                LOAD_WORD if k == VLAN_TAG => Some(vlan_tag),
+                // Linux 6.1 leaves the number of a removed tag there.
+                LOAD_WORD if k == VLAN_TAG => Some(vlan_tag.unwrap_or(20)),
+                LOAD_WORD if k == HAS_VLAN_TAG => Some(vlan_tag.is_some().into()),
                 LOAD_WORD => half(k).and_then(|high| Some(high << 16 | half(k + 2)?)),
                 LOAD_HALF => half(k),
                 LOAD_OCTET => octet(k),
@@ -378,9 +383,10 @@ mod tests {
         let [from, to] = [(0, 68), (u32::MAX, 67)]
             .map(|(address, port)| SocketAddrV4::new(Ipv4Addr::from(address), port));
         assert!(frame::write(&mut packet, from, to, b"abc"));
+        assert!(is_taken(Wanted::DhcpTraffic, &packet, 1, 7, None));
         // The second tag has a priority and no VLAN.
         for (vlan_tag, expected) in [(0, true), (0xe000, true), (100, false), (0xe064, false)] {
-            assert_eq!(is_taken(Wanted::DhcpTraffic, &packet, 1, 7, vlan_tag), expected);
+            assert_eq!(is_taken(Wanted::DhcpTraffic, &packet, 1, 7, Some(vlan_tag)), expected);
         }
     }
 }
