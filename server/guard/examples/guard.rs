@@ -76,6 +76,7 @@ fn guard(table: &str, interfaces: &[String]) -> Result<(), AnyError> {
     };
     let mut ruleset = Ruleset {
         interfaces: interfaces.iter().map(interface).collect::<Result<_, _>>()?,
+        vlans: Vec::new(),
         attached: vec![([10, 9, 0, 0].into(), 16)],
         relay: Vec::new(),
         dhcp_to: vec![[10, 9, 0, 1].into()],

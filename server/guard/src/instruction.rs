@@ -40,6 +40,11 @@ pub(crate) enum Instruction {
         len: u32,
         register: Register,
     },
+    /// Clears all other bits of a register.
+    Mask {
+        register: Register,
+        bits: &'static [u8],
+    },
     /// Matches if the first register has these octets.
     Equals(&'static [u8]),
     /// Matches if the first register is a lower number than these octets.
@@ -100,6 +105,15 @@ impl Instruction {
                     writer.number(4, len);
                 });
             }
+            Instruction::Mask { register, bits } => instruction(writer, "bitwise", |writer| {
+                writer.number(1, register);
+                writer.number(2, register);
+                // A register has at most 16 octets.
+                writer.number(3, bits.len() as u32);
+                writer.nested(4, |writer| writer.octets(DATA_VALUE, bits));
+                // These bits are inverted.
+                writer.nested(5, |writer| writer.octets(DATA_VALUE, &vec![0; bits.len()]));
+            }),
             Instruction::Equals(octets) => compare(writer, 0, octets),
             Instruction::IsBelow(octets) => compare(writer, 2, octets),
             Instruction::In(set) => lookup(writer, set, false),

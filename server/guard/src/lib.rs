@@ -21,8 +21,8 @@
 //!   needs 8 KiB of kernel memory for each element. This applies even if the program is in another
 //!   namespace.
 //! - The program `nft` is not needed, and must not become a dependency.
-//! - IPv6 and interfaces that are not Ethernet are not filtered. If VLANs have interfaces of their
-//!   own, filter these, and not the one below them, where frames with tags are refused.
+//! - IPv6 and interfaces that are not Ethernet are not filtered. Frames with a tag are refused,
+//!   except those of [`Ruleset::vlans`].
 
 mod error;
 #[cfg(any(test, fuzzing))]
@@ -30,6 +30,7 @@ pub mod fuzz;
 mod host_routes;
 mod instruction;
 mod kernel_table;
+mod link_message;
 mod netlink_message;
 mod netlink_socket;
 mod passing;
@@ -41,11 +42,13 @@ mod ruleset;
 mod source;
 mod table_changes;
 mod transaction;
+mod vlans;
 
 pub use error::GuardError;
 pub use host_routes::HostRoutes;
 pub use kernel_table::KernelTable;
 pub use refused_sources::RefusedSources;
-pub use ruleset::{GuardCounters, GuardedInterface, Ruleset};
+pub use ruleset::{GuardCounters, GuardedInterface, Ruleset, Vlan};
 pub use source::{InterfaceName, InvalidInterfaceName, PacketSource, SourceChange};
 pub use table_changes::{TableChange, TableChanges};
+pub use vlans::vlans;

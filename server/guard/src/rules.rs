@@ -5,7 +5,7 @@
 //! and `tests/namespaces/guard.sh` compares it with the rules in the kernel.
 
 use crate::instruction::Instruction::{
-    Accept, AddAboveRate, AddTo, Count, Drop, Equals, Field, Goto, In, IsBelow, Log, NotIn,
+    Accept, AddAboveRate, AddTo, Count, Drop, Equals, Field, Goto, In, IsBelow, Log, Mask, NotIn,
     Property,
 };
 use crate::instruction::{Instruction, PacketHeader, Property as Of};
@@ -15,7 +15,8 @@ pub(crate) const FIRST_CHAIN: &str = "guard";
 /// All chains, the first one excepted.
 pub(crate) const CHAINS: [&str; 5] = [FIRST_CHAIN, "guard_arp", "guard_ip", "guard_dhcp", "refuse"];
 /// Counters of refused packets, in the order of [`crate::GuardCounters`].
-pub(crate) const COUNTERS: [&str; 4] = ["spoofed", "foreign", "unknown", "forged_dhcp"];
+pub(crate) const COUNTERS: [&str; 5] =
+    ["spoofed", "foreign", "unknown", "forged_dhcp", "other_frames"];
 
 /// The permitted sources.
 pub(crate) const BOUND: &str = "bound";
@@ -31,6 +32,8 @@ pub(crate) const DHCP_TO: &str = "dhcp_to";
 pub(crate) const TRUSTED: &str = "trusted";
 /// Interfaces on which nothing is dropped.
 pub(crate) const LEARN: &str = "learn";
+/// Interfaces, each with the tag of a VLAN that is permitted there.
+pub(crate) const VLANS: &str = "vlans";
 /// Refused sources that were reported within [`REPORT_INTERVAL_MS`].
 const REPORTED: &str = "reported";
 /// Interfaces with refused sources. This limits their reports.
@@ -46,6 +49,8 @@ pub(crate) const REPORT_LEN: u32 = 64;
 /// The types of keys, with which `nft` prints elements. The numbers are its own.
 const TYPE_ADDRESS: u32 = 7;
 const TYPE_INTERFACE: u32 = 41;
+/// Interface, Ethernet type and a number of 16 bits.
+const TYPE_VLAN: u32 = TYPE_INTERFACE << 12 | 10 << 6 | 13;
 /// Interface, address and hardware address: 6 bits for each.
 const TYPE_SOURCE: u32 = TYPE_INTERFACE << 12 | TYPE_ADDRESS << 6 | 9;
 
@@ -67,12 +72,13 @@ pub(crate) struct Set {
 }
 
 /// Returns all sets. At most `bound_max` sources can be permitted.
-pub(crate) fn sets(bound_max: u32) -> [Set; 9] {
+pub(crate) fn sets(bound_max: u32) -> [Set; 10] {
     let set = |name, key_type, size| {
         let key_len = match key_type {
             TYPE_ADDRESS => 4,
             TYPE_INTERFACE => 16,
             // Each part is padded to 4 octets.
+            TYPE_VLAN => 24,
             _ => 28,
         };
         Set { name, key_type, key_len, flags: 0, size, timeout_ms: 0 }
@@ -86,6 +92,7 @@ pub(crate) fn sets(bound_max: u32) -> [Set; 9] {
         set(DHCP_TO, TYPE_ADDRESS, 0),
         set(TRUSTED, TYPE_INTERFACE, 0),
         set(LEARN, TYPE_INTERFACE, 0),
+        set(VLANS, TYPE_VLAN, 0),
         dynamic(set(REPORTED, TYPE_SOURCE, 65_536), REPORT_INTERVAL_MS),
         dynamic(set(BUDGET, TYPE_INTERFACE, 4096), 60_000),
     ]
@@ -173,7 +180,6 @@ const IP: SourceFields = SourceFields {
 
 /// Returns all rules in their order. Refused sources are reported to the receiver of `log_group`.
 pub(crate) fn rules(log_group: u16) -> Vec<Rule> {
-    let refuse = [Goto("refuse")];
     let forged = [Count("forged_dhcp"), Goto("refuse")];
     let is_type = |octets| [IS_ETHERNET[0], IS_ETHERNET[1], ETHERNET_TYPE, Equals(octets)];
     let mut rules = vec![
@@ -195,7 +201,27 @@ pub(crate) fn rules(log_group: u16) -> Vec<Rule> {
                 &[ETHERNET_TYPE, IsBelow(&[6, 0]), Accept],
             ],
         ),
-        rule("guard", "goto refuse", &[&refuse]),
+        // Any other VLAN could lead to an interface that is not meant for subscribers.
+        rule(
+            "guard",
+            "iifname . ether type . vlan id @vlans accept",
+            &[
+                &IS_ETHERNET,
+                &[
+                    Property(Of::InterfaceName, 1),
+                    Field { header: PacketHeader::Link, offset: 12, len: 2, register: 12 },
+                    Field { header: PacketHeader::Link, offset: 14, len: 2, register: 13 },
+                    Mask { register: 13, bits: &[0x0f, 0xff] },
+                    In(VLANS),
+                    Accept,
+                ],
+            ],
+        ),
+        rule(
+            "guard",
+            "counter name \"other_frames\" goto refuse",
+            &[&[Count("other_frames"), Goto("refuse")]],
+        ),
         // A host sends this to check whether an address is free (RFC 5227).
         rule(
             "guard_arp",

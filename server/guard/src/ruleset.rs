@@ -14,11 +14,22 @@ pub struct GuardedInterface {
     pub learns: bool,
 }
 
+/// A VLAN that has an interface of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Vlan {
+    /// The interface on which its frames arrive with their tag.
+    pub parent: InterfaceName,
+    /// The tag as it is in a frame, with the priority 0.
+    pub tag: [u8; 4],
+}
+
 /// The settings of a guard.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ruleset {
     /// The access interfaces.
     pub interfaces: Vec<GuardedInterface>,
+    /// The VLANs whose frames pass their parent. Their own interfaces decide about them.
+    pub vlans: Vec<Vlan>,
     /// The networks of the subscribers, with the lengths of their prefixes. Other sources are
     /// refused without a report.
     pub attached: Vec<(Ipv4Addr, u8)>,
@@ -46,14 +57,17 @@ pub struct GuardCounters {
     /// DHCP messages with the address of a neighbour or with a giaddr, and replies of DHCP servers
     /// that subscribers run.
     pub forged_dhcp: u64,
+    /// Frames of other protocols, and those with a tag that is not permitted.
+    pub other_frames: u64,
 }
 
 impl GuardCounters {
-    pub(crate) fn in_order(&self) -> [u64; 4] {
-        [self.spoofed, self.foreign, self.unknown, self.forged_dhcp]
+    pub(crate) fn in_order(&self) -> [u64; 5] {
+        [self.spoofed, self.foreign, self.unknown, self.forged_dhcp, self.other_frames]
     }
 
-    pub(crate) fn in_order_mut(&mut self) -> [&mut u64; 4] {
-        [&mut self.spoofed, &mut self.foreign, &mut self.unknown, &mut self.forged_dhcp]
+    pub(crate) fn in_order_mut(&mut self) -> [&mut u64; 5] {
+        let GuardCounters { spoofed, foreign, unknown, forged_dhcp, other_frames } = self;
+        [spoofed, foreign, unknown, forged_dhcp, other_frames]
     }
 }

@@ -8,7 +8,7 @@ use crate::netlink_message::{
 use crate::passing::Difference;
 use crate::rules::{self, CHAINS, COUNTERS, FIRST_CHAIN, Rule, Set};
 use crate::source::{INTERFACE_NAME_LEN, InterfaceName, PacketSource};
-use crate::{GuardCounters, Ruleset};
+use crate::{GuardCounters, Ruleset, Vlan};
 use std::fmt;
 use std::net::Ipv4Addr;
 
@@ -166,6 +166,7 @@ impl Transaction<'_> {
         };
         self.add_elements(rules::TRUSTED, &interfaces(|interface| interface.may_set_giaddr));
         self.add_elements(rules::LEARN, &interfaces(|interface| interface.learns));
+        self.add_elements(rules::VLANS, &ruleset.vlans.iter().map(vlan_key).collect::<Vec<_>>());
         let relay: Vec<_> = ruleset.relay.iter().map(Ipv4Addr::octets).collect();
         self.add_elements(rules::RELAY, &relay);
         let dhcp_to: Vec<_> = ruleset.dhcp_to.iter().map(Ipv4Addr::octets).collect();
@@ -318,6 +319,15 @@ fn intervals(networks: &[(Ipv4Addr, u8)]) -> Vec<(Ipv4Addr, Option<Ipv4Addr>)> {
     }
     let address = |number| u32::try_from(number).ok().map(Ipv4Addr::from);
     merged.into_iter().filter_map(|(start, end)| Some((address(start)?, address(end)))).collect()
+}
+
+/// Returns the key of [`rules::VLANS`]: interface, type and number, each with padding.
+fn vlan_key(vlan: &Vlan) -> [u8; INTERFACE_NAME_LEN + 8] {
+    let mut key = [0; INTERFACE_NAME_LEN + 8];
+    key[..16].copy_from_slice(&vlan.parent.padded());
+    key[16..18].copy_from_slice(&vlan.tag[..2]);
+    key[20..22].copy_from_slice(&vlan.tag[2..]);
+    key
 }
 
 /// Octets of the key of [`rules::BOUND`]: interface, address, hardware address with padding.

@@ -133,8 +133,12 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
     });
     line(format!(
         "refused      {} packets from the address of another client, {} without a lease, {} from \
-         other networks, {} forged DHCP messages",
-        counters.spoofed, counters.unknown, counters.foreign, counters.forged_dhcp
+         other networks, {} forged DHCP messages, {} frames of other VLANs or protocols",
+        counters.spoofed,
+        counters.unknown,
+        counters.foreign,
+        counters.forged_dhcp,
+        counters.other_frames
     ));
     let dropped: u64 = concentrator.counters().dropped.values().sum();
     line(format!("relayed      {} messages, {dropped} dropped", concentrator.counters().relayed));

@@ -10,12 +10,13 @@ use crate::event::{
 use crate::merging::ServerRecord;
 use crate::program::access_sockets::{AccessSockets, HeldReply};
 use crate::program::clock::{Clocks, boot_time};
-use crate::program::kernel::{Job, Kernel, KernelNotice};
+use crate::program::kernel::{Job, Kernel, KernelNotice, Site};
 use crate::program::records::lease_record;
 use crate::program::server_health::ServerHealth;
 use crate::program::server_socket::ServerSocket;
 use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
 use crate::subscribers::{GuardChange, SubscriberAddress, VpnIndex};
+use server_guard::Vlan;
 use server_requestor::{
     Draw, QuerierOutput, QuerierSettings, Query, QueryFormat, QueryId, QueryKey, QueryVpn, Record,
     ServerAnswer, UdpQuerier, UdpServer,
@@ -42,6 +43,8 @@ pub(crate) struct Device {
     /// The system's numbers of the interfaces with clients. Messages from there cannot be from a
     /// server.
     pub(crate) access_interfaces: BTreeSet<u32>,
+    /// The interfaces with clients that are VLANs.
+    pub(crate) vlans: Vec<Vlan>,
     /// Wakes the timer task, because something is due earlier.
     pub(crate) earlier: Arc<Notify>,
     output: ConcentratorOutput,
@@ -69,6 +72,7 @@ impl Device {
         Device {
             querier: new_querier(&settings, giaddr),
             access_interfaces: BTreeSet::new(),
+            vlans: Vec::new(),
             found_links: vec![None; settings.interfaces.len()],
             servers: settings.servers.iter().map(|server| ServerHealth::new(*server)).collect(),
             settings,
@@ -388,8 +392,9 @@ impl Device {
         }
         relay.sort_unstable();
         relay.dedup();
+        let site = Site { networks, vlans: self.vlans.clone(), relay, dhcp_to };
         let all = self.concentrator.subscribers().all_passing();
-        self.send_to_kernel(Job::Load { networks, relay, dhcp_to, all });
+        self.send_to_kernel(Job::Load { site, all });
     }
 
     pub(crate) fn send_to_kernel(&self, job: Job) {

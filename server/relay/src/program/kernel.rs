@@ -10,7 +10,7 @@ use crate::settings::{AttachedNetwork, GuardMode};
 use crate::subscribers::{GuardChange, VpnIndex};
 use server_guard::{
     GuardCounters, GuardError, GuardedInterface, HostRoutes, InterfaceName, KernelTable,
-    PacketSource, Ruleset, SourceChange,
+    PacketSource, Ruleset, SourceChange, Vlan,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -27,15 +27,18 @@ const CHANGES_MAX: usize = 4_000;
 /// The time until the whole table is loaded again after an error.
 const RETRY_EVERY: Duration = Duration::from_secs(10);
 
+/// What the rules must know about this machine and its servers.
+pub(crate) struct Site {
+    pub(crate) networks: BTreeMap<VpnIndex, Vec<AttachedNetwork>>,
+    pub(crate) vlans: Vec<Vlan>,
+    pub(crate) relay: Vec<Ipv4Addr>,
+    pub(crate) dhcp_to: Vec<Ipv4Addr>,
+}
+
 /// Work for the thread.
 pub(crate) enum Job {
     /// Make the tables again, with all subscribers.
-    Load {
-        networks: BTreeMap<VpnIndex, Vec<AttachedNetwork>>,
-        relay: Vec<Ipv4Addr>,
-        dhcp_to: Vec<Ipv4Addr>,
-        all: Vec<GuardChange>,
-    },
+    Load { site: Site, all: Vec<GuardChange> },
     /// Change the permitted hosts, then send these replies.
     Change { changes: Vec<GuardChange>, replies: Vec<HeldReply> },
     /// Permit all packets, or filter them again.
@@ -141,8 +144,8 @@ impl Work {
                     Job::Change { changes, replies } => {
                         self.change_together(changes, replies, jobs)
                     }
-                    Job::Load { networks, relay, dhcp_to, all } => {
-                        self.load(&networks, &relay, &dhcp_to, &all);
+                    Job::Load { site, all } => {
+                        self.load(&site, &all);
                         self.load_routes(&all);
                         None
                     }
@@ -216,17 +219,11 @@ impl Work {
         }
     }
 
-    fn load(
-        &mut self,
-        networks: &BTreeMap<VpnIndex, Vec<AttachedNetwork>>,
-        relay: &[Ipv4Addr],
-        dhcp_to: &[Ipv4Addr],
-        all: &[GuardChange],
-    ) {
+    fn load(&mut self, site: &Site, all: &[GuardChange]) {
         let mut failed = None;
         let vpns: Vec<VpnIndex> = self.tables.keys().copied().collect();
         for vpn in vpns {
-            let ruleset = self.ruleset(vpn, networks, relay, dhcp_to);
+            let ruleset = self.ruleset(vpn, site);
             let sources = all.iter().filter(|change| change.address.vpn == vpn);
             let sources: Vec<PacketSource> = sources.map(|change| self.source(change)).collect();
             let table = self.tables.get_mut(&vpn);
@@ -259,13 +256,7 @@ impl Work {
         }
     }
 
-    fn ruleset(
-        &self,
-        vpn: VpnIndex,
-        networks: &BTreeMap<VpnIndex, Vec<AttachedNetwork>>,
-        relay: &[Ipv4Addr],
-        dhcp_to: &[Ipv4Addr],
-    ) -> Ruleset {
+    fn ruleset(&self, vpn: VpnIndex, site: &Site) -> Ruleset {
         let interfaces = self.interfaces.iter();
         let interfaces = interfaces.filter(|one| one.vpn == vpn && one.mode != GuardMode::Off);
         let interfaces = interfaces.map(|interface| GuardedInterface {
@@ -273,12 +264,13 @@ impl Work {
             may_set_giaddr: interface.trusts_option_82,
             learns: interface.mode == GuardMode::Learn || self.is_open,
         });
-        let attached = networks.get(&vpn).into_iter().flatten();
+        let attached = site.networks.get(&vpn).into_iter().flatten();
         Ruleset {
             interfaces: interfaces.collect(),
             attached: attached.map(|network| (network.address, network.len)).collect(),
-            relay: relay.to_vec(),
-            dhcp_to: dhcp_to.to_vec(),
+            vlans: site.vlans.clone(),
+            relay: site.relay.clone(),
+            dhcp_to: site.dhcp_to.clone(),
             log_group: LOG_GROUP,
             bound_max: SUBSCRIBERS_MAX,
         }
@@ -319,6 +311,7 @@ impl Work {
             sum.foreign += found.foreign;
             sum.unknown += found.unknown;
             sum.forged_dhcp += found.forged_dhcp;
+            sum.other_frames += found.other_frames;
         }
         sum
     }

@@ -4,8 +4,9 @@ use crate::agent::LinkAddresses;
 use crate::event::ConcentratorEvent;
 use crate::program::access_sockets::OpenSocket;
 use crate::program::device::Device;
-use crate::settings::{AttachedNetwork, InterfaceIndex};
+use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
 use nix::errno::Errno;
+use server_guard::{GuardError, Vlan};
 use server_link::{Interface, PacketSocket, Wanted, frame, interfaces};
 use server_wire::{BOOTP_PORT_CLIENT, Message, MessageType};
 use std::cell::RefCell;
@@ -30,6 +31,7 @@ const PACKET_LEN_MAX: usize = 9216;
 pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
     let found = interfaces()?;
     let settings = Arc::clone(&device.borrow().settings);
+    let vlans = vlans_of(&settings).map_err(io::Error::other)?;
     let access = settings.interfaces.iter().filter_map(|configured| found.get(&configured.name));
     device.borrow_mut().access_interfaces = access.map(|interface| interface.index).collect();
     let own = found.values().flat_map(|interface| &interface.addresses);
@@ -45,13 +47,22 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
         }
         is_new |= open_or_close(device, interface, &configured.name, state, gateway);
     }
+    let has_other_vlans = device.borrow().vlans != vlans;
+    device.borrow_mut().vlans = vlans;
     if !links.is_empty() {
         device.borrow_mut().set_links(links);
-    } else if is_new && settings.guard.host_routes {
+    } else if has_other_vlans || is_new && settings.guard.host_routes {
         // The system has deleted the routes of an interface that was down.
         device.borrow_mut().load_kernel();
     }
     Ok(())
+}
+
+/// Returns the VLANs among the interfaces of relay.toml.
+fn vlans_of(settings: &ConcentratorSettings) -> Result<Vec<Vlan>, GuardError> {
+    let all = server_guard::vlans()?;
+    let names = settings.interfaces.iter().filter_map(|interface| interface.name.parse().ok());
+    Ok(names.filter_map(|name| all.get(&name).copied()).collect())
 }
 
 fn link_of(interface: &Interface) -> LinkAddresses {

@@ -87,6 +87,7 @@ async fn update(device: &Rc<RefCell<Device>>) {
         ("foreign_address", counters.foreign),
         ("no_lease", counters.unknown),
         ("forged_dhcp", counters.forged_dhcp),
+        ("other_frame", counters.other_frames),
     ] {
         counter!("leasehold_relay_refused_packets_total", "reason" => reason).absolute(count);
     }

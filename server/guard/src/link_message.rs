@@ -1,0 +1,95 @@
+//! Messages about interfaces (`rtnetlink(7)`).
+
+use crate::netlink_message::{DUMP, NetlinkMessage, NetlinkWriter, attribute, field, text};
+use crate::source::InterfaceName;
+
+/// Types of messages (RTM_*).
+const NEW_LINK: u16 = 16;
+const GET_LINKS: u16 = 18;
+const HEADER_LEN: usize = 16;
+
+/// Attributes of an interface (IFLA_*).
+const NAME: u16 = 3;
+const PARENT: u16 = 5;
+const INFORMATION: u16 = 18;
+const PARENT_NAMESPACE: u16 = 37;
+/// Attributes in [`INFORMATION`].
+const KIND: u16 = 1;
+const DATA: u16 = 2;
+/// Attributes in the [`DATA`] of a VLAN.
+const VLAN_ID: u16 = 1;
+const VLAN_PROTOCOL: u16 = 5;
+
+/// An interface.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Link {
+    pub(crate) index: u32,
+    pub(crate) name: InterfaceName,
+    /// For a VLAN on an interface of this network namespace: the number of that, and the tag.
+    pub(crate) vlan: Option<(u32, [u8; 4])>,
+}
+
+/// Returns a request for all interfaces.
+pub(crate) fn request() -> Vec<u8> {
+    let mut writer = NetlinkWriter::default();
+    writer.message((GET_LINKS, DUMP, 0), &[0; HEADER_LEN], |_| {});
+    writer.finish()
+}
+
+/// Returns the interface in a part of the answer.
+pub(crate) fn read(message: &NetlinkMessage) -> Option<Link> {
+    let attributes = message.body.get(HEADER_LEN..).filter(|_| message.kind == NEW_LINK)?;
+    Some(Link {
+        index: u32::from_ne_bytes(field(message.body, 4)?),
+        name: InterfaceName::from_kernel(attribute(attributes, NAME)?)?,
+        vlan: read_vlan(attributes),
+    })
+}
+
+fn read_vlan(attributes: &[u8]) -> Option<(u32, [u8; 4])> {
+    let information = attribute(attributes, INFORMATION)?;
+    let is_vlan = text(attribute(information, KIND)?) == "vlan";
+    if !is_vlan || attribute(attributes, PARENT_NAMESPACE).is_some() {
+        return None;
+    }
+    let data = attribute(information, DATA)?;
+    let [a, b] = field(attribute(data, VLAN_PROTOCOL)?, 0)?;
+    let [c, d] = u16::from_ne_bytes(field(attribute(data, VLAN_ID)?, 0)?).to_be_bytes();
+    Some((u32::from_ne_bytes(field(attribute(attributes, PARENT)?, 0)?), [a, b, c, d]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::netlink_message::messages;
+
+    fn link(kind: &str, is_parent_elsewhere: bool) -> Option<Link> {
+        let mut header = [0; HEADER_LEN];
+        header[4..8].copy_from_slice(&9_u32.to_ne_bytes());
+        let mut writer = NetlinkWriter::default();
+        writer.message((NEW_LINK, 0, 0), &header, |writer| {
+            writer.text(NAME, "office");
+            writer.octets(PARENT, &2_u32.to_ne_bytes());
+            if is_parent_elsewhere {
+                writer.number(PARENT_NAMESPACE, 0);
+            }
+            writer.nested(INFORMATION, |writer| {
+                writer.text(KIND, kind);
+                writer.nested(DATA, |writer| {
+                    writer.octets(VLAN_ID, &300_u16.to_ne_bytes());
+                    writer.octets(VLAN_PROTOCOL, &[0x88, 0xa8]);
+                });
+            });
+        });
+        messages(&writer.finish()).find_map(|message| read(&message))
+    }
+
+    #[test]
+    fn only_a_vlan_on_one_of_our_interfaces_has_a_tag() {
+        let (index, name) = (9, "office".parse().expect("a name"));
+        let vlan = Some((2, [0x88, 0xa8, 0x01, 0x2c]));
+        assert_eq!(link("vlan", false), Some(Link { index, name, vlan }));
+        assert_eq!(link("vlan", true), Some(Link { index, name, vlan: None }));
+        assert_eq!(link("macvlan", false), Some(Link { index, name, vlan: None }));
+    }
+}

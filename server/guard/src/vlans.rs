@@ -1,0 +1,30 @@
+//! The VLAN interfaces of this machine.
+
+use crate::error::GuardError;
+use crate::link_message::{self, Link};
+use crate::netlink_socket::NetlinkSocket;
+use crate::ruleset::Vlan;
+use crate::source::InterfaceName;
+use netlink_sys::constants::NETLINK_ROUTE;
+use std::collections::BTreeMap;
+
+/// Returns all VLANs by the names of their interfaces.
+///
+/// # Errors
+/// See [`GuardError`].
+pub fn vlans() -> Result<BTreeMap<InterfaceName, Vlan>, GuardError> {
+    let mut links: BTreeMap<u32, Link> = BTreeMap::new();
+    // If the list changes meanwhile, a notice follows, and the caller reads it again.
+    let (result, _) =
+        NetlinkSocket::open(NETLINK_ROUTE)?.dump(&link_message::request(), |message| {
+            links.extend(link_message::read(message).map(|link| (link.index, link)));
+        })?;
+    if result.error != 0 {
+        return Err(GuardError::refused("a list of interfaces".to_owned(), result));
+    }
+    let vlan = |link: &Link| {
+        let (parent, tag) = link.vlan?;
+        Some((link.name, Vlan { parent: links.get(&parent)?.name, tag }))
+    };
+    Ok(links.values().filter_map(vlan).collect())
+}
