@@ -1,7 +1,9 @@
 //! The concentrator adds the records of the servers to its table, and decides when it queries
 //! again.
 
-use crate::address_queries::{NOT_LEASED_KEPT, Sender, UNANSWERED_KEPT, UNKNOWN_KEPT};
+use crate::address_queries::{
+    AddressQueries, NOT_LEASED_KEPT, Sender, UNANSWERED_KEPT, UNKNOWN_KEPT,
+};
 use crate::boot_time::BootTime;
 use crate::concentrator::Concentrator;
 use crate::event::{ConcentratorAction, ConcentratorOutput, JointAnswer, OperatorReport};
@@ -121,6 +123,16 @@ impl Concentrator {
     /// A server has answered, so the filter need not stay open.
     pub(crate) fn server_answered(&mut self, now: BootTime) {
         self.recovery.server_answered(now);
+    }
+
+    /// A server has answered a client. It may have been down, so it gets a chance to send the table
+    /// before the filter closes.
+    pub(crate) fn server_serves(&mut self, now: BootTime, output: &mut ConcentratorOutput) {
+        if self.recovery.server_serves(now) {
+            self.queries = AddressQueries::default();
+            output.actions.push(ConcentratorAction::RestartQueries);
+            self.ask_about_gateway(now, output);
+        }
     }
 
     /// Queries an address that no client has. Any answer shows that the servers answer

@@ -236,6 +236,7 @@ impl Concentrator {
         let message = Message::decode(octets).map_err(|_| RelayDropReason::Undecodable)?;
         let start = output.octets.len();
         let to = self.agent.relay_reply(&message, octets, &mut output.octets)?;
+        self.server_serves(now, output);
         self.learn_from_ack(now, to.interface, &message, output);
         output
             .actions

@@ -159,6 +159,27 @@ fn without_table_and_server_everything_passes_until_one_answers() {
 }
 
 #[test]
+fn the_filter_closes_if_servers_answer_only_dhcp() {
+    let mut device = Device::start(|_| {}, vec![]);
+    device.wait(Duration::from_secs(100));
+    device.refused(SUB0, 9, Ipv4Addr::new(10, 9, 0, 9));
+    device.lease(SUB0, 5, GIVEN);
+    assert_eq!(device.asked, [GATEWAY], "a server that is back is asked immediately");
+    device.refused(SUB0, 9, Ipv4Addr::new(10, 9, 0, 9));
+    assert_eq!(device.asked.len(), 2, "also about what it was asked before");
+    device.wait(Duration::from_secs(9));
+    device.lease(SUB0, 5, GIVEN);
+    assert!(device.is_open);
+    device.wait(Duration::from_secs(2));
+    assert!(!device.is_open && device.passes(SUB0, 5, GIVEN));
+
+    let mut early = Device::start(|_| {}, vec![]);
+    early.lease(SUB0, 5, GIVEN);
+    early.wait(Duration::from_secs(100));
+    assert!(!early.reports.contains(&OperatorReport::Opened));
+}
+
+#[test]
 fn subscribers_from_before_the_start_pass_and_are_checked() {
     let found = |last: u8| {
         let holder = Subscriber {

@@ -113,6 +113,8 @@ pub enum ConcentratorAction {
     SetOpen(bool),
     /// Query all servers about an address.
     Ask(SubscriberAddress),
+    /// End the open queries and the pauses between attempts, because a server is back.
+    RestartQueries,
     /// Write a message for the operator to the log.
     Report(OperatorReport),
 }

@@ -76,6 +76,7 @@ impl Concentrator {
         if !self.is_server(source) {
             return;
         }
+        self.server_serves(now, output);
         let address = SubscriberAddress { vpn: self.vpn_of(interface), ip };
         let holder = self.subscribers.get(address).cloned();
         match holder {

@@ -2,7 +2,8 @@
 //!
 //! For half a second, or until a server has sent all its records, single addresses are not queried.
 //! If there was no table and no server answers within three seconds, all packets are permitted
-//! until one answers.
+//! until one answers. A server that answers only DHCP counts too, because the table then fills with
+//! the clients' next messages.
 
 use crate::address_queries::Sender;
 use crate::boot_time::BootTime;
@@ -15,6 +16,8 @@ pub const HOLD: Duration = Duration::from_millis(500);
 pub const OPEN_AFTER: Duration = Duration::from_secs(3);
 /// An open filter closes after this time without an answer about a single address.
 const CLOSE_AFTER: Duration = Duration::from_secs(5);
+/// An open filter closes after this time if servers answer DHCP, but no leasequery.
+const CLOSE_AFTER_DHCP: Duration = Duration::from_secs(10);
 /// The most refused packets that wait.
 const HELD_MAX: usize = 16_384;
 
@@ -77,6 +80,22 @@ impl Recovery {
         if self.is_open {
             self.closes_at = Some(now.plus(CLOSE_AFTER));
         }
+    }
+
+    /// Records that a server has answered a client. Returns true if the servers must be queried
+    /// now, because this begins the last seconds of an open filter.
+    pub fn server_serves(&mut self, now: BootTime) -> bool {
+        self.opens_at = None;
+        let is_first_answer = self.is_open && self.closes_at.is_none();
+        if is_first_answer {
+            self.closes_at = Some(now.plus(CLOSE_AFTER_DHCP));
+        }
+        is_first_answer
+    }
+
+    /// True if a server has answered, so that an open filter will close.
+    pub fn is_closing(&self) -> bool {
+        self.closes_at.is_some()
     }
 
     /// Closes an open filter.

@@ -71,6 +71,7 @@ impl Device {
                 ConcentratorAction::LoadGuard => self.loads += 1,
                 ConcentratorAction::SetOpen(is_open) => self.is_open = is_open,
                 ConcentratorAction::Ask(address) => self.asked.push(address.ip),
+                ConcentratorAction::RestartQueries => self.asked.clear(),
                 ConcentratorAction::Report(report) => self.reports.push(report),
             }
         }

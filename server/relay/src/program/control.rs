@@ -126,11 +126,7 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
         false => "no server has sent all leases since the start",
     };
     line(format!("subscribers  {}; {recovered}", concentrator.subscribers().len()));
-    line(match (&device.refused_by_kernel, concentrator.recovery().is_open()) {
-        (Some(reason), _) => format!("guard        OPEN, everybody passes: {reason}"),
-        (None, true) => "guard        OPEN, everybody passes: no server answers".to_owned(),
-        (None, false) => "guard        only subscribers pass (IPv6 is not filtered)".to_owned(),
-    });
+    line(format!("guard        {}", guard_state(&device)));
     line(format!(
         "refused      {} packets from the address of another client, {} without a lease, {} from \
          other networks, {} forged DHCP messages, {} frames of other VLANs or protocols",
@@ -159,14 +155,38 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
         line(format!("interface    {}: {state}{guard}", interface.name));
     }
     for health in &device.servers {
-        let state = match (health.is_silent, health.has_answered) {
+        let state = match (health.is_silent, health.answered_at.is_some()) {
             (true, _) => "DOES NOT ANSWER",
+            _ if health.ignores_queries() => {
+                &format!("answers DHCP, but NO LEASEQUERY: permit those of {}", device.giaddr)
+            }
             (false, true) => "answers",
             (false, false) => "has not answered yet",
         };
         line(format!("server       {}: {state}", health.server));
     }
     text
+}
+
+/// Says who passes, and why.
+fn guard_state(device: &Device) -> String {
+    let interfaces = &device.settings.interfaces;
+    let filtered = interfaces.iter().filter(|it| it.guard == GuardMode::Filter).count();
+    let recovery = device.concentrator.recovery();
+    let cause = match device.kernel_fault() {
+        _ if filtered == 0 => "no interface has guard = \"filter\"",
+        Some(reason) => reason,
+        None if recovery.is_closing() => "the servers are being asked for the lost table",
+        None if recovery.is_open() => "no server answers",
+        None if filtered < interfaces.len() => {
+            return format!(
+                "only subscribers pass on {filtered} of {} interfaces (IPv6 is not filtered)",
+                interfaces.len()
+            );
+        }
+        None => return "only subscribers pass (IPv6 is not filtered)".to_owned(),
+    };
+    format!("OPEN, everybody passes: {cause}")
 }
 
 #[derive(Serialize)]

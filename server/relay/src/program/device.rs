@@ -24,6 +24,7 @@ use server_requestor::{
 use server_wire::{Message, Op, OptionCode, Vss};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Notify, oneshot};
@@ -47,17 +48,21 @@ pub(crate) struct Device {
     pub(crate) vlans: Vec<Vlan>,
     /// Wakes the timer task, because something is due earlier.
     pub(crate) earlier: Arc<Notify>,
+    /// Ends the pauses between bulk leasequeries that failed.
+    pub(crate) server_is_back: Rc<Notify>,
     output: ConcentratorOutput,
     querier: UdpQuerier,
     /// The address to which servers answer leasequeries.
-    giaddr: Ipv4Addr,
+    pub(crate) giaddr: Ipv4Addr,
     asked: BTreeMap<QueryId, SubscriberAddress>,
     /// Commands that wait for the answers about an address.
     waiting: Vec<(SubscriberAddress, oneshot::Sender<Answers>)>,
     wakes_at: BootTime,
     pub(crate) servers: Vec<ServerHealth>,
     /// The reason why the kernel refuses changes. `None` if it accepts them.
-    pub(crate) refused_by_kernel: Option<String>,
+    refused_by_kernel: Option<String>,
+    /// True if a table that is needed could not be opened at the start.
+    pub(crate) lacks_table: bool,
 }
 
 impl Device {
@@ -81,12 +86,14 @@ impl Device {
             kernel: None,
             server_socket,
             earlier: Arc::new(Notify::new()),
+            server_is_back: Rc::default(),
             output: ConcentratorOutput::default(),
             giaddr,
             asked: BTreeMap::new(),
             waiting: Vec::new(),
             wakes_at: BootTime::NEVER,
             refused_by_kernel: None,
+            lacks_table: false,
         }
     }
 
@@ -130,7 +137,7 @@ impl Device {
     pub(crate) fn record_answer(&mut self, source: SocketAddrV4) {
         let is_source = |health: &&mut ServerHealth| health.server.ip() == source.ip();
         if let Some(health) = self.servers.iter_mut().find(is_source)
-            && health.answered()
+            && health.answered(boot_time())
         {
             tracing::info!(event = "server_answers_again", server = %health.server);
         }
@@ -147,6 +154,16 @@ impl Device {
                     "{} has not answered for 10 s; clients depend on the other servers, and \
                      subscribers stay on line",
                     health.server.ip()
+                );
+            }
+            if health.begins_to_ignore_queries() {
+                tracing::warn!(
+                    event = "leasequeries_ignored",
+                    server = %health.server,
+                    "{} answers DHCP, but no leasequery; permit those of {} there, or a lost table \
+                     cuts subscribers off until they ask by DHCP",
+                    health.server.ip(),
+                    self.giaddr
                 );
             }
         }
@@ -178,6 +195,12 @@ impl Device {
                 ConcentratorAction::SetOpen(is_open) => self.send_to_kernel(Job::SetOpen(is_open)),
                 ConcentratorAction::Ask(address) if !self.ask(address) => not_asked.push(address),
                 ConcentratorAction::Ask(_) => {}
+                ConcentratorAction::RestartQueries => {
+                    self.querier = new_querier(&self.settings, self.giaddr);
+                    self.asked.clear();
+                    self.waiting.clear();
+                    self.server_is_back.notify_waiters();
+                }
                 ConcentratorAction::Report(report) => self.log(&report),
             }
         }
@@ -266,6 +289,10 @@ impl Device {
     fn poll_querier(&mut self) {
         let clocks = Clocks::now();
         while let Some(output) = self.querier.poll(querier_time(clocks.boot)) {
+            if let QuerierOutput::Answer { server, answer, .. } = &output {
+                let has_answered = !matches!(answer, ServerAnswer::Missing(_));
+                self.servers[usize::from(server.0)].query_ended(clocks.boot, has_answered);
+            }
             match output {
                 QuerierOutput::Send { server, datagram } => {
                     self.server_socket.send(&datagram, server);
@@ -423,9 +450,15 @@ impl Device {
         }
     }
 
+    /// Returns why the kernel does not filter. `None` if it does.
+    pub(crate) fn kernel_fault(&self) -> Option<&str> {
+        let lacks = "nftables could not be reached at the start; see `guard_refused` in the log";
+        self.refused_by_kernel.as_deref().or(self.lacks_table.then_some(lacks))
+    }
+
     /// True while all packets are permitted.
     pub(crate) fn is_open(&self) -> bool {
-        self.refused_by_kernel.is_some() || self.concentrator.recovery().is_open()
+        self.kernel_fault().is_some() || self.concentrator.recovery().is_open()
     }
 
     fn log(&self, report: &OperatorReport) {

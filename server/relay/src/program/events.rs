@@ -78,6 +78,12 @@ pub const EVENTS: &[(&str, &str)] = &[
          the program as root or with CAP_NET_RAW.",
     ),
     ("server_silent", "A DHCP server gets messages and has answered none for 10 seconds."),
+    (
+        "leasequeries_ignored",
+        "A server answers DHCP, but no leasequery over UDP. Permit those of the giaddr there, and \
+         check the secret if it needs one. Until then, a lost table cuts subscribers off until they \
+         ask by DHCP.",
+    ),
     ("server_answers_again", "A DHCP server answers again after server_silent."),
     (
         "bulk_leasequery_failed",

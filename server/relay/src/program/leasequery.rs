@@ -118,6 +118,7 @@ async fn fetch_all(
 ) {
     let _ = timeout(CONNECT_FIRST, connected.notified()).await;
     let relay_id = device.borrow().concentrator.relay_id().to_vec();
+    let server_is_back = Rc::clone(&device.borrow().server_is_back);
     let mut retry = RETRY_FIRST;
     let (mut has_failed, mut is_first) = (false, true);
     loop {
@@ -156,7 +157,10 @@ async fn fetch_all(
                         device.borrow_mut().handle(ConcentratorEvent::NoBulkLeasequery);
                     }
                 }
-                let _ = timeout(retry, connected.notified()).await;
+                tokio::select! {
+                    _ = timeout(retry, connected.notified()) => {}
+                    () = server_is_back.notified() => {}
+                }
                 retry = (retry * 2).min(RETRY_MAX);
             }
         }

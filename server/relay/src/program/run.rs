@@ -87,6 +87,8 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     let interfaces = kernel_interfaces(&settings, &concentrator);
     let mut device =
         Device::new(Arc::clone(&settings), concentrator, sockets.clone(), server_socket);
+    let mut guarded = interfaces.iter().filter(|interface| interface.mode != GuardMode::Off);
+    device.lacks_table = guarded.any(|interface| !tables.contains_key(&interface.vpn));
     if settings.interfaces.iter().any(|interface| interface.guard != GuardMode::Off)
         || settings.guard.host_routes
     {

@@ -7,6 +7,9 @@ use std::time::Duration;
 /// If a server got a message and sent nothing for this time, it counts as silent.
 const SILENT_AFTER: Duration = Duration::from_secs(10);
 
+/// A leasequery without an answer ends within this time.
+const QUERY_TIME: Duration = Duration::from_secs(17);
+
 /// The state of one DHCP server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ServerHealth {
@@ -14,14 +17,25 @@ pub(crate) struct ServerHealth {
     /// The time of the first message since the last answer.
     asked_at: Option<BootTime>,
     pub(crate) is_silent: bool,
-    /// True if it has answered since the start.
-    pub(crate) has_answered: bool,
+    /// The time of its last answer of any kind.
+    pub(crate) answered_at: Option<BootTime>,
+    /// True if it has left a leasequery over UDP unanswered while it ran, and answered none since.
+    has_ignored_query: bool,
+    /// True if the operator was told that it ignores leasequeries.
+    is_reported: bool,
 }
 
 impl ServerHealth {
     /// Starts with a server that got no message yet.
     pub(crate) fn new(server: SocketAddrV4) -> ServerHealth {
-        ServerHealth { server, asked_at: None, is_silent: false, has_answered: false }
+        ServerHealth {
+            server,
+            asked_at: None,
+            is_silent: false,
+            answered_at: None,
+            has_ignored_query: false,
+            is_reported: false,
+        }
     }
 
     /// Records that the server got a message.
@@ -30,9 +44,27 @@ impl ServerHealth {
     }
 
     /// Records that the server has answered. Returns true if it was silent.
-    pub(crate) fn answered(&mut self) -> bool {
-        (self.asked_at, self.has_answered) = (None, true);
+    pub(crate) fn answered(&mut self, now: BootTime) -> bool {
+        (self.asked_at, self.answered_at) = (None, Some(now));
         std::mem::take(&mut self.is_silent)
+    }
+
+    /// Records the end of a leasequery over UDP. The silence of a server that is down says nothing
+    /// about leasequeries.
+    pub(crate) fn query_ended(&mut self, now: BootTime, has_answer: bool) {
+        let has_run = self.answered_at.is_some_and(|at| now.since(at) <= QUERY_TIME);
+        self.has_ignored_query = !has_answer && (has_run || self.has_ignored_query);
+    }
+
+    /// True if the server answers DHCP, but no leasequery.
+    pub(crate) fn ignores_queries(&self) -> bool {
+        self.has_ignored_query && !self.is_silent
+    }
+
+    /// Returns true once when the server begins to ignore leasequeries.
+    pub(crate) fn begins_to_ignore_queries(&mut self) -> bool {
+        let ignores = self.ignores_queries();
+        !std::mem::replace(&mut self.is_reported, ignores) && ignores
     }
 
     /// Returns true once when the server begins to count as silent.
@@ -56,7 +88,23 @@ mod tests {
         health.asked(at(109));
         assert!(!health.becomes_silent(at(109)));
         assert!(health.becomes_silent(at(110)) && !health.becomes_silent(at(111)));
-        assert!(!health.has_answered && health.answered() && !health.answered());
+        assert!(
+            health.answered_at.is_none() && health.answered(at(112)) && !health.answered(at(113))
+        );
         assert!(!health.becomes_silent(at(200)));
+    }
+
+    #[test]
+    fn only_a_server_that_answers_dhcp_ignores_queries() {
+        let mut health = ServerHealth::new(SERVER);
+        let at = |seconds: i64| BootTime(seconds * 1000);
+        health.answered(at(0));
+        health.query_ended(at(100), false);
+        health.answered(at(101));
+        assert!(!health.ignores_queries(), "it was down");
+        health.query_ended(at(117), false);
+        assert!(health.begins_to_ignore_queries() && !health.begins_to_ignore_queries());
+        health.query_ended(at(118), true);
+        assert!(!health.ignores_queries());
     }
 }
