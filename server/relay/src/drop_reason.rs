@@ -27,11 +27,13 @@ pub enum RelayDropReason {
     NoInterface,
     /// The server does not know the VPN of the client (RFC 6607 section 7.2).
     VpnIgnored,
+    /// The kernel refused to send it to one server. It counts once for each such server.
+    NotSent,
 }
 
 impl RelayDropReason {
     /// Every reason.
-    pub const ALL: [RelayDropReason; 12] = [
+    pub const ALL: [RelayDropReason; 13] = [
         RelayDropReason::Undecodable,
         RelayDropReason::WrongDirection,
         RelayDropReason::MessageType,
@@ -44,6 +46,7 @@ impl RelayDropReason {
         RelayDropReason::UnknownServer,
         RelayDropReason::NoInterface,
         RelayDropReason::VpnIgnored,
+        RelayDropReason::NotSent,
     ];
 
     /// The label in metrics.
@@ -61,6 +64,7 @@ impl RelayDropReason {
             RelayDropReason::UnknownServer => "unknown_server",
             RelayDropReason::NoInterface => "no_interface",
             RelayDropReason::VpnIgnored => "vpn_ignored",
+            RelayDropReason::NotSent => "not_sent",
         }
     }
 }

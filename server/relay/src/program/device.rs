@@ -212,7 +212,9 @@ impl Device {
             self.servers.iter_mut().for_each(|health| health.asked(now));
         }
         let messages = to_servers.iter().map(|range| &output.octets[range.clone()]);
-        self.server_socket.send_to_all(messages, &self.settings.servers);
+        for _ in 0..self.server_socket.send_to_all(messages, &self.settings.servers) {
+            self.concentrator.count_drop(RelayDropReason::NotSent);
+        }
         output.clear();
         self.output = output;
         for address in not_asked {

@@ -3,7 +3,7 @@
 use nix::cmsg_space;
 use nix::errno::Errno;
 use nix::libc;
-use nix::sys::socket::sockopt::{Ipv4PacketInfo, RcvBuf, RcvBufForce};
+use nix::sys::socket::sockopt::{Ipv4PacketInfo, RcvBuf, RcvBufForce, SndBuf, SndBufForce};
 use nix::sys::socket::{
     ControlMessage, ControlMessageOwned, MsgFlags, MultiHeaders, RecvMsg, SockaddrIn, recvmmsg,
     sendmmsg, setsockopt,
@@ -19,7 +19,8 @@ pub(crate) const BATCH_LEN: usize = 64;
 /// The buffer for one datagram in octets. It is longer than an Ethernet frame, for servers that
 /// ignore the limit.
 pub(crate) const DATAGRAM_LEN_MAX: usize = 4096;
-/// The receive buffer in bytes. It is enough for the replies after a restart of all subscribers.
+/// Each buffer in bytes. It is enough for the replies after a restart of all subscribers. For
+/// sending it must have room beside what waits for ARP: 208 KiB for each server that is off.
 const BUFFER_LEN: usize = 8 << 20;
 
 /// A UDP socket on all addresses.
@@ -54,6 +55,9 @@ impl ServerSocket {
         // Only root may set more than the system's limit.
         if setsockopt(&socket, RcvBufForce, &BUFFER_LEN).is_err() {
             setsockopt(&socket, RcvBuf, &BUFFER_LEN)?;
+        }
+        if setsockopt(&socket, SndBufForce, &BUFFER_LEN).is_err() {
+            setsockopt(&socket, SndBuf, &BUFFER_LEN)?;
         }
         Ok(ServerSocket { socket: UdpSocket::from_std(socket)? })
     }
@@ -93,16 +97,16 @@ impl ServerSocket {
         Ok(received.len())
     }
 
-    /// Sends each message to each server. If the kernel refuses one, it is lost, and the client
-    /// sends it again.
+    /// Sends each message to each server. Returns the number of datagrams that the kernel refused.
+    /// Their clients send them again.
     pub(crate) fn send_to_all<'m>(
         &self,
         messages: impl Iterator<Item = &'m [u8]>,
         servers: &[SocketAddrV4],
-    ) {
+    ) -> usize {
         let pairs: Vec<(&[u8], SocketAddrV4)> =
             messages.flat_map(|octets| servers.iter().map(move |to| (octets, *to))).collect();
-        let mut left = &pairs[..];
+        let (mut left, mut refused) = (&pairs[..], 0);
         while !left.is_empty() {
             let part = &left[..left.len().min(BATCH_LEN)];
             let slices: Vec<[IoSlice<'_>; 1]> =
@@ -119,9 +123,11 @@ impl ServerSocket {
                     // The cause may be an ICMP answer to an earlier datagram, or a missing route.
                     tracing::debug!(event = "request_not_sent", server = %part[0].1, %error);
                     left = &left[1..];
+                    refused += 1;
                 }
             }
         }
+        refused
     }
 
     /// Sends one message.
