@@ -38,7 +38,12 @@ pub(crate) fn settings() -> ConcentratorSettings {
         interfaces: vec![interface("sub0"), interface("sub1")],
         static_hosts: Vec::new(),
         guard: GuardSettings { opens_without_server: true, host_routes: false },
-        leasequery: ServerQuerySettings { tcp: true, tcp_port: 67, dialect: Dialect::Rfc },
+        leasequery: ServerQuerySettings {
+            tcp: true,
+            tcp_port: 67,
+            dialect: Dialect::Rfc,
+            secret: None,
+        },
         metrics: None,
         log: LogSettings { json: false, level: "info".to_owned() },
     }

@@ -5,7 +5,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use server_relay::program::config::{STATE_DIR, settings};
 use server_relay::program::control::{Command, call};
-use server_relay::program::run;
+use server_relay::program::{run, secret};
 use server_relay::settings::{ConcentratorSettings, LogSettings};
 use std::io::{IsTerminal, Write, stderr, stdout};
 use std::net::Ipv4Addr;
@@ -90,7 +90,7 @@ fn main() -> ExitCode {
 fn act(action: Action) -> Result<()> {
     match action {
         Action::Check { file } => {
-            read(&file)?;
+            read(&file)?.leasequery.secret.as_ref().map(secret::authenticator).transpose()?;
             println!("{}: no problems", file.display());
             Ok(())
         }

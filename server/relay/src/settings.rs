@@ -115,7 +115,7 @@ pub struct GuardSettings {
 }
 
 /// The leasequeries to the servers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerQuerySettings {
     /// TCP is used if the server supports it.
     pub tcp: bool,
@@ -123,6 +123,17 @@ pub struct ServerQuerySettings {
     pub tcp_port: u16,
     /// The documents that the servers follow.
     pub dialect: Dialect,
+    /// Authenticates queries over UDP and their answers (RFC 3118).
+    pub secret: Option<SecretFile>,
+}
+
+/// The place of a secret that the servers have too.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SecretFile {
+    /// The file.
+    pub path: PathBuf,
+    /// The secret ID for delayed authentication. `None`: it is a configuration token.
+    pub id: Option<u32>,
 }
 
 /// The text log.

@@ -2,7 +2,7 @@
 
 use crate::settings::{
     AccessInterface, AttachedNetwork, ConcentratorSettings, GuardMode, GuardSettings,
-    InterfaceIndex, LogSettings, ServerQuerySettings, StaticHost,
+    InterfaceIndex, LogSettings, SecretFile, ServerQuerySettings, StaticHost,
 };
 use crate::template::{Template, vlan_of};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse, value};
@@ -320,7 +320,12 @@ fn read_guard(mut section: Section<'_>) -> GuardSettings {
 }
 
 fn usual_leasequery() -> ServerQuerySettings {
-    ServerQuerySettings { tcp: true, tcp_port: BOOTP_PORT_SERVER, dialect: Dialect::Rfc }
+    ServerQuerySettings {
+        tcp: true,
+        tcp_port: BOOTP_PORT_SERVER,
+        dialect: Dialect::Rfc,
+        secret: None,
+    }
 }
 
 fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
@@ -333,13 +338,30 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
             _ => Err(format!("`{text}` is no dialect; write \"rfc\" or \"draft\"")),
         })
     });
+    let secret = read_secret(&mut section);
     section.finish();
     ServerQuerySettings {
         tcp: tcp.unwrap_or(true),
         // The bounds are those of 16 bits.
         tcp_port: tcp_port.map_or(BOOTP_PORT_SERVER, |port| port as u16),
         dialect: dialect.unwrap_or_default(),
+        secret,
     }
+}
+
+fn read_secret(section: &mut Section<'_>) -> Option<SecretFile> {
+    let id = section.take("secret_id");
+    let file = match id {
+        Some(_) => section.need("secret_file", "secret_id is the number of the secret in it"),
+        None => section.take("secret_file"),
+    }?;
+    let path = PathBuf::from(file.text()?);
+    if path.is_relative() {
+        file.fail("must begin with `/`; write for example \"/etc/leasehold/relay.secret\"");
+    }
+    // The bounds are those of 32 bits.
+    let id = id.and_then(|item| item.integer(0..=u32::MAX.into())).map(|id| id as u32);
+    Some(SecretFile { path, id })
 }
 
 fn usual_log() -> LogSettings {

@@ -18,8 +18,8 @@ use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
 use crate::subscribers::{GuardChange, SubscriberAddress, VpnIndex};
 use server_guard::Vlan;
 use server_requestor::{
-    Draw, QuerierOutput, QuerierSettings, Query, QueryFormat, QueryId, QueryKey, QueryVpn, Record,
-    ServerAnswer, UdpQuerier, UdpServer,
+    Authenticator, Draw, QuerierOutput, QuerierSettings, Query, QueryFormat, QueryId, QueryKey,
+    QueryVpn, Record, ServerAnswer, UdpQuerier, UdpServer,
 };
 use server_wire::{Message, Op, OptionCode, Vss};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,6 +52,7 @@ pub(crate) struct Device {
     pub(crate) server_is_back: Rc<Notify>,
     output: ConcentratorOutput,
     querier: UdpQuerier,
+    authenticator: Option<Authenticator>,
     /// The address to which servers answer leasequeries.
     pub(crate) giaddr: Ipv4Addr,
     asked: BTreeMap<QueryId, SubscriberAddress>,
@@ -72,10 +73,12 @@ impl Device {
         concentrator: Concentrator,
         sockets: AccessSockets,
         server_socket: Arc<ServerSocket>,
+        authenticator: Option<Authenticator>,
     ) -> Device {
         let giaddr = Ipv4Addr::UNSPECIFIED;
         Device {
-            querier: new_querier(&settings, giaddr),
+            querier: new_querier(&settings, giaddr, authenticator.clone()),
+            authenticator,
             access_interfaces: BTreeSet::new(),
             vlans: Vec::new(),
             found_links: vec![None; settings.interfaces.len()],
@@ -196,7 +199,8 @@ impl Device {
                 ConcentratorAction::Ask(address) if !self.ask(address) => not_asked.push(address),
                 ConcentratorAction::Ask(_) => {}
                 ConcentratorAction::RestartQueries => {
-                    self.querier = new_querier(&self.settings, self.giaddr);
+                    self.querier =
+                        new_querier(&self.settings, self.giaddr, self.authenticator.clone());
                     self.asked.clear();
                     self.waiting.clear();
                     self.server_is_back.notify_waiters();
@@ -396,7 +400,7 @@ impl Device {
         drop(gateways);
         if giaddr != self.giaddr {
             self.giaddr = giaddr;
-            self.querier = new_querier(&settings, giaddr);
+            self.querier = new_querier(&settings, giaddr, self.authenticator.clone());
             for address in std::mem::take(&mut self.asked).into_values() {
                 self.take(ConcentratorEvent::Answered { address, answer: self.all_silent() });
             }
@@ -510,7 +514,11 @@ fn query_about(ip: Ipv4Addr, vpn: Option<&str>) -> Query {
 /// The most datagrams to each server in a second. All subscribers may be queried one by one.
 const QUERIES_PER_SECOND_MAX: u32 = 1000;
 
-fn new_querier(settings: &ConcentratorSettings, giaddr: Ipv4Addr) -> UdpQuerier {
+fn new_querier(
+    settings: &ConcentratorSettings,
+    giaddr: Ipv4Addr,
+    authenticator: Option<Authenticator>,
+) -> UdpQuerier {
     let format = QueryFormat {
         dialect: settings.leasequery.dialect,
         giaddr,
@@ -519,7 +527,11 @@ fn new_querier(settings: &ConcentratorSettings, giaddr: Ipv4Addr) -> UdpQuerier 
     };
     let servers = settings.servers.iter().map(|address| UdpServer { address: *address, format });
     let servers: Vec<UdpServer> = servers.collect();
-    let limits = QuerierSettings { rate_max: QUERIES_PER_SECOND_MAX, ..QuerierSettings::default() };
+    let limits = QuerierSettings {
+        rate_max: QUERIES_PER_SECOND_MAX,
+        authenticator,
+        ..QuerierSettings::default()
+    };
     UdpQuerier::new(&servers, limits, Draw::random())
 }
 

@@ -12,6 +12,7 @@ mod links;
 mod metrics;
 mod records;
 mod run;
+pub mod secret;
 mod server_health;
 mod server_socket;
 mod state_dir;

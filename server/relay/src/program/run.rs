@@ -10,7 +10,7 @@ use crate::program::kernel::{Kernel, KernelInterface, KernelNotice, LOG_GROUP};
 use crate::program::leasequery::{self, ServerStates};
 use crate::program::server_socket::{ReceiveBuffers, ServerSocket};
 use crate::program::state_dir::{StateDir, table_of};
-use crate::program::{control, links, metrics};
+use crate::program::{control, links, metrics, secret};
 use crate::settings::{ConcentratorSettings, GuardMode};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, VpnIndex};
 use anyhow::{Context, Result};
@@ -64,6 +64,8 @@ pub async fn run(settings: ConcentratorSettings) -> Result<()> {
 }
 
 async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
+    let authenticator =
+        settings.leasequery.secret.as_ref().map(secret::authenticator).transpose()?;
     let state_dir = StateDir::open(&settings.state_dir)?;
     let found = server_link::interfaces().context("the system does not list its interfaces")?;
     let first = settings.interfaces.iter().find_map(|configured| found.get(&configured.name));
@@ -85,8 +87,13 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     let sockets = AccessSockets::new(settings.interfaces.len());
     let (notify, mut notices) = unbounded_channel();
     let interfaces = kernel_interfaces(&settings, &concentrator);
-    let mut device =
-        Device::new(Arc::clone(&settings), concentrator, sockets.clone(), server_socket);
+    let mut device = Device::new(
+        Arc::clone(&settings),
+        concentrator,
+        sockets.clone(),
+        server_socket,
+        authenticator,
+    );
     let mut guarded = interfaces.iter().filter(|interface| interface.mode != GuardMode::Off);
     device.lacks_table = guarded.any(|interface| !tables.contains_key(&interface.vpn));
     if settings.interfaces.iter().any(|interface| interface.guard != GuardMode::Off)
