@@ -1,4 +1,5 @@
-//! Routes to single subscribers, for access interfaces without a subnet of their own.
+//! Tells the kernel where each subscriber is: its hardware address, and a route if its interface
+//! has no subnet.
 
 use crate::error::GuardError;
 use crate::netlink_message::{Acknowledgement, NetlinkMessage, NetlinkWriter};
@@ -20,6 +21,8 @@ type WantedRoute = (InterfaceName, Option<[u8; 6]>);
 /// kernel sends no ARP requests. They stay when the process ends.
 pub struct HostRoutes {
     socket: NetlinkSocket,
+    /// False if only neighbour entries are added.
+    adds_routes: bool,
 }
 
 impl HostRoutes {
@@ -28,7 +31,15 @@ impl HostRoutes {
     /// # Errors
     /// The system gives no socket.
     pub fn open() -> Result<HostRoutes, GuardError> {
-        Ok(HostRoutes { socket: NetlinkSocket::open(NETLINK_ROUTE)? })
+        Ok(HostRoutes { socket: NetlinkSocket::open(NETLINK_ROUTE)?, adds_routes: true })
+    }
+
+    /// Does the same for interfaces with a subnet, whose subscribers need no route.
+    ///
+    /// # Errors
+    /// The system gives no socket.
+    pub fn open_for_neighbours() -> Result<HostRoutes, GuardError> {
+        Ok(HostRoutes { adds_routes: false, ..HostRoutes::open()? })
     }
 
     /// Returns the subscribers that have a route from us, which an earlier process may have made.
@@ -50,7 +61,8 @@ impl HostRoutes {
         let mut names = BTreeMap::new();
         let source = |host: HostOnLink| {
             let name = *names.entry(host.1).or_insert_with(|| interface_name(host.1));
-            let neighbour = neighbours.get(&host).filter(|_| routes.contains(&host));
+            let neighbour =
+                neighbours.get(&host).filter(|_| !self.adds_routes || routes.contains(&host));
             let hardware = neighbour.copied().unwrap_or_default();
             Some(PacketSource { address: host.0, interface: name?, hardware })
         };
@@ -96,7 +108,12 @@ impl HostRoutes {
         let mut writer = NetlinkWriter::default();
         for (sequence, (host, (_, hardware))) in (0..).zip(hosts) {
             match hardware {
-                Some(hardware) => route_message::add(&mut writer, sequence, *host, *hardware),
+                Some(hardware) => {
+                    if self.adds_routes {
+                        route_message::add_route(&mut writer, sequence, *host);
+                    }
+                    route_message::add_neighbour(&mut writer, sequence, *host, *hardware);
+                }
                 None => route_message::remove(&mut writer, sequence, *host),
             }
         }

@@ -8,7 +8,7 @@
 //! caller decides which sources are permitted, and [`KernelTable`] gives them to the kernel. The
 //! rules are in `rules.nft`. [`RefusedSources`] receives some of the sources that the kernel
 //! refused. [`TableChanges`] reports when the table must be loaded again. [`HostRoutes`] adds
-//! routes to single subscribers.
+//! neighbour entries and routes for single subscribers.
 //!
 //! One transaction changes everything that belongs together, so a reload interrupts no subscriber.
 //! The table stays when the process ends.

@@ -32,11 +32,19 @@ const NEIGHBOUR_HEADER_LEN: usize = 12;
 /// A host on the link of an interface.
 pub(crate) type HostOnLink = (Ipv4Addr, u32);
 
-/// Adds the request to route an address to an interface, and its hardware address.
-pub(crate) fn add(writer: &mut NetlinkWriter, sequence: u32, host: HostOnLink, hardware: [u8; 6]) {
-    let flags = CREATE | REPLACE;
-    route(writer, (NEW_ROUTE, flags, sequence), host);
-    neighbour(writer, (NEW_NEIGHBOUR, flags, sequence), host, Some(hardware));
+/// Adds the request to route an address to an interface.
+pub(crate) fn add_route(writer: &mut NetlinkWriter, sequence: u32, host: HostOnLink) {
+    route(writer, (NEW_ROUTE, CREATE | REPLACE, sequence), host);
+}
+
+/// Adds the request to store the hardware address of a host.
+pub(crate) fn add_neighbour(
+    writer: &mut NetlinkWriter,
+    sequence: u32,
+    host: HostOnLink,
+    hardware: [u8; 6],
+) {
+    neighbour(writer, (NEW_NEIGHBOUR, CREATE | REPLACE, sequence), host, Some(hardware));
 }
 
 /// Adds the request to remove both.

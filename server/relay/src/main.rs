@@ -5,7 +5,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
 use server_relay::program::config::{STATE_DIR, settings};
 use server_relay::program::control::{Command, call};
-use server_relay::program::{run, secret};
+use server_relay::program::{removal, run, secret};
 use server_relay::settings::{ConcentratorSettings, LogSettings};
 use std::io::{IsTerminal, Write, stderr, stdout};
 use std::net::Ipv4Addr;
@@ -58,6 +58,8 @@ enum Action {
         #[command(flatten)]
         running: Running,
     },
+    /// Remove the filter, routes and neighbour entries that a stopped concentrator has left
+    Unguard,
     /// Print the script with which a shell completes the words of this command
     Completions {
         /// The shell
@@ -103,6 +105,7 @@ fn act(action: Action) -> Result<()> {
         Action::Status { running } => ask(&running, Command::Status),
         Action::List { refused, json, running } => ask(&running, Command::List { refused, json }),
         Action::Ask { address, running } => ask(&running, Command::Ask(address)),
+        Action::Unguard => Ok(removal::remove_all()?),
         Action::Completions { shell } => {
             let mut command = Arguments::command();
             clap_complete::generate(shell, &mut command, "leasehold-relay", &mut stdout());

@@ -34,7 +34,7 @@ pub const EVENTS: &[(&str, &str)] = &[
          so all packets are permitted. Check the route to the servers, and whether they permit \
          leasequeries from this machine. `when_no_server = \"closed\"` in relay.toml prevents it.",
     ),
-    ("guard_closed", "The table is recovered after guard_opened: packets are filtered again."),
+    ("guard_closed", "A server has answered after guard_opened: packets are filtered again."),
     (
         "guard_refused",
         "The kernel refuses the table of subscribers; the reason has the cause and the next step. \
@@ -48,14 +48,14 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "old_guard_stays",
-        "A table in nftables that an earlier relay.toml needed cannot be removed, so it continues \
-         to refuse packets. Remove the tables that begin with `leasehold` with `nft delete table \
-         netdev NAME`, and start the concentrator again.",
+        "A table in nftables or a neighbour entry that an earlier relay.toml needed cannot be \
+         removed, so packets may be lost. Stop the concentrator, run `leasehold-relay unguard` as \
+         root, and start it again.",
     ),
     (
         "host_routes_refused",
-        "The kernel refuses the route to a subscriber, which cannot be reached; the error has the \
-         reason.",
+        "The kernel refuses the route or the neighbour entry of a subscriber; the error has the \
+         reason. With `host_routes` the subscriber cannot be reached, otherwise it is found by ARP.",
     ),
     (
         "interface_up",

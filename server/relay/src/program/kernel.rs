@@ -67,6 +67,8 @@ pub(crate) struct KernelInterface {
     pub(crate) vpn: VpnIndex,
     pub(crate) mode: GuardMode,
     pub(crate) trusts_option_82: bool,
+    /// True if the kernel gets the hardware addresses of its subscribers, and does not use ARP.
+    pub(crate) has_neighbours: bool,
 }
 
 /// The handle of the thread.
@@ -80,7 +82,7 @@ impl Kernel {
     pub(crate) fn start(
         interfaces: Vec<KernelInterface>,
         tables: BTreeMap<VpnIndex, KernelTable>,
-        routes: Option<HostRoutes>,
+        routes: HostRoutes,
         sockets: AccessSockets,
         notify: impl Fn(KernelNotice) + Send + 'static,
     ) -> std::io::Result<Kernel> {
@@ -113,7 +115,7 @@ impl Drop for Kernel {
 struct Work {
     interfaces: Vec<KernelInterface>,
     tables: BTreeMap<VpnIndex, KernelTable>,
-    routes: Option<HostRoutes>,
+    routes: HostRoutes,
     sockets: AccessSockets,
     notify: Box<dyn Fn(KernelNotice) + Send>,
     /// All packets are permitted, because no server has answered yet.
@@ -195,6 +197,7 @@ impl Work {
 
     fn change(&mut self, changes: &[GuardChange]) {
         let mut by_vpn: BTreeMap<VpnIndex, Vec<SourceChange>> = BTreeMap::new();
+        let mut neighbours = Vec::new();
         for change in changes {
             let source = self.source(change);
             let update = if change.passes {
@@ -203,6 +206,7 @@ impl Work {
                 SourceChange::Remove(source)
             };
             by_vpn.entry(change.address.vpn).or_default().push(update);
+            neighbours.extend(self.has_neighbour(change).then_some(update));
         }
         let mut failed = None;
         for (vpn, changes) in &by_vpn {
@@ -210,9 +214,9 @@ impl Work {
             if let Some(Err(error)) = table.map(|table| table.change(changes)) {
                 failed = Some(error);
             }
-            if let Some(Err(error)) = self.routes.as_mut().map(|routes| routes.change(changes)) {
-                tracing::warn!(event = "host_routes_refused", %error);
-            }
+        }
+        if let Err(error) = self.routes.change(&neighbours) {
+            tracing::warn!(event = "host_routes_refused", %error);
         }
         if let Some(error) = failed {
             self.refused(&error);
@@ -240,10 +244,11 @@ impl Work {
         }
     }
 
-    /// Adds all missing routes, and removes those of earlier subscribers.
+    /// Adds all missing routes and neighbour entries, and removes those of earlier subscribers.
     fn load_routes(&mut self, all: &[GuardChange]) {
-        let wanted: BTreeSet<PacketSource> = all.iter().map(|change| self.source(change)).collect();
-        let Some(routes) = &mut self.routes else { return };
+        let wanted = all.iter().filter(|change| self.has_neighbour(change));
+        let wanted: BTreeSet<PacketSource> = wanted.map(|change| self.source(change)).collect();
+        let routes = &mut self.routes;
         let changed = routes.read().and_then(|present| {
             let old = present.into_iter().filter(|route| !wanted.contains(route));
             let old = old.map(SourceChange::Remove);
@@ -293,6 +298,10 @@ impl Work {
             let table = self.tables.get_mut(&interface.vpn);
             let _ = table.map(|table| table.set_learning(interface.name, learns));
         }
+    }
+
+    fn has_neighbour(&self, change: &GuardChange) -> bool {
+        self.interfaces[usize::from(change.interface.0)].has_neighbours
     }
 
     fn source(&self, change: &GuardChange) -> PacketSource {

@@ -51,8 +51,8 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
     device.borrow_mut().vlans = vlans;
     if !links.is_empty() {
         device.borrow_mut().set_links(links);
-    } else if has_other_vlans || is_new && settings.guard.host_routes {
-        // The system has deleted the routes of an interface that was down.
+    } else if has_other_vlans || is_new {
+        // The system has deleted the routes and neighbours of an interface that was down.
         device.borrow_mut().load_kernel();
     }
     Ok(())

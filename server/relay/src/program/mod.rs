@@ -11,6 +11,7 @@ mod leasequery;
 mod links;
 mod metrics;
 mod records;
+pub mod removal;
 mod run;
 pub mod secret;
 mod server_health;

@@ -8,6 +8,7 @@ use crate::program::clock::{Clocks, boot_time};
 use crate::program::device::{Device, mac_text};
 use crate::program::kernel::{Kernel, KernelInterface, KernelNotice, LOG_GROUP};
 use crate::program::leasequery::{self, ServerStates};
+use crate::program::removal::{TABLE, remove_routes, remove_tables_but};
 use crate::program::server_socket::{ReceiveBuffers, ServerSocket};
 use crate::program::state_dir::{StateDir, table_of};
 use crate::program::{control, links, metrics, secret};
@@ -34,8 +35,6 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::task::{LocalSet, spawn_local};
 use tokio::time::{interval, sleep};
 
-/// The name of the nftables table of the global VPN. The names of all others begin with it.
-const TABLE: &str = "leasehold";
 /// The interval at which the table of subscribers is written to its file.
 const WRITE_EVERY: Duration = Duration::from_secs(60);
 /// The interval at which interfaces are checked even if the kernel reports no change.
@@ -100,10 +99,15 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         || settings.guard.host_routes
     {
         watch_kernel(&tables, &notify);
-        let routes = settings.guard.host_routes.then(HostRoutes::open).transpose()?;
+        let routes = match settings.guard.host_routes {
+            true => HostRoutes::open()?,
+            false => HostRoutes::open_for_neighbours()?,
+        };
         let notify = notify.clone();
         let notify = move |notice| drop(notify.send(ThreadNotice::Kernel(notice)));
         device.kernel = Some(Kernel::start(interfaces, tables, routes, sockets, notify)?);
+    } else if let Err(error) = remove_routes() {
+        tracing::warn!(event = "old_guard_stays", %error);
     }
     let device = Rc::new(RefCell::new(device));
     links::update(&device).context("the system does not list its interfaces")?;
@@ -175,7 +179,11 @@ fn open_tables(
     let guarded = settings.all_interfaces().filter(|(_, found)| found.guard != GuardMode::Off);
     let guarded: BTreeSet<VpnIndex> =
         guarded.map(|(found, _)| concentrator.vpn_of(found)).collect();
-    remove_old_tables(guarded.iter().map(|vpn| table_name(concentrator.vpn_name(*vpn))).collect());
+    // The tables of an earlier relay.toml would refuse packets.
+    let wanted = guarded.iter().map(|vpn| table_name(concentrator.vpn_name(*vpn))).collect();
+    if let Err(error) = remove_tables_but(&wanted) {
+        tracing::warn!(event = "old_guard_stays", %error);
+    }
     for vpn in guarded {
         let sources =
             KernelTable::open(&table_name(concentrator.vpn_name(vpn))).and_then(|table| {
@@ -206,18 +214,6 @@ fn open_tables(
         }
     }
     (tables, in_kernel.into_iter().collect())
-}
-
-/// Removes the tables of an earlier relay.toml. They would refuse packets.
-fn remove_old_tables(wanted: BTreeSet<String>) {
-    let removed = KernelTable::open(TABLE).and_then(|mut table| {
-        let old = table.names()?.into_iter();
-        let old = old.filter(|name| name.starts_with(TABLE) && !wanted.contains(name));
-        old.into_iter().try_for_each(|name| KernelTable::open(&name)?.remove())
-    });
-    if let Err(error) = removed {
-        tracing::warn!(event = "old_guard_stays", %error);
-    }
 }
 
 /// Returns the name of the nftables table for a VPN. It does not depend on the other VPNs.
@@ -261,6 +257,8 @@ fn kernel_interfaces(
             vpn: concentrator.vpn_of(index),
             mode: interface.guard,
             trusts_option_82: interface.trusts_option_82,
+            // Without the filter, other hosts than the subscribers may use their addresses.
+            has_neighbours: settings.guard.host_routes || interface.guard == GuardMode::Filter,
         })
     });
     interfaces.collect()

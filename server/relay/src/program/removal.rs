@@ -1,0 +1,30 @@
+//! Removes what a concentrator has left in the kernel.
+
+use server_guard::{GuardError, HostRoutes, KernelTable, SourceChange};
+use std::collections::BTreeSet;
+
+/// The name of the nftables table of the global VPN. The names of all others begin with it.
+pub(crate) const TABLE: &str = "leasehold";
+
+/// Removes all tables, routes and neighbour entries of any earlier run.
+///
+/// # Errors
+/// The kernel refuses it.
+pub fn remove_all() -> Result<(), GuardError> {
+    remove_tables_but(&BTreeSet::new())?;
+    remove_routes()
+}
+
+/// Removes our tables, except those with these names.
+pub(crate) fn remove_tables_but(kept: &BTreeSet<String>) -> Result<(), GuardError> {
+    let names = KernelTable::open(TABLE)?.names()?;
+    let mut old = names.iter().filter(|name| name.starts_with(TABLE) && !kept.contains(*name));
+    old.try_for_each(|name| KernelTable::open(name)?.remove())
+}
+
+/// Removes our routes and neighbour entries.
+pub(crate) fn remove_routes() -> Result<(), GuardError> {
+    let mut routes = HostRoutes::open()?;
+    let changes: Vec<_> = routes.read()?.into_iter().map(SourceChange::Remove).collect();
+    routes.change(&changes)
+}
