@@ -9,6 +9,7 @@ use crate::concentrator::Concentrator;
 use crate::event::{ConcentratorAction, ConcentratorOutput, JointAnswer, OperatorReport};
 use crate::merging::{ServerRecord, Verdict, judge};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState};
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -160,6 +161,22 @@ impl Concentrator {
             self.queries.plan(address, at);
             at = at.plus(QUERY_NAMED_BY_SOME_EVERY);
         }
+    }
+
+    /// Returns the leases that a server should have `named`, but did not: those that it named
+    /// `before`, at the time `since`, and newer ones. Others may have another relay-id.
+    pub(crate) fn missing(
+        &self,
+        named: &HashSet<SubscriberAddress>,
+        before: &HashSet<SubscriberAddress>,
+        since: BootTime,
+    ) -> Vec<SubscriberAddress> {
+        let missing = self.subscribers.iter().filter(|(address, holder)| {
+            holder.state == SubscriberState::Leased
+                && !named.contains(address)
+                && (before.contains(address) || holder.last_transaction >= Some(since))
+        });
+        missing.map(|(address, _)| address).collect()
     }
 
     /// Plans a query about each lease that no server has confirmed since the start.

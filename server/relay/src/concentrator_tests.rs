@@ -159,6 +159,23 @@ fn without_table_and_server_everything_passes_until_one_answers() {
 }
 
 #[test]
+fn a_lease_is_missed_if_a_server_named_it_before_or_it_is_new() {
+    let mut device = Device::start(|_| {}, vec![]);
+    let [kept, ended, foreign, new] =
+        [1, 2, 3, 4].map(|last| global(Ipv4Addr::new(10, 9, 0, 10 + last)));
+    for (client, address) in (1..).zip([kept, ended, foreign]) {
+        device.lease(SUB0, client, address.ip);
+    }
+    device.wait(Duration::from_secs(10));
+    let since = device.now;
+    device.lease(SUB0, 4, new.ip);
+    assert_eq!(
+        device.concentrator.missing(&[kept].into(), &[kept, ended].into(), since),
+        [ended, new]
+    );
+}
+
+#[test]
 fn the_filter_closes_if_servers_answer_only_dhcp() {
     let mut device = Device::start(|_| {}, vec![]);
     device.wait(Duration::from_secs(100));

@@ -5,7 +5,9 @@
 //! leases are queried before they end. If it does not support TCP, only single addresses are
 //! queried.
 
+use crate::boot_time::BootTime;
 use crate::event::ConcentratorEvent;
+use crate::program::clock::boot_time;
 use crate::program::device::Device;
 use crate::subscribers::SubscriberAddress;
 use server_requestor::{
@@ -23,8 +25,9 @@ use tokio::time::timeout;
 /// The time that the connection for changes has before the first query for everything.
 const CONNECT_FIRST: Duration = Duration::from_millis(200);
 /// The interval of the queries for everything if no server reports changes. So a standby has the
-/// clients of the machine that relays.
-const FETCH_EVERY: Duration = Duration::from_secs(60);
+/// clients of the machine that relays, and a lease that a server has ended passes for less than a
+/// minute.
+const FETCH_EVERY: Duration = Duration::from_secs(45);
 /// The time until a server that failed gets the next query for everything: the first and the
 /// longest.
 const RETRY_FIRST: Duration = Duration::from_secs(1);
@@ -120,19 +123,24 @@ async fn fetch_all(
     let relay_id = device.borrow().concentrator.relay_id().to_vec();
     let server_is_back = Rc::clone(&device.borrow().server_is_back);
     let mut retry = RETRY_FIRST;
-    let (mut has_failed, mut is_first) = (false, true);
+    let mut has_failed = false;
+    // The time and the result of the last query that succeeded.
+    let mut before: Option<(BootTime, HashSet<SubscriberAddress>)> = None;
     loop {
+        let asked_at = boot_time();
         match fetch(device, server, QueryKey::RelayId(relay_id.clone())).await {
             Ok(named) => {
                 if std::mem::take(&mut has_failed) {
                     states.failed.set(states.failed.get() - 1);
                 }
                 device.borrow_mut().handle(ConcentratorEvent::AllRecordsReceived);
-                // Later changes pass this device, so the table has them.
-                if std::mem::take(&mut is_first) {
-                    let addresses = states.named_by_some(named);
-                    device.borrow_mut().handle(ConcentratorEvent::NamedBySome(addresses));
-                }
+                // A lease that has ended at a server is missing from its next answer.
+                let addresses = match &before {
+                    None => states.named_by_some(named.clone()),
+                    Some((at, before)) => device.borrow().concentrator.missing(&named, before, *at),
+                };
+                before = Some((asked_at, named));
+                device.borrow_mut().handle(ConcentratorEvent::NamedBySome(addresses));
                 retry = RETRY_FIRST;
                 if std::mem::take(&mut is_new) {
                     // If a server does not support this query, single addresses are queried.
