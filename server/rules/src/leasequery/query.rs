@@ -1,7 +1,7 @@
 //! A query over UDP and its result, in the form that all dialects share.
 
 use replication_ledger::{
-    Binding, ClientKey, HardwareAddress, LeasequeryKind, Reservation, Subnet, VpnAddress,
+    Binding, ClientKey, HardwareAddress, Host, LeasequeryKind, Reservation, Subnet, VpnAddress,
 };
 use std::net::Ipv4Addr;
 
@@ -55,6 +55,8 @@ pub enum Finding<'v> {
     Past(FoundBinding<'v>),
     /// The address is reserved and was never leased. Only in the draft of 2001.
     Reserved(&'v Subnet, &'v Reservation),
+    /// The same for the address of a host.
+    Host(VpnAddress, &'v Host),
 }
 
 /// A binding that was found.
@@ -75,7 +77,7 @@ impl Finding<'_> {
             Finding::Unassigned(_) => "unassigned",
             Finding::Active(_) => "active",
             Finding::Past(_) => "past",
-            Finding::Reserved(..) => "reserved",
+            Finding::Reserved(..) | Finding::Host(..) => "reserved",
         }
     }
 }

@@ -6,7 +6,8 @@ use crate::limits::ASSOCIATED_MAX;
 use crate::network_index::NetworkIndex;
 use crate::records::recent;
 use replication_ledger::{
-    Binding, LedgerView, Reservation, Reserved, Settings, Subnet, Timestamp, VpnAddress, VpnNumber,
+    Binding, Host, HostKey, LedgerView, Reservation, Reserved, Settings, Subnet, Timestamp,
+    VpnAddress, VpnNumber,
 };
 
 /// Finds the answer of RFC 4388 and RFC 6148 at this time, in one VPN. It has present leases.
@@ -40,7 +41,6 @@ pub(crate) fn select_last<'v, V: LedgerView>(
     reservations: bool,
     now: Timestamp,
 ) -> Finding<'v> {
-    let settings = &view.globals().settings;
     // An address that is no longer configured counts only while its lease runs. After that, another
     // server may use it.
     let counts = |binding: &Binding| {
@@ -62,8 +62,8 @@ pub(crate) fn select_last<'v, V: LedgerView>(
         // seen.
         None if !reservations => Finding::Unknown,
         // [L-31] [L-33] With the R flag, a reservation counts if the address was never used.
-        None => match (reserved(settings, index, query, vpn), query) {
-            (Some((subnet, reservation)), _) => Finding::Reserved(subnet, reservation),
+        None => match (reserved(view, index, query, vpn), query) {
+            (Some(reserved), _) => reserved,
             // [L-25] The address is managed here, although no client ever had it.
             (None, UdpQuery::Address(ip)) => unassigned(view, VpnAddress { vpn, ip: *ip }),
             (None, _) => Finding::Unknown,
@@ -139,9 +139,45 @@ fn newest_of<'v, 'r, V: LedgerView>(
     Some(FoundBinding { binding: view.binding(newest)?, associated })
 }
 
+/// Returns the reservation or the host that matches the query in this VPN.
+fn reserved<'v>(
+    view: &'v impl LedgerView,
+    index: &NetworkIndex,
+    query: &UdpQuery<'_>,
+    vpn: VpnNumber,
+) -> Option<Finding<'v>> {
+    match reservation(&view.globals().settings, index, query, vpn) {
+        Some((subnet, reservation)) => Some(Finding::Reserved(subnet, reservation)),
+        None => host(view, query, vpn).map(|(address, host)| Finding::Host(address, host)),
+    }
+}
+
+/// Returns the host that matches the query, with the lowest address that is reserved for it.
+fn host<'v>(
+    view: &'v impl LedgerView,
+    query: &UdpQuery<'_>,
+    vpn: VpnNumber,
+) -> Option<(VpnAddress, &'v Host)> {
+    let at = |ip| {
+        let address = VpnAddress { vpn, ip };
+        match Reserved::of(view, address)? {
+            Reserved::Host(host) => Some((address, host)),
+            Reserved::Reservation(_) => None,
+        }
+    };
+    let key = match query {
+        UdpQuery::Address(ip) => return at(*ip),
+        UdpQuery::Hardware(hardware) => HostKey::Hardware(hardware),
+        UdpQuery::ClientIdentifier(client) => HostKey::of_client(client)?,
+        UdpQuery::HardwareAndClientIdentifier(..) | UdpQuery::RemoteId(_) => return None,
+    };
+    let hosts = view.hosts().with_key(key).filter(|host| host.vpn == vpn);
+    hosts.flat_map(|host| host.addresses.iter().copied()).filter_map(at).min_by_key(|(at, _)| *at)
+}
+
 /// Returns the reservation that matches the query in this VPN. If a client has several
 /// reservations, the lowest address counts.
-fn reserved<'v>(
+fn reservation<'v>(
     settings: &'v Settings,
     index: &NetworkIndex,
     query: &UdpQuery<'_>,

@@ -55,6 +55,21 @@ impl<'a> Parameters<'a> {
         }
     }
 
+    /// Returns the levels for an address that no client has requested yet.
+    pub(crate) fn for_unused(
+        settings: &'a Settings,
+        subnet: &'a Subnet,
+        reserved: Option<Reserved<'a>>,
+        address: Ipv4Addr,
+    ) -> Parameters<'a> {
+        let (reservation, host) = match reserved {
+            Some(Reserved::Reservation(reservation)) => (Some(reservation), None),
+            Some(Reserved::Host(host)) => (None, Some(host)),
+            None => (None, None),
+        };
+        Parameters { host, ..Parameters::new(None, settings, subnet, reservation, address) }
+    }
+
     /// Returns the levels for the client that sent this message, with its classes.
     pub(crate) fn for_request(
         request: &Request<'a>,

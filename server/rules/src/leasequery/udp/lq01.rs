@@ -15,7 +15,7 @@ use crate::leasequery::binding_options::{
 use crate::leasequery::query::{Finding, FoundBinding, UdpQuery};
 use crate::policy::parameters::Parameters;
 use replication_ledger::{
-    ClientKey, HardwareAddress, LeasequerySettings, Reservation, ReservationKey, VpnAddress,
+    ClientKey, HardwareAddress, LeasequerySettings, ReservationKey, Reserved, VpnAddress,
 };
 use server_wire::{Header, Message, MessageWriter, OptionCode, Written};
 
@@ -69,7 +69,11 @@ pub(super) fn write<'b>(plan: &'b AnswerPlan<'_>, buffer: &'b mut Vec<u8>) -> Wr
             // [L-32] The main information comes from a reservation.
             header.flags |= flag_reservation;
             let address = VpnAddress { vpn: subnet.vpn.number(), ip: reservation.address };
-            write_unused(plan, address, Some(reservation), header, buffer)
+            write_unused(plan, address, Some(Reserved::Reservation(reservation)), header, buffer)
+        }
+        Finding::Host(address, host) => {
+            header.flags |= flag_reservation;
+            write_unused(plan, *address, Some(Reserved::Host(host)), header, buffer)
         }
     }
 }
@@ -136,29 +140,40 @@ fn write_requested_host_name(
 fn write_unused<'b>(
     plan: &AnswerPlan<'_>,
     address: VpnAddress,
-    reservation: Option<&Reservation>,
+    reserved: Option<Reserved<'_>>,
     mut header: Header,
     buffer: &'b mut Vec<u8>,
 ) -> Written<'b> {
-    let key = reservation.map(|reservation| &reservation.key);
+    let keys = match reserved {
+        Some(Reserved::Reservation(reservation)) => std::slice::from_ref(&reservation.key),
+        Some(Reserved::Host(host)) => &host.keys,
+        None => &[],
+    };
+    // Of several keys of a host, that of the query comes first.
+    let cards = keys.iter().filter_map(|key| match key {
+        ReservationKey::Hardware(hardware) => Some(hardware),
+        _ => None,
+    });
+    let identifiers = keys.iter().filter_map(|key| match key {
+        ReservationKey::ClientIdentifier(identifier) => Some(&identifier[..]),
+        _ => None,
+    });
+    let asked = plan.message.option(OptionCode::CLIENT_IDENTIFIER);
+    let identifier = identifiers.min_by_key(|identifier| Some(*identifier) != asked);
     header.ciaddr = address.ip;
-    match key {
-        Some(ReservationKey::Hardware(hardware)) => {
-            header.set_chaddr(hardware.htype(), hardware.octets());
-        }
+    match cards.min_by_key(|card| card.octets() != plan.message.header.chaddr()) {
+        Some(hardware) => header.set_chaddr(hardware.htype(), hardware.octets()),
         // No device is known.
-        _ => header.set_chaddr(0, &[]),
+        None => header.set_chaddr(0, &[]),
     }
     let permitted = PermittedOptions::from_settings(plan.leasequery());
     let subnet = plan.settings.subnet_of(address);
     let parameters =
-        subnet.map(|subnet| Parameters::new(None, plan.settings, subnet, reservation, address.ip));
+        subnet.map(|subnet| Parameters::for_unused(plan.settings, subnet, reserved, address.ip));
     let mut writer = plan.begin(buffer, &header);
     let _ = writer.option_address(OptionCode::SERVER_IDENTIFIER, plan.server_identifier);
-    let mut write = |code: OptionCode| match (key, &parameters) {
-        (Some(ReservationKey::ClientIdentifier(identifier)), _)
-            if code == OptionCode::CLIENT_IDENTIFIER =>
-        {
+    let mut write = |code: OptionCode| match (identifier, &parameters) {
+        (Some(identifier), _) if code == OptionCode::CLIENT_IDENTIFIER => {
             let _ = writer.option(code, identifier);
         }
         (_, Some(parameters)) if permitted.contains(code) => parameters.write(&mut writer, code),

@@ -3,7 +3,10 @@
 use super::tests::*;
 use crate::DropReason;
 use crate::fixture::{Ask, Fixture, LEASE_SECONDS, OUR_ID, RELAY, Reply, at, ip};
-use replication_ledger::{LeasequeryDialect, LedgerView};
+use replication_ledger::{
+    Command, HardwareAddress, Host, HostChange, LeasequeryDialect, LedgerView, ReplacedHost,
+    ReservationKey,
+};
 use server_wire::MessageType;
 use std::net::Ipv4Addr;
 
@@ -200,6 +203,36 @@ fn a_reservation_is_told_of_if_the_flag_asks_for_it() {
     fixture.pass(u64::from(LEASE_SECONDS) + 1);
     let reply = answer_to(&mut fixture, &with_r(by_hardware(200)));
     assert_eq!((reply.header.ciaddr, is_from_reservation(&reply)), (address, false));
+}
+
+// proves [L-31] [L-32]
+#[test]
+fn a_host_counts_as_a_reservation() {
+    let (mut fixture, _) = fixture();
+    let card = |last| ReservationKey::Hardware(HardwareAddress::new(1, &[2, 0, 0, 0, 0, last]));
+    let keys = [card(210), card(211), ReservationKey::ClientIdentifier(b"\0printer"[..].into())];
+    let address = ip("10.0.0.210");
+    let host = Host {
+        addresses: [address].into(),
+        host_name: Some("printer".into()),
+        ..Host::new("printer", keys)
+    };
+    let change =
+        HostChange { name: "printer".into(), replaces: ReplacedHost::Any, host: Some(host.into()) };
+    fixture.commit(1, Command::ChangeHosts { change: Box::default(), hosts: vec![change] });
+    for (ask, last) in
+        [(by_address(address), 210), (by_hardware(211), 211), (by_identifier(b"\0printer"), 210)]
+    {
+        let reply = answer_to(&mut fixture, &with_r(ask.with(55, &[12, 61])));
+        assert!(is_from_reservation(&reply));
+        assert_eq!(
+            (reply.header.ciaddr, reply.header.chaddr()),
+            (address, &[2, 0, 0, 0, 0, last][..])
+        );
+        assert_eq!(reply.option(12), Some(&b"printer"[..]));
+        assert_eq!(reply.option(61), Some(&b"\0printer"[..]));
+    }
+    assert_eq!(answer_to(&mut fixture, &draft(by_hardware(210))).message_type, DraftUnknown);
 }
 
 // proves [L-03] [L-44]

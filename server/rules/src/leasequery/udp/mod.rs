@@ -78,9 +78,10 @@ impl<'m> AnswerPlan<'m> {
             (_, Finding::Unassigned(_)) => MessageType::LeaseUnassigned,
             (_, Finding::Active(_)) => MessageType::LeaseActive,
             // Ended leases and reservations are found only for the draft.
-            (_, Finding::Unknown | Finding::Past(_) | Finding::Reserved(..)) => {
-                MessageType::LeaseUnknown
-            }
+            (
+                _,
+                Finding::Unknown | Finding::Past(_) | Finding::Reserved(..) | Finding::Host(..),
+            ) => MessageType::LeaseUnknown,
         }
     }
 
