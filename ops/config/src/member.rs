@@ -376,7 +376,7 @@ fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
 }
 
 fn read_leasequery(mut section: Section<'_>, base: &Path) -> LeasequeryConfig {
-    let listen_tcp = section.take("listen_tcp").map(|item| sockets(&item, value::socket_v4));
+    let listen_tcp = section.take("listen_tcp").map(|item| sockets(&item, leasequery_socket));
     let mut tls = section.section("tls");
     let tls_required = tls.as_mut().and_then(|tls| tls.take("required")?.boolean());
     let tls = tls.and_then(|tls| read_tls(tls, base, "client_ca", true));
@@ -386,6 +386,12 @@ fn read_leasequery(mut section: Section<'_>, base: &Path) -> LeasequeryConfig {
         tls,
         tls_required: tls_required.unwrap_or(false),
     }
+}
+
+/// Parses an address with or without a port. The default is 67 (RFC 6926 section 6.3).
+fn leasequery_socket(text: &str) -> Result<SocketAddrV4, String> {
+    let with_default = |address| Ok(SocketAddrV4::new(address, 67));
+    text.parse().map_or_else(|_| value::socket_v4(text), with_default)
 }
 
 fn read_peer(mut section: Section<'_>, base: &Path) -> Option<PeerConfig> {

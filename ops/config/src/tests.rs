@@ -50,7 +50,7 @@ interfaces = ["eth1"]
 server_id = "192.0.2.1"
 
 [leasequery]
-listen_tcp = ["192.0.2.1:67"]
+listen_tcp = ["192.0.2.1"]
 [leasequery.tls]
 
 [peer]
