@@ -58,6 +58,9 @@ fn a_malformed_packet_is_dropped_and_counted_with_its_reason() -> Result<()> {
         })
         .count();
     ensure!(reasons >= 2, "different faults must have different reasons:\n{metrics}");
+    for name in metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()) {
+        ensure!(metrics.contains(&format!("# HELP {name} ")), "{name} has no help text");
+    }
     let ack = Client::new(2).obtain(&relay)?;
     ensure!(ack.kind() == kind::ACK && ack.option(option::SERVER_ID).is_some(), "{ack:?}");
     Ok(())

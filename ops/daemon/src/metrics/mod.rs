@@ -143,6 +143,10 @@ fn describe() {
     gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
     gauge("leasehold_addresses", "Bindings of a pool by state.");
     gauge("leasehold_free_addresses", "Addresses of a pool that a server can give out.");
+    // The exporter keeps one text for each name, whatever the kind of the metric.
+    for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {
+        describe_gauge!(*name, *text);
+    }
 }
 
 /// Sets the gauges. With many bindings this takes long, so tasks that serve callers must not run it
