@@ -16,7 +16,7 @@
 # Exit status: 0 everything named is installed, 1 something is missing and could not be had.
 set -euo pipefail
 
-BUILD=(build-essential pkg-config clang libclang-dev curl ca-certificates)
+BUILD=(build-essential pkg-config clang libclang-dev curl ca-certificates tzdata)
 PEERS=(iproute2 nftables ethtool procps socat jq iputils-ping iputils-arping tcpdump tshark isc-dhcp-relay isc-dhcp-client udhcpc
   dhcpcd-base systemd systemd-container debootstrap skopeo podman openssl expect isc-dhcp-server kea-dhcp4-server kea-admin kea-common kea-doc knot knot-dnsutils age
   dnsmasq-base python3)

@@ -69,5 +69,14 @@ fn every_member_knows_who_had_an_address() -> Result<()> {
     }
     let before = holders(&cluster.members[0], &["--at", "2020-01-01 12:00"])?;
     ensure!(before.is_empty(), "nobody had it then: {before:?}");
+    let in_zone = |zone: &str| -> Result<String> {
+        let mut command = std::process::Command::new(tests::member::binary()?);
+        command.args(["lease", "history", "--ip", ADDRESS, "--at", "2020-07-01 12:00"]);
+        command.env("LEASEHOLD_DATA", cluster.members[0].data_dir()).env("TZ", zone);
+        Ok(String::from_utf8(command.output()?.stderr)?)
+    };
+    let (known, unknown) = (in_zone("Europe/Berlin")?, in_zone("Europe/Atlantis")?);
+    ensure!(known.contains("Leases at 2020-07-01T10:00:00Z"), "{known}");
+    ensure!(unknown.contains("TZ=Europe/Atlantis is no zone"), "{unknown}");
     Ok(())
 }

@@ -52,8 +52,19 @@ fn moment(text: &str) -> Result<Timestamp, String> {
     if let Ok(moment) = text.parse::<Timestamp>() {
         return Ok(moment);
     }
+    let zone = match (TimeZone::try_system(), std::env::var_os("TZ")) {
+        (Ok(zone), _) => zone,
+        (Err(_), None) => TimeZone::UTC,
+        (Err(_), Some(name)) => {
+            return Err(format!(
+                "TZ={} is no zone that this machine knows; install tzdata, or write a time such as \
+                 2026-12-16T14:00:00Z",
+                name.display()
+            ));
+        }
+    };
     let local: Result<DateTime, _> = text.parse();
-    let zoned = local.and_then(|local| local.to_zoned_datetime(TimeZone::system()));
+    let zoned = local.and_then(|local| local.to_zoned_datetime(zone));
     let moment = zoned.map(|zoned: ZonedDateTime| zoned.timestamp());
     moment.map_err(|_| "write for example \"2026-12-16 15:00\" or 2026-12-16T14:00:00Z".to_owned())
 }
@@ -74,6 +85,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     ];
     let given = given.into_iter().filter_map(|(key, text)| Some((key, text.as_deref()?)));
     let query: String = given.map(|(key, text)| format!("&{key}={}", escape(text))).collect();
+    if let (Some(at), OutputFormat::Table) = (arguments.at, arguments.output.output) {
+        eprintln!("Leases at {at}:");
+    }
     let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
     let mut after = String::new();
     let complete_since = loop {
