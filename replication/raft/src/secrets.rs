@@ -108,7 +108,7 @@ impl ClusterKey {
         }
         let secret = self.decrypt(&place_of_hook(hook), &hook.secret);
         if secret.is_none() {
-            tracing::error!(event = "secret_unreadable", what = "hook", url = hook.url);
+            tracing::error!(event = "secret_unreadable", what = "hook", url = hook.shown_url());
         }
         secret
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod console_records;
 pub(crate) mod event_reader;
+mod hook_request;
 pub(crate) mod lease_log;
 mod recent_events;
 pub(crate) mod webhooks;

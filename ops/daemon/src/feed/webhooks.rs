@@ -12,31 +12,28 @@
 //!   followed, and its answer is not read.
 
 use super::event_reader::EventReader;
+use super::hook_request::{Failure, send};
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
-use base64::prelude::{BASE64_STANDARD, Engine};
-use hmac::{Hmac, KeyInit, Mac};
 use metrics::{Gauge, gauge};
 use ops_api::events::EventEntry;
 use replication_ledger::{Command, EventId, Hook, LedgerView};
 use serde::Serialize;
-use sha2::Sha256;
 use std::collections::BTreeMap;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime};
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 use ureq::http::Uri;
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 /// The interval at which the member checks whether it leads, and which hooks are configured.
 const WATCH_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval at which the tasks check for new events.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// The timeout for the receiver's answer.
-const ANSWER_DEADLINE: Duration = Duration::from_secs(10);
 /// The first pause after a failed request. It doubles with each failure.
 const RETRY_FIRST: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(300);
+/// The longest pause that a receiver can demand.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
 /// The shortest time between two records of confirmed events.
 const RECORD_INTERVAL: Duration = Duration::from_secs(1);
 /// The same, while all events are of kinds that are not selected.
@@ -123,19 +120,25 @@ async fn deliver(hook: &Hook, key: &[u8], entries: Vec<EventEntry>) {
     let mut failed = FailedRequests::new(&hook.url);
     loop {
         let (url, id, key, body) = (hook.url.clone(), id.clone(), key.to_vec(), body.clone());
-        let sent = tokio::task::spawn_blocking(move || send(&url, &id, &key, &body));
-        let cause = match sent.await {
+        let sent =
+            tokio::task::spawn_blocking(move || send(&url, &id, &key, &body, SystemTime::now()));
+        let Failure { cause, retry_after, is_gone } = match sent.await {
             Ok(Ok(())) => return,
-            Ok(Err(cause)) => cause,
+            Ok(Err(failure)) => failure,
             Err(panic) => std::panic::resume_unwind(panic.into_panic()),
         };
         failed.add();
-        let seconds = retry.as_secs();
+        let pause = retry.max(retry_after.min(RETRY_AFTER_MAX));
         tracing::warn!(
-            target: targets::WEBHOOKS, event = events::HOOK_FAILED, url = hook.url, cause,
-            retry_seconds = seconds
+            target: targets::WEBHOOKS, event = events::HOOK_FAILED, url = hook.shown_url(), cause,
+            retry_seconds = (!is_gone).then_some(pause.as_secs())
         );
-        tokio::time::sleep(retry).await;
+        if is_gone {
+            // The task ends with a change of the hook or of the leader. Until then the metric shows
+            // the failure.
+            std::future::pending::<()>().await;
+        }
+        tokio::time::sleep(pause).await;
         retry = (retry * 2).min(RETRY_MAX);
     }
 }
@@ -171,41 +174,6 @@ impl Drop for FailedRequests {
     }
 }
 
-/// Sends one request, and waits for the answer.
-fn send(url: &str, id: &str, key: &[u8], body: &[u8]) -> Result<(), String> {
-    let mut config = ureq::Agent::config_builder()
-        .http_status_as_error(false)
-        .max_redirects(0)
-        .timeout_global(Some(ANSWER_DEADLINE));
-    if url.starts_with("https://") {
-        let known = rustls_native_certs::load_native_certs().certs;
-        let known: Vec<_> = known.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
-        config = config.tls_config(TlsConfig::builder().root_certs(RootCerts::from(known)).build());
-    }
-    let agent: ureq::Agent = config.build().into();
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-    let mut request = agent
-        .post(url)
-        .header("content-type", "application/json")
-        .header("webhook-id", id)
-        .header("webhook-timestamp", now.to_string());
-    if !key.is_empty() {
-        request = request.header("webhook-signature", signature(key, id, now, body));
-    }
-    let answer = request.send(body).map_err(|error| error.to_string())?;
-    match answer.status().is_success() {
-        true => Ok(()),
-        false => Err(format!("it answered {}", answer.status())),
-    }
-}
-
-fn signature(key: &[u8], id: &str, seconds: u64, body: &[u8]) -> String {
-    let mut hmac = Hmac::<Sha256>::new_from_slice(key).expect("HMAC takes keys of any length");
-    hmac.update(format!("{id}.{seconds}.").as_bytes());
-    hmac.update(body);
-    format!("v1,{}", BASE64_STANDARD.encode(hmac.finalize().into_bytes()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -231,16 +199,5 @@ mod tests {
             drop(other);
             check(0);
         });
-    }
-
-    #[test]
-    fn a_request_is_signed_as_the_standard_shows() {
-        // This is the example of the specification.
-        let key = BASE64_STANDARD.decode("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").expect("it is base64");
-        let body = br#"{"test": 2432232314}"#;
-        assert_eq!(
-            signature(&key, "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, body),
-            "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="
-        );
     }
 }

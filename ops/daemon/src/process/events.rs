@@ -132,7 +132,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         HOOK_FAILED,
         "The URL of a `[[hook]]` did not take events. They are sent again until it does, and are \
-         kept for seven days.",
+         kept for seven days. After the status 410 they wait for a change of the hook or the leader.",
     ),
     (
         TEST_VERSION_SET,

@@ -165,10 +165,20 @@ pub struct Hook {
     pub events: Vec<EventKind>,
 }
 
+impl Hook {
+    /// The URL without user, password and query, for logs.
+    pub fn shown_url(&self) -> String {
+        let url = self.url.split(['?', '#']).next().unwrap_or_default();
+        let (scheme, rest) = url.split_once("://").unwrap_or(("", url));
+        let authority = rest.split('/').next().unwrap_or_default();
+        format!("{scheme}://{}", &rest[authority.rfind('@').map_or(0, |at| at + 1)..])
+    }
+}
+
 /// Prints the hook without its secret.
 impl fmt::Debug for Hook {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Hook {{ {} gets {:?} }}", self.url, self.events)
+        write!(f, "Hook {{ {} gets {:?} }}", self.shown_url(), self.events)
     }
 }
 
