@@ -2,7 +2,7 @@
 //! path would propose for them.
 
 use super::machine::Machine;
-use super::oracle::{Oracle, Promise, true_millis};
+use super::oracle::{Oracle, Promise, is_shown, true_millis};
 use crate::support::simulated::Draws;
 use crate::support::{FIRST, bind, red};
 use replication_ledger::{
@@ -126,10 +126,15 @@ impl Clients {
         at.member.propose_many(vec![end], Box::new(drop));
     }
 
-    /// Renews every promise that still runs, at every server. All renewals must succeed.
+    /// Renews every promise that still runs, at every server. All renewals must succeed, except
+    /// those of promises that a false partner-down has made a conflict.
     pub(crate) async fn renew_all(&self, machines: &[Machine]) {
         for promise in self.oracle.running(1_000) {
             for at in machines.iter().filter(|machine| machine.serves()) {
+                let is_conflict = at.member.with_view(|view| is_shown(view.globals(), &promise));
+                if is_conflict && self.oracle.was_asserted_falsely() {
+                    continue;
+                }
                 let command = bind(promise.client, promise.address);
                 let outcome = at.member.propose(command).await;
                 let declined = matches!(outcome, Ok(Outcome::Refused(Refusal::Declined)));

@@ -221,7 +221,8 @@ fn is_kept(
     })
 }
 
-fn is_shown(globals: &Globals, promise: &Promise) -> bool {
+/// True if the ledger has this promise as a conflict.
+pub(crate) fn is_shown(globals: &Globals, promise: &Promise) -> bool {
     let client = super::clients::key(promise.client);
     let mut shown = globals.conflict_events.iter();
     shown.any(|kept| kept.address == promise.address && kept.client == client)
