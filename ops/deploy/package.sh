@@ -4,9 +4,10 @@
 # Usage: package.sh PROGRAMS FOLDER
 #   PROGRAMS  the folder with `leasehold` and `leasehold-relay`
 #   FOLDER    gets leasehold_VERSION_ARCH.deb, leasehold-relay_VERSION_ARCH.deb, and
-#             leasehold-image.tar, which `docker load` and `podman load` read
-# Needs dpkg-dev. Nothing is downloaded but the sources of crates that cargo has not fetched yet.
-# Exit status: 0 all three were written.
+#             leasehold-image.tar, which `docker load` and `podman load` read; also the symbols of
+#             each program, as NAME_VERSION_ARCH.debug
+# Needs dpkg-dev and ca-certificates. Nothing is downloaded but the sources of crates that cargo has not fetched yet.
+# Exit status: 0 all were written.
 set -euo pipefail
 
 [ $# = 2 ] || { sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2; exit 2; }
@@ -15,6 +16,7 @@ mkdir -p "$2"
 folder=$(realpath "$2")
 cd "$(dirname "$0")/../.."
 deploy=$PWD/ops/deploy
+MAINTAINER="The Leasehold authors <packages@leasehold.invalid>"
 version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -1)
 arch=$(dpkg --print-architecture)
 # The same programs give the same files.
@@ -49,7 +51,8 @@ licences() {
         # These crates can be used under another licence, too.
         grep -q 'GNU GENERAL PUBLIC LICENSE' "$file" && continue
         printf '\n'
-        cat "$file"
+        sed '/TERMS AND CONDITIONS FOR USE, REPRODUCTION/,/END OF TERMS AND CONDITIONS/c\
+(The terms are in /usr/share/common-licenses/Apache-2.0.)' "$file"
       done <<<"$files"
     done
 }
@@ -62,6 +65,9 @@ package() {
     "$root/usr/share/zsh/vendor-completions" "$root/usr/share/fish/vendor_completions.d" \
     "$root/usr/share/bash-completion/completions"
   install -D -m 755 "$programs/$name" "$root/usr/bin/$name"
+  symbols=$folder/${name}_${version}_$arch.debug
+  objcopy --only-keep-debug "$programs/$name" "$symbols"
+  objcopy --strip-all --remove-section=.comment --add-gnu-debuglink="$symbols" "$root/usr/bin/$name"
   install -D -m 644 "$deploy/$name.service" "$root/usr/lib/systemd/system/$name.service"
   install -D -m 644 "$deploy/packages/$name/sysusers.conf" "$root/usr/lib/sysusers.d/$name.conf"
   "$programs/$name" man "$root/usr/share/man/man1"
@@ -70,12 +76,15 @@ package() {
   "$programs/$name" completions zsh >"$root/usr/share/zsh/vendor-completions/_$name"
   "$programs/$name" completions fish >"$root/usr/share/fish/vendor_completions.d/$name.fish"
   licences "$crate" >"$doc/copyright"
-  gzip -9nc CHANGELOG.md >"$doc/changelog.gz"
+  gzip -9nc CHANGELOG.md >"$doc/NEWS.gz"
+  printf '%s (%s) stable; urgency=medium\n\n  * See NEWS.gz.\n\n -- %s  %s\n' \
+    "$name" "$version" "$MAINTAINER" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$doc/changelog.gz"
   case $name in
     leasehold)
       # systemd copies the keys in it for the service; nobody else reads them.
       install -d -m 700 "$root/etc/leasehold/tls"
-      install -m 644 "$deploy"/{member,network}.toml "$deploy/alerts.yml" "$doc/examples"
+      install -m 644 "$deploy"/{member,network}.toml "$deploy"/{alerts.yml,grafana.json} "$doc/examples"
+      install -D -m 644 "$deploy/packages/$name/sysctl.conf" "$root/usr/lib/sysctl.d/30-$name.conf"
       cp -r docs/* "$doc"
       ;;
     leasehold-relay)
@@ -84,6 +93,7 @@ package() {
       ;;
   esac
   chmod -R u=rwX,go=rX "$root/usr"
+  (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
   install -m 755 "$deploy/packages/$name"/{postinst,prerm,postrm} "$root/DEBIAN"
   # dpkg-shlibdeps reads the name of the source package from there.
   mkdir -p "$work/shlibs/debian"
@@ -94,28 +104,30 @@ package() {
 Package: $name
 Version: $version
 Architecture: $arch
-Maintainer: The Leasehold authors <leasehold@localhost>
+Maintainer: $MAINTAINER
 Section: net
 Priority: optional
 Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
 Depends: ${libraries#shlibs:Depends=}
 $description
 CONTROL
-  dpkg-deb --root-owner-group -Zzstd --build "$root" "$folder/${name}_${version}_$arch.deb" >/dev/null
+  dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$folder/${name}_${version}_$arch.deb" >/dev/null
   echo "$folder/${name}_${version}_$arch.deb"
 }
 
 package leasehold ops "Description: highly available DHCPv4 server
- Two or more servers share leases, so that clients notice nothing if one of them fails.
+ Two or more servers share leases, so that clients notice nothing if one of
+ them fails.
  \`leasehold setup\` makes this machine a DHCP server for one of its links."
 package leasehold-relay server-relay "Description: access concentrator for DHCP
- Relays DHCP messages to any server, and lets only the packets of clients with a lease pass."
+ Relays DHCP messages to any server, and lets only the packets of clients with
+ a lease pass."
 
 # The image: the program with the libraries that it loads, and nothing else.
 root=$work/image
 mkdir -p "$root"/{etc/leasehold,var/lib/leasehold,tmp,etc/ssl/certs}
 chmod 1777 "$root/tmp"
-install -D -m 755 "$programs/leasehold" "$root/usr/bin/leasehold"
+install -D -m 755 {"$work/leasehold","$root"}/usr/bin/leasehold
 install -D -m 644 {"$work/leasehold","$root"}/usr/share/doc/leasehold/copyright
 ldd "$programs/leasehold" | grep -o '/[^ ]*' | while read -r library; do
   install -D -m 755 "$(realpath "$library")" "$root$library"
@@ -125,10 +137,10 @@ ldd "$programs/leasehold" | grep -o '/[^ ]*' | while read -r library; do
 done
 printf 'root:x:0:0:root:/root:/sbin/nologin\n' >"$root/etc/passwd"
 printf 'root:x:0:\n' >"$root/etc/group"
-# Webhooks call servers with certificates of public authorities.
-if [ -e /etc/ssl/certs/ca-certificates.crt ]; then
-  install -m 644 /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs"
-fi
+# Webhooks call servers with certificates of public authorities. The bundle of this machine may
+# have private ones too.
+awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
+install -D -m 644 {,"$root"}/usr/share/doc/ca-certificates/copyright
 pack() {
   tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -C "$1" -cf "$2" .
 }
