@@ -32,7 +32,7 @@ FUZZ_SECONDS ?= 60
 FUZZ_TARGETS ?=
 
 .PHONY: help toolchain compilers build demo package test simulate mutations endurance soak upgrade fuzz schemathesis
-.PHONY: console audit bench alerts lint fix shell
+.PHONY: machines console audit bench alerts lint fix shell
 
 help:
 	@echo "make demo    build, then run a pair and a witness with clients (DEMO_OPTIONS=...); as root the"
@@ -48,6 +48,7 @@ help:
 	@echo "make alerts  every alert is fired by its fault, seen by a real Prometheus; needs root"
 	@echo "make soak    an hour of faults, upgrades and attacks under load; needs root"
 	@echo "             (SOAK_SECONDS=..., SOAK_SEED=...)"
+	@echo "make machines  the packages on Debian 12 with its own kernel, in QEMU; needs root"
 	@echo "make upgrade  builds fc4ce52, and upgrades clusters from it under load and faults; needs root"
 	@echo "make fuzz    fuzzes every parser of untrusted input"
 	@echo "             (FUZZ_SECONDS=..., FUZZ_TARGETS=... chooses some by name)"
@@ -103,6 +104,9 @@ soak: build
 
 upgrade: build
 	$(WITH_ROCKSDB) tests/run.sh upgrade
+
+machines: build
+	tests/run.sh packages machines
 
 alerts: build
 	tests/run.sh alerts

@@ -2,7 +2,8 @@
 # run.sh: every test that CI runs, in the order in which a fault is found soonest.
 #
 # Usage: run.sh [packages] [build] [lint] [unit] [monitoring] [released] [conformance] [abuse]
-#        [cluster] [namespaces] [install] [availability] [alerts] [soak] [upgrade] [audit]   (none: all but the last four)
+#        [cluster] [namespaces] [install] [availability] [machines] [alerts] [soak] [upgrade] [audit]
+#        (none: all but the last five)
 #   packages     installs what is missing (install-packages.sh)
 #   build        the whole workspace, release
 #   lint         formatting and clippy, without warnings; licences and sources of dependencies; the
@@ -19,10 +20,12 @@
 #                the move from ISC dhcpd or Kea to Leasehold, and back. As root
 #                (sudo where that asks for no password), else skipped with a notice
 #   install      the Debian packages on clean machines with systemd, in containers, and the commands of
-#                all pages there; as root as above
+#                all pages there; lintian; the concentrator on Debian's own kernel, in QEMU; as root
+#                as above
 #   availability real processes in network namespaces under load, while members are killed, hung, cut
 #                off, split, and their clocks and disks fail; as root as above. LEASEHOLD_LONG=1 adds
 #                what takes long
+#   machines     both packages on Debian 12 with its own kernel, in QEMU; as root as above
 #   alerts       each alert is fired by its fault, seen by a real Prometheus; as root as above
 #   soak         of the availability suite, only the soak: SOAK_SECONDS=3600 SOAK_SEED=7
 #   upgrade      of the availability suite, the upgrades from fc4ce52, which it builds first
@@ -98,7 +101,7 @@ for part in "$@"; do
       "${as_root[@]}" tests/namespaces/clusters.sh
       "${as_root[@]}" tests/namespaces/moving.sh
       ;;
-    install)
+    install | machines)
       if ! may_be_root; then
         echo "SKIPPED packages: they need root" >&2
         continue
@@ -108,8 +111,15 @@ for part in "$@"; do
       rm -rf "$target/packages"
       ops/deploy/package.sh "$target/release" "$target/packages"
       if [ "$(id -u)" = 0 ]; then as_root=(); else as_root=(sudo -n --preserve-env=XDG_CACHE_HOME); fi
+      machines=(tests/machines/run.sh "$target/packages" "$target/release/leasehold-load")
+      if [ "$part" = machines ]; then
+        "${as_root[@]}" "${machines[@]}"
+        continue
+      fi
+      lintian --allow-root --fail-on error --display-level '>=error' "$target"/packages/*.deb
       "${as_root[@]}" tests/packages/suite.sh "$target/packages"
       "${as_root[@]}" tests/packages/pages.sh "$target/packages"
+      "${as_root[@]}" "${machines[@]}" links
       ;;
     availability | soak | upgrade)
       if [ "$(id -u)" != 0 ] && may_be_root; then
