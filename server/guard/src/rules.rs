@@ -204,7 +204,7 @@ pub(crate) fn rules(log_group: u16) -> Vec<Rule> {
         // Any other VLAN could lead to an interface that is not meant for subscribers.
         rule(
             "guard",
-            "iifname . ether type . vlan id @vlans accept",
+            "iifname . ether type . @ll,112,16 & 0xfff @vlans accept",
             &[
                 &IS_ETHERNET,
                 &[
