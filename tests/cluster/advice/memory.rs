@@ -60,6 +60,11 @@ fn a_member_with_a_flipped_bit_in_its_ledger_falls_silent_and_rejoins() -> Resul
     let advice = problem(faulty, "silent")?;
     ensure!(faulty.succeed(&["status"])?.contains("other data than all others"), "{advice}");
     command_in(&advice, "rejoin")?;
+    // Until its last report is old, the others cannot tell it from a copy that still serves (R2).
+    wait::until("the end of its contact", wait::TIMEOUT, || {
+        let contact = cluster.members[0].metric("leasehold_peer_contact", &["peer=\"2\""]);
+        (contact.ok()? == Some(0.0)).then_some(())
+    })?;
     done(&rejoin(&cluster, &cluster.join_token()?, &["--yes"])?, &[])?;
     cluster.wait_ready()?;
     ensure!(client.obtain(&cluster.relay(2, 1)?)?.yiaddr == address);
