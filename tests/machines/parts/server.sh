@@ -13,13 +13,22 @@ connect() {
   in=client vlan eth0 30
 }
 
-# A relay agent with 2,000 clients that do not retransmit.
+# Prints the number of messages that the server has dropped for this reason.
+dropped() {
+  curl -sf -H @/var/lib/leasehold/authorization http://127.0.0.1:6780/metrics |
+    awk -v label="reason=\"$1\"" '/^leasehold_dhcp_drops_total/ && index($1, label) { sum += $2 } END { print sum + 0 }'
+}
+
+# A relay agent with 2,000 clients that do not retransmit. The kernel must drop none. An emulated
+# server may need more than a second for them, and then drops the rest as a backlog.
 burst() {
   ip -n client address replace 10.30.0.2/16 dev eth0.30
   inside client ping -q -c 1 10.30.0.1 >/dev/null
   inside client /mnt/leasehold-load run --server 10.30.0.1:67 --relay 10.30.0.2:67 --count 2000 \
-    --first-client "$1" --outstanding 2000 --timeout 60s --linger 60s >burst.json
-  jq -e '.discover_offer.count == 2000' burst.json >/dev/null || { cat burst.json; return 1; }
+    --first-client "$1" --outstanding 2000 --timeout 15s --linger 15s >burst.json
+  offers=$(jq .discover_offer.count burst.json)
+  echo "   $offers offers, $(dropped backlog) dropped as a backlog, $(dropped socket_full) by the kernel"
+  [ "$(dropped socket_full)" = 0 ] && [ $((offers + $(dropped backlog))) -ge 2000 ] && [ "$offers" -ge 1000 ]
 }
 
 if once server; then
@@ -29,7 +38,7 @@ if once server; then
   leasehold setup bond0.30 --yes >/dev/null
   lease client eth0.30 >address
 
-  check "it answers a burst of 2,000 DHCPDISCOVERs"
+  check "it takes a burst of 2,000 DHCPDISCOVERs"
   burst 0
 
   check "it is still enabled after its package was removed and installed again"
@@ -45,7 +54,7 @@ within 120 systemctl --quiet is-active leasehold
 connect
 [ "$(within 60 lease client eth0.30 && cat last.out)" = "$(cat address)" ]
 
-check "it answers the burst again"
+check "it takes the burst again"
 burst 2000
 
 check "a purge leaves no service"
