@@ -44,6 +44,9 @@ const MCLT_SECONDS: u32 = 3600;
 /// Leases count from their clients' requests: one that waited for an election is shorter by that.
 const WAITED_SECONDS: u32 = 5;
 
+/// Within this time a client repeats its request, and starts again.
+const SETTLED_US: u64 = 1_000_000;
+
 /// A large network with long leases: whatever ends early was lost.
 pub(crate) const NETWORK: &str = r#"
 [cluster]
@@ -327,7 +330,10 @@ impl Verdict {
         for ack in acks.filter(|ack| (during.from_us..during.to_us).contains(&ack.wall_us)) {
             let alone = during.alone.contains(&ack.server);
             let may = if alone { MCLT_SECONDS } else { LEASE_SECONDS };
-            let least = if alone { 1 } else { LEASE_SECONDS - WAITED_SECONDS };
+            // This server may have been alone until just before. What it promised then may still be
+            // on its way, or be repeated to a client that has started again.
+            let is_early = ack.wall_us < during.from_us + SETTLED_US;
+            let least = if alone || is_early { 1 } else { LEASE_SECONDS - WAITED_SECONDS };
             let right = (least..=may).contains(&ack.lease_seconds);
             let (address, server, told) = (ack.address, ack.server, ack.lease_seconds);
             ensure!(right, "{server} promised {address} for {told} s, not {may}; alone: {alone}");
