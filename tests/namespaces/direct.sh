@@ -111,13 +111,15 @@ done
 # A PXE client: options 60, 93, 94 and 97 as the PXE specification 2.1 and RFC 4578 have them, every reply by broadcast.
 hex() { printf '%02x' "$@"; }
 mac_of() { inside "$1" cat /sys/class/net/eth0/address | tr -d :; }
+xid=$((0x50584500))
 write_pxe() { # PLACE TYPE [OPTIONS IN HEX [GIADDR IN HEX]]: the message of this type
   local mac zeros class
+  [ "$2" != 01 ] || xid=$((xid + 1))
   mac=$(mac_of "$1")
   zeros=$(printf '%0384d' 0)
   class=$(printf 'PXEClient:Arch:00007:UNDI:003016' | od -An -v -tx1 | tr -d ' \n')
   # op htype hlen hops, xid, secs, flags, ciaddr yiaddr siaddr giaddr, chaddr, sname and file
-  printf '%s' "01010600$(hex 0x50 0x58 0x45 "'${1: -1}")00008000${zeros:0:24}${4:-00000000}" \
+  printf '%s' "01010600$(printf %08x "$xid")00008000${zeros:0:24}${4:-00000000}" \
     "$mac${zeros:0:20}$zeros" \
     "63825363" "3501$2" "390204ec" "37070103064243803c" "5d02" "0007" "5e03010310" \
     "6111" "00${mac}${mac}00112233" "3c$(hex $((${#class} / 2)))$class" "${3:-}" "ff" | tr -d ' ' |
@@ -125,15 +127,17 @@ write_pxe() { # PLACE TYPE [OPTIONS IN HEX [GIADDR IN HEX]]: the message of this
 }
 send_pxe() { # PLACE ADDRESS AND OPTIONS OF SOCAT
   # shellcheck disable=SC2059 # The file is the format.
-  printf "$(cat "$WORK/pxe")" | inside "$1" socat -u - "UDP4-DATAGRAM:$2"
+  printf "$(cat "$WORK/pxe")" >"$WORK/datagram"
+  inside "$1" socat -u - "UDP4-DATAGRAM:$2" <"$WORK/datagram"
 }
 pxe() { # PLACE TYPE [OPTIONS IN HEX]: sends the message of this type
   write_pxe "$@"
   send_pxe "$1" 255.255.255.255:67,bind=:68,broadcast,so-bindtodevice=eth0
 }
-field() { # PLACE TYPE FIELD: of the newest reply of this type to the PXE client
-  tshark -r "$WORK/$1.pcap" -Y "dhcp.option.dhcp == $2 && dhcp.id == 0x505845$(hex "'${1: -1}")" \
-    -T fields -e "$3" 2>/dev/null | tail -n 1
+# Both servers answer a client that asks again, so address and server must be read from one offer.
+first_offer() { # PLACE: address and server of the first offer to the PXE client
+  tshark -r "$WORK/$1.pcap" -Y "dhcp.option.dhcp == 2 && dhcp.id == $xid" \
+    -T fields -e dhcp.ip.your -e dhcp.option.dhcp_server_id 2>/dev/null | sed -n 1p
 }
 address_in_hex() { # ADDRESS
   local octets
@@ -144,9 +148,9 @@ boots() { # PLACE TEXT
   local place=$1 address server
   pxe "$place" 01
   check "a PXE client $2 is offered an address and told from where to boot" within 5 sees "$place" \
-    'dhcp.option.dhcp == 2 && dhcp.ip.server == 192.0.3.9 && dhcp.file == "boot/netboot.efi" && ip.dst == 255.255.255.255'
-  address=$(field "$place" 2 dhcp.ip.your)
-  server=$(field "$place" 2 dhcp.option.dhcp_server_id)
+    "dhcp.option.dhcp == 2 && dhcp.id == $xid && dhcp.ip.server == 192.0.3.9 &&
+    dhcp.file == \"boot/netboot.efi\" && ip.dst == 255.255.255.255"
+  read -r address server <<<"$(first_offer "$place")"
   pxe "$place" 03 "3204$(address_in_hex "$address")3604$(address_in_hex "$server")"
   check "a PXE client $2 gets it" within 5 sees "$place" "dhcp.option.dhcp == 5 &&
     dhcp.ip.your == $address && dhcp.option.dhcp_server_id == $server && dhcp.file == \"boot/netboot.efi\""
@@ -230,7 +234,6 @@ plug "$victim"
 check "$victim serves the eth1 that was made again" within 10 serving "$victim" 1
 inside "$survivor" ip link set eth1 down
 check "$survivor does not serve an eth1 that is down" within 10 serving "$survivor" 0
-before[direct5]=$(field direct5 5 dhcp.ip.your)
 start_client direct5 udhcpc 24 192.0.3.20
 check "a new client is served by $victim alone" within 30 events direct5 bound
 inside "$survivor" ip link set eth1 up
