@@ -6,8 +6,8 @@
 //! End. The rules are H-01, H-03, H-04, O-02 to O-04, O-32 and O-34.
 //!
 //! The caller chooses the options of a reply and their order. For each option:
-//! - One that does not fit is left out completely, and `finish` returns its code. Only a list of
-//!   addresses may be shortened.
+//! - One that does not fit is left out completely, and `finish` returns its code. Only
+//!   [`MessageWriter::address_list`] shortens a value, or splits a short one.
 //! - A value of up to 255 octets is never split, because older clients read the parts as
 //!   repetitions. A longer one is split as in RFC 3396.
 //! - Option 82 is returned completely or not at all.
@@ -218,14 +218,7 @@ impl<'b> MessageWriter<'b> {
     /// Option Overload. Option 82 needs [`relay_agent_information`](Self::relay_agent_information).
     #[inline(always)]
     pub fn option(&mut self, code: OptionCode, value: &[u8]) -> Result<(), NotWritten> {
-        match code {
-            OptionCode::PAD
-            | OptionCode::END
-            | OptionCode::OPTION_OVERLOAD
-            | OptionCode::RELAY_AGENT_INFORMATION => return Err(NotWritten::Reserved),
-            _ if self.present.contains(code) => return Err(NotWritten::Duplicate),
-            _ => {}
-        }
+        self.check_code(code)?;
         if self.without_options || !self.place(code, value) {
             self.left_out.insert(code);
             return Err(NotWritten::NoRoom);
@@ -275,15 +268,25 @@ impl<'b> MessageWriter<'b> {
     ///
     /// # Errors
     /// Those of [`option`](Self::option). `NoRoom` also if only a part is written.
+    // Each part has whole addresses, because a requestor may be unable to join parts.
     pub fn address_list(&mut self, code: OptionCode, octets: &[u8]) -> Result<(), NotWritten> {
-        let written = self.option(code, octets);
-        if written == Err(NotWritten::NoRoom) && !self.without_options {
-            let len = self.list_capacity(octets.len()) / ADDRESS_LEN * ADDRESS_LEN;
-            if len > 0 && self.place(code, &octets[..len]) {
-                self.present.insert(code);
+        if octets.len() <= PART_LEN_MAX {
+            match self.option(code, octets) {
+                Err(NotWritten::NoRoom) => {}
+                written => return written,
             }
         }
-        written
+        self.check_code(code)?;
+        let written_len = if self.without_options { 0 } else { self.place_list(code, octets) };
+        if written_len > 0 {
+            self.present.insert(code);
+        }
+        if written_len < octets.len() || self.without_options {
+            self.left_out.insert(code);
+            return Err(NotWritten::NoRoom);
+        }
+        self.left_out.remove(code);
+        Ok(())
     }
 
     /// Ends the message and pads it to 300 octets.
@@ -377,14 +380,33 @@ impl<'b> MessageWriter<'b> {
         (self.end_max - self.buffer.len()).saturating_sub(END_LEN + self.relay_agent_len)
     }
 
-    /// Returns the longest part of a value that fills the options field. `file` and `sname` are
-    /// used only for a value that may be split.
-    fn list_capacity(&self, value_len: usize) -> usize {
-        let in_options = value_capacity(self.room());
-        let in_fields = value_capacity(self.file.room()) + value_capacity(self.sname.room());
-        let in_parts = in_options + in_fields;
-        let may_be_split = value_len > PART_LEN_MAX && in_parts > PART_LEN_MAX;
-        if may_be_split && self.overload != Overload::Impossible { in_parts } else { in_options }
+    #[inline(always)]
+    fn check_code(&self, code: OptionCode) -> Result<(), NotWritten> {
+        match code {
+            OptionCode::PAD
+            | OptionCode::END
+            | OptionCode::OPTION_OVERLOAD
+            | OptionCode::RELAY_AGENT_INFORMATION => Err(NotWritten::Reserved),
+            _ if self.present.contains(code) => Err(NotWritten::Duplicate),
+            _ => Ok(()),
+        }
+    }
+
+    /// Fills the fields with parts of a list, in the aggregate order. Returns the octets written.
+    fn place_list(&mut self, code: OptionCode, list: &[u8]) -> usize {
+        let mut rest = list;
+        while let Some(part) = take_addresses(&mut rest, self.room()) {
+            self.append(code, part);
+        }
+        if self.overload != Overload::Impossible {
+            for field in [&mut self.file, &mut self.sname] {
+                if let Some(part) = take_addresses(&mut rest, field.room()) {
+                    put_in_field(self.buffer, self.base, field, code, part);
+                    self.overload = Overload::Used;
+                }
+            }
+        }
+        list.len() - rest.len()
     }
 
     /// Writes a whole option into the first field that has room. Returns false if none has.
@@ -480,6 +502,12 @@ fn encoded_len(value_len: usize) -> usize {
 fn value_capacity(room: usize) -> usize {
     let part_len = PART_LEN_MAX + PART_OVERHEAD;
     room / part_len * PART_LEN_MAX + (room % part_len).saturating_sub(PART_OVERHEAD)
+}
+
+/// Takes as many addresses as fit into one part of an option in `room` octets. `None` if none does.
+fn take_addresses<'l>(list: &mut &'l [u8], room: usize) -> Option<&'l [u8]> {
+    let len = room.saturating_sub(PART_OVERHEAD).min(PART_LEN_MAX).min(list.len());
+    list.split_off(..len / ADDRESS_LEN * ADDRESS_LEN).filter(|part| !part.is_empty())
 }
 
 /// Writes one option with at most 125 octets of value. The caller has checked that there is room.

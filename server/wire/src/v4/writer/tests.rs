@@ -260,3 +260,23 @@ fn a_list_goes_on_in_further_parts() {
     assert_eq!(message.option(OptionCode::ASSOCIATED_IP), Some(&list[..]));
     assert!(!message.may_be_shortened(1500));
 }
+
+#[test]
+fn each_part_of_a_list_has_whole_addresses() {
+    // proves
+    let check = |len_max, others_len, addresses: usize, expected: &[u8]| {
+        let mut buffer = Vec::new();
+        let mut writer = MessageWriter::new(&mut buffer, len_max);
+        writer.option(OptionCode(200), &vec![0; others_len]).expect("room");
+        let written = writer.address_list(OptionCode::ASSOCIATED_IP, &vec![7; 4 * addresses]);
+        assert_eq!(written, Ok(()), "{addresses}");
+        let octets = writer.finish().octets;
+        let starts = octets.windows(2).filter(|pair| pair[0] == OptionCode::ASSOCIATED_IP.0);
+        // `sname` and `file` come before the options field.
+        assert_eq!(starts.map(|pair| pair[1]).collect::<Vec<_>>(), expected);
+    };
+    check(1472, 1, 63, &[252]);
+    check(1472, 1, 70, &[252, 28]);
+    check(548, 130, 55, &[52, 168]);
+    check(548, 130, 88, &[60, 124, 168]);
+}
