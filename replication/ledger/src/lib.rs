@@ -91,6 +91,7 @@ pub use testing::reference_table::{ReferencePast, ReferenceTable};
 pub use types::identity::{ClientKey, HardwareAddress, MemberId, Session};
 pub use types::log_time::{LogTime, Timestamp};
 pub use types::octets::Octets;
+pub use types::stable_hash::stable_hash_64;
 pub use types::version::Version;
 pub use types::vpn::{Vpn, VpnAddress, VpnNumber, VpnRange};
 pub use view::{LedgerTable, LedgerView};

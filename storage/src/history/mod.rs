@@ -24,7 +24,7 @@ use crate::ledger::image::address_key;
 use events::EVENTS;
 use replication_ledger::{
     ClientKey, Event, EventId, HardwareAddress, Holding, Timestamp, Version, VpnAddress,
-    relay_sub_option,
+    relay_sub_option, stable_hash_64,
 };
 use rocksdb::{ColumnFamilyDescriptor, DB, DBCompressionType, Options, WriteBatch, WriteOptions};
 use std::path::Path;
@@ -112,9 +112,7 @@ impl HistoryKey {
 
 /// FNV-1a with 64 bits. Keys on disk have it, so it must not change.
 fn hash(octets: &[u8]) -> u64 {
-    octets.iter().fold(0xcbf2_9ce4_8422_2325, |hash, octet| {
-        (hash ^ u64::from(*octet)).wrapping_mul(0x0100_0000_01b3)
-    })
+    stable_hash_64(octets.iter().copied())
 }
 
 fn day_of(moment: Timestamp) -> u16 {

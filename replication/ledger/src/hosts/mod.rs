@@ -22,7 +22,7 @@ pub(crate) mod revisions;
 
 use crate::{
     Boot, ClientKey, HardwareAddress, Octets, OptionValue, Prefix, ReservationKey, Subnet,
-    VpnAddress, VpnNumber, VpnRange,
+    VpnAddress, VpnNumber, VpnRange, stable_hash_64,
 };
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -173,12 +173,10 @@ impl<'a> HostKey<'a> {
         }
     }
 
-    /// FNV-1a with 64 bits. Other keys may have the same hash.
+    /// Other keys may have the same hash.
     fn hash(self) -> u64 {
         let (kind, octets) = self.parts();
-        octets.iter().fold(0xcbf2_9ce4_8422_2325 ^ kind as u64, |hash, octet| {
-            (hash ^ u64::from(*octet)).wrapping_mul(0x0100_0000_01b3)
-        })
+        stable_hash_64(octets.iter().copied()) ^ kind as u64
     }
 }
 

@@ -16,7 +16,7 @@
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v4::parsed_message::RelayOptions;
-use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange};
+use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange, stable_hash_64};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
@@ -123,14 +123,11 @@ impl CircuitKey {
         let offers_max = if is_named { 0 } else { half }.max(OFFERS_PER_CIRCUIT_MAX);
         let circuit = relay.circuit_id.unwrap_or_default();
         let remote = relay.remote_id.unwrap_or_default();
-        // The hash is FNV-1a. The length separates the two identifiers.
+        // The length separates the two identifiers.
         let len = (circuit.len() as u64).to_be_bytes();
         let octets = giaddr.vpn.0.to_be_bytes().into_iter().chain(giaddr.ip.octets()).chain(len);
         let octets = octets.chain(circuit.iter().copied()).chain(remote.iter().copied());
-        let hash = octets.fold(0xcbf2_9ce4_8422_2325, |hash: u64, octet| {
-            (hash ^ u64::from(octet)).wrapping_mul(0x0100_0000_01b3)
-        });
-        CircuitKey { hash, offers_max }
+        CircuitKey { hash: stable_hash_64(octets), offers_max }
     }
 }
 

@@ -8,7 +8,7 @@
 //!
 //! T1 < T2 < lease time, for all configured shares and all values of the fuzz.
 
-use replication_ledger::{ClientKey, LeasePart, LeaseTimes, Timestamp};
+use replication_ledger::{ClientKey, LeasePart, LeaseTimes, Timestamp, stable_hash_64};
 
 /// An infinite time in messages (RFC 2131 section 3.3).
 pub(crate) const INFINITE_SECONDS: u32 = u32::MAX;
@@ -73,8 +73,7 @@ fn before(end: u32, millis: u64, fuzz: u64) -> u32 {
 fn fuzz(client: &ClientKey) -> (u64, u64) {
     // FNV-1a with a final mixing step. The keys of clients differ in few bits at their ends, and
     // each of these must affect all bits of the results.
-    let absorb = |hash: u64, octet: &u8| (hash ^ u64::from(*octet)).wrapping_mul(0x0100_0000_01b3);
-    let hash = client.octets().iter().fold(0xcbf2_9ce4_8422_2325, absorb);
+    let hash = stable_hash_64(client.octets().iter().copied());
     let mixed = (hash ^ hash >> 32).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     // The remainder is not quite uniform, but with 61 values from 32 bits that does not matter.
     let draw = |half: u64| half % (2 * FUZZ_PERMILLE + 1);
