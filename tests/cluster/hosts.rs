@@ -50,7 +50,7 @@ fn a_host_has_its_boot_file_at_every_member_and_after_a_failure() -> Result<()> 
 }
 
 #[test]
-fn a_blocked_host_loses_its_address_at_the_next_renewal() -> Result<()> {
+fn a_blocked_host_loses_its_lease_and_gets_no_other() -> Result<()> {
     let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let (client, relay) = (Client::new(3), cluster.relay(1, 0)?);
@@ -64,6 +64,36 @@ fn a_blocked_host_loses_its_address_at_the_next_renewal() -> Result<()> {
     cluster.members[0].succeed(&["host", "set", "thief", "--blocked", "false"])?;
     cluster.wait_level()?;
     client.obtain(&relay).map(drop)
+}
+
+#[test]
+fn a_block_ends_the_lease_whichever_key_names_the_client() -> Result<()> {
+    let _machine = machine_shared();
+    let cluster = Cluster::start(1, false)?;
+    let (relay, at) = (cluster.relay(1, 0)?, &cluster.members[0]);
+    let on_line = |number, code: u8, name: &str| Client {
+        relay_agent: Some([&[code, name.len() as u8], name.as_bytes()].concat()),
+        ..Client::new(number)
+    };
+    let named = Client { client_id: Some(vec![0, 0xab]), ..Client::new(2) };
+    let blocked = [
+        (Client::new(1), format!("--mac={}", mac(&Client::new(1)))),
+        (named, "--client-id=00ab".to_owned()),
+        (on_line(3, 2, "modem"), "--remote-id=modem".to_owned()),
+        (on_line(4, 6, "flat-7"), "--subscriber-id=flat-7".to_owned()),
+    ];
+    // Its own host counts before that of its line.
+    let spared = on_line(5, 6, "flat-7");
+    at.succeed(&["host", "add", "spared", "--mac", &mac(&spared)])?;
+    let kept = spared.obtain(&relay)?.yiaddr;
+    for (number, (client, key)) in blocked.iter().enumerate() {
+        client.obtain(&relay)?;
+        at.succeed(&["host", "add", &format!("thief-{number}"), key, "--blocked"])?;
+        let active = at.succeed(&["lease", "list", "--state", "active", "--output", "json"])?;
+        let active: Vec<serde_json::Value> = serde_json::from_str(&active)?;
+        ensure!(active.len() == 1 && active[0]["ip"] == kept.to_string(), "{key}: {active:?}");
+    }
+    Ok(())
 }
 
 #[test]

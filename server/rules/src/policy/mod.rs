@@ -2,5 +2,6 @@
 
 pub(crate) mod classes;
 pub(crate) mod granted_times;
+pub(crate) mod hosts;
 pub(crate) mod names;
 pub(crate) mod parameters;

@@ -2,11 +2,12 @@
 
 use crate::context::{Arrival, DecisionContext};
 use crate::policy::classes::ExpressionInputs;
+use crate::policy::hosts::host_keys;
 use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::request::Request;
 use crate::v4::{identity, subnet_selection};
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Host, HostKey, LedgerView, Settings, Subnet, VpnNumber};
+use replication_ledger::{Host, LedgerView, Settings, Subnet, VpnNumber};
 use std::net::Ipv4Addr;
 
 impl<'m> Request<'m> {
@@ -45,14 +46,7 @@ impl<'m> Request<'m> {
         let settings = context.settings();
         let place = subnet.and_then(|subnet| settings.subnet_position(subnet.first_address()));
         let link = place.map_or(&[][..], |place| context.index.link(place));
-        let keys = [
-            HostKey::of_client(&self.client),
-            Some(HostKey::Hardware(&self.hardware)),
-            relay.circuit_id.map(HostKey::CircuitId),
-            relay.remote_id.map(HostKey::RemoteId),
-            relay.subscriber_id.map(HostKey::SubscriberId),
-            relay.relay_id.map(HostKey::RelayId),
-        ];
+        let keys = host_keys(&self.client, &self.hardware, relay);
         let subnets = link.iter().filter_map(|place| settings.subnets.get(*place));
         let prefixes = subnets.map(|subnet| subnet.prefix);
         let vpn = subnet.map_or(VpnNumber::GLOBAL, |subnet| subnet.vpn.number());

@@ -1,5 +1,6 @@
 //! `/v1/hosts`: the clients that the operator knows.
 
+mod blocked;
 mod history;
 mod list;
 
@@ -249,7 +250,11 @@ async fn commit_changes(
     let asked = hosts.clone();
     match commit(api, Command::ChangeHosts { change, hosts }).await? {
         Outcome::Refused(refusal) => Err(explained(api, &asked, refusal)),
-        Outcome::Done { count } => Ok(Json(HostOutcome { changed: count })),
+        Outcome::Done { count } => {
+            let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
+            blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
+            Ok(Json(HostOutcome { changed: count }))
+        }
         // Changes of hosts have no other outcome.
         Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome { changed: 0 })),
     }
