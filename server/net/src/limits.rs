@@ -73,6 +73,17 @@ pub const DISCOVER_AGE_MAX: Duration = Duration::from_secs(1);
 /// 5 s (RFC 2131 section 4.1).
 pub const MESSAGE_AGE_MAX: Duration = Duration::from_secs(3);
 
+/// The messages that arrive in this time after a backlog begins count as a burst. Its DHCPDISCOVERs
+/// may wait as long as other messages.
+pub const BURST_DURATION: Duration = Duration::from_secs(2);
+
+/// The replies after which the send buffer of a socket is checked. If it is more than half full,
+/// replies that would wait for ARP are dropped.
+pub const SEND_BUFFER_CHECK_EVERY: usize = 32;
+
+/// The interval at which the neighbour table is read while a send buffer is more than half full.
+pub const NEIGHBOURS_READ_EVERY: Duration = Duration::from_millis(200);
+
 /// Octets of the kernel's buffer for each direction of a socket. It holds the datagrams that arrive
 /// while a batch is processed.
 pub const SOCKET_BUFFER_LEN: usize = 8 << 20;

@@ -4,7 +4,9 @@
 //! the other is wasted. Dropping DHCPDISCOVERs early costs less, and leaves room for the messages of
 //! clients that have a lease or an offer.
 
-use crate::limits::{BACKLOG_AFTER, DISCOVER_AGE_MAX, MESSAGE_AGE_MAX, PROMISES_BACKLOG};
+use crate::limits::{
+    BACKLOG_AFTER, BURST_DURATION, DISCOVER_AGE_MAX, MESSAGE_AGE_MAX, PROMISES_BACKLOG,
+};
 use server_link::Queue;
 use server_rules::DropReason;
 use server_wire::MessageType;
@@ -29,9 +31,10 @@ impl Overload {
         // A burst that fits into the buffer is served whole.
         let is_filling = queue.used > queue.capacity / 2
             && self.busy_since.is_some_and(|since| now - since >= BACKLOG_AFTER);
+        let is_late = queue.age > DISCOVER_AGE_MAX
+            && self.busy_since.is_some_and(|since| now - since > queue.age + BURST_DURATION);
         self.age = queue.age;
-        self.has_backlog =
-            is_filling || queue.age > DISCOVER_AGE_MAX || promises > PROMISES_BACKLOG;
+        self.has_backlog = is_filling || is_late || promises > PROMISES_BACKLOG;
     }
 
     /// # Errors
@@ -65,10 +68,11 @@ mod tests {
             (0, queue(99, 10), 0, Ok(()), Ok(())),
             (200, queue(99, 10), 0, Err(Backlog), Ok(())),
             (210, queue(40, 10), 0, Ok(()), Ok(())),
-            (220, queue(40, 1_500), 0, Err(Backlog), Ok(())),
-            (230, queue(40, 3_500), 0, Err(TooOld), Err(TooOld)),
-            (240, None, PROMISES_BACKLOG + 1, Err(Backlog), Ok(())),
-            (250, queue(99, 10), 0, Ok(()), Ok(())),
+            (2_000, queue(40, 1_500), 0, Ok(()), Ok(())),
+            (4_000, queue(40, 1_500), 0, Err(Backlog), Ok(())),
+            (4_010, queue(40, 3_500), 0, Err(TooOld), Err(TooOld)),
+            (4_020, None, PROMISES_BACKLOG + 1, Err(Backlog), Ok(())),
+            (4_030, queue(99, 10), 0, Ok(()), Ok(())),
         ];
         for (millis, queue, promises, discover, request) in batches {
             overload.begin(queue, promises, start + Duration::from_millis(millis));
