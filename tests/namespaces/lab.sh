@@ -85,6 +85,10 @@ up() {
     inside "$place" ethtool -K eth0 tx off >/dev/null 2>&1 || true
   done
   inside relay ethtool -K eth1 tx off >/dev/null 2>&1 || true
+  # Datagrams cross a wire one by one. Where they do not, our server does not join its replies.
+  for place in server1 server2; do
+    inside "$place" ethtool -K eth0 tx-udp-segmentation off >/dev/null 2>&1 || true
+  done
 }
 
 down() {

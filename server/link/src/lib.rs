@@ -13,10 +13,14 @@ pub mod frame;
 pub mod fuzz;
 mod interfaces;
 mod listening;
+mod neighbours;
+mod offload;
 mod packet_socket;
 mod queue;
 
 pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces, is_routed_here};
 pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
+pub use neighbours::Neighbours;
+pub use offload::undividing_interface;
 pub use packet_socket::{EthernetAddress, PacketSocket, Wanted};
-pub use queue::Queue;
+pub use queue::{Queue, is_send_buffer_filling};

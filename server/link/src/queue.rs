@@ -6,10 +6,12 @@ use std::time::{Duration, SystemTime};
 
 /// The request for the arrival time of the datagram that was read last (`socket(7)`).
 const SIOCGSTAMP: u16 = 0x8906;
-/// The values of `SO_MEMINFO`, and the positions of three (linux/sock_diag.h).
+/// The values of `SO_MEMINFO`, and the positions of five (linux/sock_diag.h).
 const MEMINFO_LEN: usize = 9;
 const USED: usize = 0;
 const CAPACITY: usize = 1;
+const SEND_USED: usize = 2;
+const SEND_CAPACITY: usize = 3;
 const DROPS: usize = 8;
 
 /// The receive queue of a socket.
@@ -28,14 +30,9 @@ pub struct Queue {
 impl Queue {
     /// Reads the state. From the first call on, the kernel notes arrival times for the socket.
     /// Values that it does not tell are 0.
-    #[expect(unsafe_code, reason = "no crate here has SO_MEMINFO or SIOCGSTAMP")]
+    #[expect(unsafe_code, reason = "no crate here has SIOCGSTAMP")]
     pub fn of(socket: BorrowedFd<'_>) -> Queue {
-        let (fd, mut values) = (socket.as_raw_fd(), [0_u32; MEMINFO_LEN]);
-        // The array has 36 bytes.
-        let mut len = size_of_val(&values) as libc::socklen_t;
-        let buffer = values.as_mut_ptr().cast();
-        // SAFETY: the kernel writes at most `len` bytes, and all of them are valid as numbers.
-        unsafe { libc::getsockopt(fd, libc::SOL_SOCKET, libc::SO_MEMINFO, buffer, &raw mut len) };
+        let (fd, values) = (socket.as_raw_fd(), memory_of(socket));
         let mut stamp: [libc::c_long; 2] = [0; 2];
         // SAFETY: this request writes two `long`s: seconds and microseconds.
         let has_stamp = unsafe { libc::ioctl(fd, SIOCGSTAMP.into(), stamp.as_mut_ptr()) } == 0;
@@ -45,6 +42,23 @@ impl Queue {
         let age = arrived.elapsed().ok().filter(|_| has_stamp).unwrap_or_default();
         Queue { used: values[USED], capacity: values[CAPACITY], drops: values[DROPS], age }
     }
+}
+
+/// True if datagrams that have not left yet take more than half of the send buffer.
+pub fn is_send_buffer_filling(socket: BorrowedFd<'_>) -> bool {
+    let values = memory_of(socket);
+    values[SEND_USED] > values[SEND_CAPACITY] / 2
+}
+
+#[expect(unsafe_code, reason = "no crate here has SO_MEMINFO")]
+fn memory_of(socket: BorrowedFd<'_>) -> [u32; MEMINFO_LEN] {
+    let (fd, mut values) = (socket.as_raw_fd(), [0_u32; MEMINFO_LEN]);
+    // The array has 36 bytes.
+    let mut len = size_of_val(&values) as libc::socklen_t;
+    let buffer = values.as_mut_ptr().cast();
+    // SAFETY: the kernel writes at most `len` bytes, and all of them are valid as numbers.
+    unsafe { libc::getsockopt(fd, libc::SOL_SOCKET, libc::SO_MEMINFO, buffer, &raw mut len) };
+    values
 }
 
 #[cfg(test)]

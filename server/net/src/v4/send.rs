@@ -2,20 +2,22 @@
 //!
 //! Most replies of a busy server go to a few relay agents and have the same length. The kernel
 //! takes several of them as one long datagram and divides it when it leaves (`UDP_SEGMENT`,
-//! `udp(7)`). That costs much less than as many datagrams.
+//! `udp(7)`). That costs much less than as many datagrams. A virtual device may hand it on
+//! undivided, so `offload_watch` decides whether replies are joined.
 
 use crate::health::RefusedReply;
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
 use crate::targets;
 use crate::v4::outbox::{Outbox, OutgoingReply};
+use crate::v4::send_buffer::SendBuffer;
 use crate::v4::sockets::ReplyRoute;
 use crate::v4::udp::headers;
 use nix::errno::Errno;
 use nix::sys::socket::{ControlMessage, MsgFlags, SockaddrIn, sendmmsg, sendmsg};
-use std::io::IoSlice;
+use std::io::{ErrorKind, IoSlice};
 use std::net::{SocketAddrV4, UdpSocket};
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsFd, AsRawFd};
 use std::time::Instant;
 
 /// Fewer equal replies are sent one by one. A capture on this host shows joined replies as one
@@ -28,15 +30,23 @@ const PAYLOAD_LEN_MAX: usize = 65_507;
 
 type Reply = OutgoingReply<SocketAddrV4>;
 
-/// Sends the replies in the outbox. If the system refuses one, it is dropped and counted.
+/// Sends the replies in the outbox. If the system refuses one, it is dropped and counted. Unless
+/// `may_join` is true, only those that stay on this machine are joined.
 pub(crate) fn send(
-    socket: &UdpSocket,
+    (socket, buffer): (&UdpSocket, &SendBuffer),
     outbox: &Outbox,
+    may_join: bool,
     received_at: Instant,
     counters: &mut ThreadCounters,
     unsent: Option<&mut Outbox>,
 ) {
     let mut replies: Vec<&Reply> = outbox.replies.iter().collect();
+    if let Some(neighbours) = buffer.admit(socket.as_fd(), replies.len()) {
+        for reply in replies.extract_if(.., |reply| neighbours.is_unresolved(*reply.to.ip())) {
+            let (to, error) = (*reply.to.ip(), ErrorKind::HostUnreachable);
+            counters.not_sent(RefusedReply { at: received_at, to, error });
+        }
+    }
     if replies.len() >= JOINED_MIN {
         replies.sort_by_key(|reply| (reply.to, reply.octets.len()));
         let is_equal = |one: &&Reply, other: &&Reply| {
@@ -45,8 +55,9 @@ pub(crate) fn send(
         let mut others = Vec::new();
         for equal in replies.chunk_by(is_equal) {
             let joined_max = JOINED_MAX.min(PAYLOAD_LEN_MAX / equal[0].octets.len().max(1));
+            let may_join = may_join || equal[0].to.ip().is_loopback();
             for part in equal.chunks(joined_max.max(1)) {
-                match part.len() >= JOINED_MIN && send_joined(socket, outbox, part) {
+                match may_join && part.len() >= JOINED_MIN && send_joined(socket, outbox, part) {
                     true => count_sent(part, received_at, counters),
                     false => others.extend(part),
                 }
@@ -144,7 +155,8 @@ mod tests {
             }
         }
         let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback");
-        send(&socket, &outbox, Instant::now(), &mut ThreadCounters::default(), None);
+        let sender = (&socket, &SendBuffer::default());
+        send(sender, &outbox, true, Instant::now(), &mut ThreadCounters::default(), None);
         for ((agent, _), mut expected) in agents.into_iter().zip(expected) {
             let mut buffer = vec![0; PAYLOAD_LEN_MAX];
             let mut received: Vec<(usize, u8)> = (0..expected.len())

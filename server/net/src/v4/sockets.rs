@@ -10,6 +10,7 @@ use crate::v4::udp::{DatagramHeaders, UdpEndpoint, headers};
 use server_link::Queue;
 use server_rules::DropReason;
 use std::net::{Ipv4Addr, SocketAddrV4};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// All sockets of the packet path.
@@ -19,6 +20,8 @@ pub(crate) struct Sockets {
     pub(crate) links: Vec<DirectLink>,
     /// The Linux VRF of the UDP sockets, and of those for probes and for the partner.
     pub(crate) vrf: Option<String>,
+    /// True if every interface divides joined replies.
+    pub(crate) may_join: AtomicBool,
 }
 
 /// Identifies a socket by its position in [`Sockets`].
@@ -146,8 +149,11 @@ impl Sockets {
             // UDP socket will do.
             SocketId::Link(_) => self.udp.first(),
         };
+        let may_join = self.may_join.load(Ordering::Relaxed);
         match socket {
-            Some(socket) => socket.send(outbox, received_at, counters, unsent.as_deref_mut()),
+            Some(socket) => {
+                socket.send(outbox, may_join, received_at, counters, unsent.as_deref_mut())
+            }
             None => counters.dropped_many(DropReason::NoPath, outbox.replies.len() as u64),
         }
         for (link, reply) in &outbox.frames {

@@ -11,10 +11,11 @@ use crate::v4::prober::probe;
 use crate::v4::receive::{Buffer, Dispatcher, ReceivedDatagram, receive};
 use crate::v4::reply_address::Ports;
 use crate::v4::send::send;
+use crate::v4::send_buffer::SendBuffer;
 use crate::v4::service::Service;
 use crate::v4::sockets::Sockets;
 use crate::v4::transmit::{Transmitter, send_overflow};
-use crate::v4::{link_watch, partner_watch};
+use crate::v4::{link_watch, offload_watch, partner_watch};
 use nix::errno::Errno;
 use nix::libc::{INADDR_BROADCAST, in_pktinfo};
 use nix::sys::socket::{
@@ -73,6 +74,7 @@ pub(crate) fn headers(len: usize) -> DatagramHeaders {
 #[derive(Debug)]
 pub(crate) struct UdpEndpoint {
     socket: UdpSocket,
+    send_buffer: SendBuffer,
     pub(crate) local: SocketAddrV4,
     pub(crate) ports: Ports,
 }
@@ -118,7 +120,8 @@ impl Listeners {
                 Some(interface_changes)
             }
         };
-        let sockets = Sockets { udp: sockets, links, vrf: config.vrf.clone() };
+        let (vrf, may_join) = (config.vrf.clone(), AtomicBool::new(false));
+        let sockets = Sockets { udp: sockets, links, vrf, may_join };
         Ok(Listeners { sockets, interface_changes })
     }
 
@@ -129,8 +132,8 @@ impl Listeners {
 }
 
 /// Serves the sockets until [`PacketThreads::stop`]. Starts one thread for each socket, one that
-/// waits for full sockets, one that probes addresses, one that asks the partner, and one that
-/// follows the interfaces if there are any.
+/// waits for full sockets, one that probes addresses, one that asks the partner, one that
+/// follows the offloads of all interfaces, and one that follows the direct links if there are any.
 ///
 /// # Errors
 /// A thread cannot be started. Then all others are stopped.
@@ -149,6 +152,8 @@ pub fn run<P: LeaseBackend>(
     let (shared, vrf, stopping) = (Arc::clone(&service), sockets.vrf.clone(), Arc::clone(&stop));
     let body = move || partner_watch::watch(&shared, (port, vrf.as_deref()), &stopping);
     threads.handles.push(spawn("dhcp-partner", body)?);
+    let (all, stopping) = (Arc::clone(&sockets), Arc::clone(&stop));
+    threads.handles.push(spawn("dhcp-offloads", move || offload_watch::watch(&all, &stopping))?);
     let watching = Arc::clone(&service);
     let transmitter = Mutex::new(Transmitter::new(overflow));
     let dispatcher = Arc::new(Dispatcher { service, sockets: Arc::clone(&sockets), transmitter });
@@ -222,7 +227,8 @@ impl UdpEndpoint {
             relay: config.relay_port.unwrap_or(beside.relay),
             client: config.client_port.unwrap_or(beside.client),
         };
-        Ok(UdpEndpoint { socket, local: SocketAddrV4::new(*address.ip(), port), ports })
+        let local = SocketAddrV4::new(*address.ip(), port);
+        Ok(UdpEndpoint { socket, send_buffer: SendBuffer::default(), local, ports })
     }
 
     /// Makes the headers for a batch.
@@ -286,11 +292,12 @@ impl UdpEndpoint {
     pub(crate) fn send(
         &self,
         outbox: &Outbox,
+        may_join: bool,
         received_at: Instant,
         counters: &mut ThreadCounters,
         unsent: Option<&mut Outbox>,
     ) {
-        send(&self.socket, outbox, received_at, counters, unsent);
+        send((&self.socket, &self.send_buffer), outbox, may_join, received_at, counters, unsent);
     }
 }
 
