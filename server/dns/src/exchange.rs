@@ -1,6 +1,7 @@
 //! Sends one request to a zone's servers and receives the answer: sockets, signatures, timeouts.
 
 use crate::limits;
+use crate::silent_servers::SilentServers;
 use crate::tsig::{RequestSignature, SignatureError, SigningKey};
 use crate::update::{MalformedRecord, Update};
 use domain::base::iana::{Opcode, Rcode};
@@ -45,12 +46,13 @@ impl<F: Fn() -> bool + Send + Sync> Fence for F {
     }
 }
 
-/// Sends a request to the zone's servers in their order, until one answers.
+/// Sends a request to the zone's servers until one answers. Those that were silent lately come last.
 pub(crate) async fn exchange(
     settings: &DnsSettings,
     zone: &DnsZone,
     update: &Update,
     fence: &impl Fence,
+    silent: &SilentServers,
 ) -> Result<Rcode, ExchangeError> {
     let key = zone.key.and_then(|key| settings.keys.get(usize::from(key)));
     if key.is_some_and(|key| key.secret.is_empty()) {
@@ -60,8 +62,14 @@ pub(crate) async fn exchange(
     let key = key.map(SigningKey::new).transpose()?;
     let asking = Asking { update, key, fence };
     let mut refused = None;
-    for server in &zone.servers {
-        match asking.ask(*server).await {
+    for server in silent.in_order(&zone.servers, Instant::now()) {
+        let answer = asking.ask(server).await;
+        match answer {
+            Ok(None) => silent.add(server, Instant::now()),
+            Ok(Some(_)) | Err(ExchangeError::Refused(_)) => silent.remove(server),
+            Err(_) => {}
+        }
+        match answer {
             Ok(Some(answer)) => return Ok(answer),
             Ok(None) => {}
             // The next server may accept the request. If none does, this reason is returned.
@@ -91,14 +99,15 @@ impl<F: Fence> Asking<'_, F> {
         let len = self.sign()?.message.len();
         if len <= limits::UDP_LEN_MAX {
             match self.ask_by_udp(server).await? {
-                Some(answer) if answer.tc => {}
-                Some(answer) => return Ok(Some(answer.rcode)),
+                Some(DnsAnswer::Truncated) => {}
+                Some(DnsAnswer::Whole(rcode)) => return Ok(Some(rcode)),
                 None => return Ok(None),
             }
         }
         match timeout(limits::TCP_EXCHANGE_MAX, self.ask_by_tcp(server)).await {
-            Ok(answer) => Ok(answer?.map(|answer| answer.rcode)),
-            Err(_) => Ok(None),
+            Ok(Ok(Some(DnsAnswer::Whole(rcode)))) => Ok(Some(rcode)),
+            Ok(Err(error)) => Err(error),
+            Ok(Ok(_)) | Err(_) => Ok(None),
         }
     }
 
@@ -179,9 +188,10 @@ impl<F: Fence> Asking<'_, F> {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct DnsAnswer {
-    rcode: Rcode,
-    tc: bool,
+enum DnsAnswer {
+    Whole(Rcode),
+    /// It needs no signature, because it only causes a request over TCP. A middlebox cannot sign.
+    Truncated,
 }
 
 /// An answer that is ignored, and why.
@@ -200,17 +210,21 @@ impl Sent {
         if header.id() != self.id || !header.qr() || header.opcode() != Opcode::UPDATE {
             return Ok(None);
         }
-        let answer = DnsAnswer { rcode: header.rcode(), tc: header.tc() };
+        if header.tc() {
+            return Ok(Some(DnsAnswer::Truncated));
+        }
+        let rcode = header.rcode();
+        let answer = DnsAnswer::Whole(rcode);
         let Some(signature) = &self.signature else { return Ok(Some(answer)) };
         signature.check(message, Time48::now()).map(|()| Some(answer)).map_err(|error| {
             // A server without our key cannot sign its answer. Such an answer only ends this
             // attempt.
-            let is_final = answer.rcode == Rcode::NOTAUTH;
+            let is_final = rcode == Rcode::NOTAUTH;
             let text = match error {
                 SignatureError::Refused(said) if is_final => {
                     format!("the server does not accept the signature: {said}")
                 }
-                error => format!("TSIG: {error} ({})", answer.rcode),
+                error => format!("TSIG: {error} ({rcode})"),
             };
             BadResponse { text, is_final }
         })

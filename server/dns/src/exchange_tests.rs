@@ -41,7 +41,7 @@ fn update(labels: usize) -> Update {
 }
 
 async fn ask(settings: &DnsSettings, update: &Update) -> Result<Rcode, ExchangeError> {
-    exchange(settings, &settings.forward[0], update, &|| true).await
+    exchange(settings, &settings.forward[0], update, &|| true, &SilentServers::default()).await
 }
 
 /// The way in which a server answers a request.
@@ -153,6 +153,8 @@ async fn only_what_is_signed_as_the_request_was_is_an_answer() {
 async fn what_does_not_fit_into_a_datagram_goes_by_tcp() {
     let truncating = settings(vec![server(Manner::Truncated).await], None);
     assert_eq!(ask(&truncating, &update(1)).await, Ok(Rcode::NXDOMAIN), "by TCP in the end");
+    let middlebox = settings(vec![server(Manner::Truncated).await], Some(b"right"));
+    assert_eq!(ask(&middlebox, &update(1)).await, Ok(Rcode::NXDOMAIN), "TC needs no signature");
     let long = update(9);
     assert!(long.message(1).expect("well formed").as_slice().len() > limits::UDP_LEN_MAX);
     let signing =
@@ -171,6 +173,21 @@ async fn servers_are_asked_in_their_order_until_one_answers() {
 }
 
 #[tokio::test]
+async fn only_the_first_request_waits_for_a_silent_server() {
+    let dead = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
+    let there = server(Manner::Unsigned(Rcode::NOERROR)).await;
+    let settings = settings(vec![dead.local_addr().expect("bound"), there], None);
+    let silent = SilentServers::default();
+    for _ in 0..3 {
+        let answer = exchange(&settings, &settings.forward[0], &update(1), &|| true, &silent).await;
+        assert_eq!(answer, Ok(Rcode::NOERROR));
+    }
+    dead.readable().await.expect("it was asked");
+    let received = std::iter::from_fn(|| dead.try_recv(&mut [0; 512]).ok());
+    assert_eq!(received.count(), limits::ANSWER_WAITS.len());
+}
+
+#[tokio::test]
 async fn nothing_is_sent_by_who_does_not_lead_any_more() {
     let socket = UdpSocket::bind("127.0.0.1:0").await.expect("a port");
     let settings = settings(vec![socket.local_addr().expect("bound")], None);
@@ -181,7 +198,14 @@ async fn nothing_is_sent_by_who_does_not_lead_any_more() {
         leads.load(Ordering::Relaxed)
     };
     for labels in [1, 9] {
-        let answer = exchange(&settings, &settings.forward[0], &update(labels), &fence).await;
+        let answer = exchange(
+            &settings,
+            &settings.forward[0],
+            &update(labels),
+            &fence,
+            &SilentServers::default(),
+        )
+        .await;
         let expected = match labels {
             1 => ExchangeError::Fenced,
             // No program listens for connections, so nothing was sent.

@@ -4,6 +4,7 @@ use crate::backend::DnsBackend;
 use crate::exchange::Fence;
 use crate::limits;
 use crate::metrics;
+use crate::silent_servers::SilentServers;
 use crate::work::{WorkResult, ZoneKey, key_of, work, zones};
 use replication_ledger::{
     Command, DnsKey, DnsResult, DnsSettings, DnsZone, LedgerView, NameEntry, VpnAddress, VpnNumber,
@@ -83,9 +84,10 @@ impl<R: DnsBackend> Executor<R> {
             leading.busy.insert(entry.address);
             leading.under_way.insert(entry.address);
             let (settings, backend) = (Arc::clone(&settings), Arc::clone(&self.backend));
+            let silent = leading.silent.clone();
             leading.working.spawn(async move {
                 let fence = Leads(backend);
-                let work_result = work(&entry, &settings, &fence).await;
+                let work_result = work(&entry, &settings, &fence, &silent).await;
                 (entry, settings, work_result)
             });
         }
@@ -118,6 +120,7 @@ struct LeaderState {
     conclusions: Vec<Command>,
     /// Zones whose servers do not answer.
     away: BTreeMap<ZoneKey, Away>,
+    silent: SilentServers,
     /// Addresses whose failure was logged. It is not logged again before an update succeeds.
     troubled: BTreeSet<VpnAddress>,
     settings: Option<(u64, Arc<DnsSettings>)>,

@@ -1,7 +1,7 @@
 //! The fuzz target of this crate. It panics if a check fails, and returns true if the octets are
 //! valid.
 
-use super::{Asking, Sent};
+use super::{Asking, DnsAnswer, Sent};
 use crate::tsig::SigningKey;
 use crate::update::Update;
 use replication_ledger::{DnsKey, DnsKeyAlgorithm};
@@ -27,7 +27,7 @@ fn dns_response(octets: &[u8]) -> bool {
         let key = key.map(|key| SigningKey::new(key).expect("a key"));
         let asking = Asking { update: &Update::new(b"\x01z\0"), key, fence: &|| true };
         let sent = Sent { id: ID, ..asking.sign().expect("a request") };
-        matches!(sent.answer(octets), Ok(Some(_)))
+        matches!(sent.answer(octets), Ok(Some(DnsAnswer::Whole(_))))
     };
     assert!(!accepts(Some(&key)), "a response without the secret");
     accepts(None)

@@ -28,6 +28,7 @@ mod executor;
 pub mod limits;
 mod metrics;
 mod procedure;
+mod silent_servers;
 mod tsig;
 mod update;
 mod work;

@@ -18,6 +18,10 @@ pub const TAKEOVER_PAUSE: Duration = Duration::from_secs(3);
 /// The timeout for an answer after each datagram of a request.
 pub const ANSWER_WAITS: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
 
+/// A server that has not answered is asked after the others of its zone. One request in this time
+/// tries it first.
+pub const SILENT_RETRY_EVERY: Duration = Duration::from_secs(60);
+
 /// The timeout for an exchange over TCP, including the connection.
 pub const TCP_EXCHANGE_MAX: Duration = Duration::from_secs(4);
 

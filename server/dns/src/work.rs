@@ -3,6 +3,7 @@
 use crate::exchange::{ExchangeError, Fence, exchange};
 use crate::limits;
 use crate::procedure::{NextStep, UpdateRequest};
+use crate::silent_servers::SilentServers;
 use domain::base::iana::Rcode;
 use replication_ledger::{
     ClientDnsNames, DnsResult, DnsSettings, DnsZone, NameEntry, Octets, VpnAddress, VpnNumber,
@@ -41,8 +42,9 @@ pub(crate) async fn work(
     entry: &NameEntry,
     settings: &DnsSettings,
     fence: &impl Fence,
+    silent: &SilentServers,
 ) -> WorkResult {
-    let doing = Doing { address: entry.address, settings, fence };
+    let doing = Doing { address: entry.address, settings, fence, silent };
     let mut denied = None;
     for old in entry.to_remove() {
         match doing.remove(old).await {
@@ -91,6 +93,7 @@ struct Doing<'a, F> {
     address: VpnAddress,
     settings: &'a DnsSettings,
     fence: &'a F,
+    silent: &'a SilentServers,
 }
 
 impl<F: Fence> Doing<'_, F> {
@@ -138,7 +141,7 @@ impl<F: Fence> Doing<'_, F> {
         let mut request = first;
         for _ in 0..limits::MESSAGES_MAX {
             let update = request.update(&zone.name, names, self.address.ip);
-            let answer = exchange(self.settings, zone, &update, self.fence).await;
+            let answer = exchange(self.settings, zone, &update, self.fence, self.silent).await;
             let answer = answer.map_err(|error| match error {
                 ExchangeError::Away => Trouble::Away(key_of(zone)),
                 ExchangeError::Fenced => Trouble::Fenced,

@@ -109,8 +109,7 @@ pub const EVENTS: &[(&str, &str)] = &[
         CERTIFICATE_ENDS,
         "The certificate of a port (`peer`, `admin` or `leasequery`) ends within two weeks, or has \
          ended: `end` says when. From then on callers and requestors refuse it; members do not. \
-         Replace `file` and run `systemctl reload leasehold`; restart instead if the file is in \
-         /etc/leasehold/tls. The event is written once a day.",
+         Replace `file` and run `systemctl reload leasehold`. The event is written once a day.",
     ),
     (
         CERTIFICATE_NOT_RENEWED,
@@ -330,6 +329,12 @@ pub const EVENTS: &[(&str, &str)] = &[
          Usually it is a wrong key, or a zone that permits no updates. It is tried again after a \
          pause that grows up to an hour.",
     ),
+    (
+        "dns_server_silent",
+        "A DNS server does not answer. The other servers of its zones are asked first, and it is \
+         tried again once a minute.",
+    ),
+    ("dns_server_answers_again", "A silent DNS server answers, and has its place again."),
     (
         "dns_server_unreachable",
         "No server of the zone answers. Updates wait in the ledger and are tried again at least \
