@@ -127,8 +127,8 @@ done
 start_guard
 check "without a table everything passes" passes_ip host1
 guard load 20000
-nft list table netdev leasehold |
-  awk '/^\tchain/ { shown = $2 !~ /^on_/ } shown && /^\t/' >"$WORK/rules.nft"
+for family in netdev ip; do nft list table $family leasehold; done |
+  awk '/^table/ { shown = 0 } /^\tchain/ { shown = $2 !~ /^(on|to)_/ } shown && /^\t/' >"$WORK/rules.nft"
 check "the kernel has the rules of rules.nft" diff ../../server/guard/rules.nft "$WORK/rules.nft"
 check "a host without an entry is refused" not passes_ip host1
 check "its source is reported" within 5 reported "10.9.0.10 sub0 $MAC1"

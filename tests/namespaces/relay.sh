@@ -43,7 +43,7 @@ case ${1:-} in
   stop) end TERM ;;
   reboot | forget)
     [ "$1" = reboot ] || rm -rf "$STATE/relay"
-    inside nft list tables netdev | while read -r _ family name; do
+    inside nft list tables | sed -n '/ leasehold/p' | while read -r _ family name; do
       inside nft delete table "$family" "$name"
     done
     ;;

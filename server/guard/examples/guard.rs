@@ -5,8 +5,8 @@
 //! suite `tests/namespaces/guard.sh` tests the crate with it.
 
 use server_guard::{
-    GuardError, GuardedInterface, HostRoutes, KernelTable, PacketSource, RefusedSources, Ruleset,
-    SourceChange, TableChanges,
+    GuardError, GuardedInterface, HostRoutes, KernelTable, PacketReport, PacketSource,
+    RefusedSources, Ruleset, SourceChange, TableChanges,
 };
 use std::error::Error;
 use std::io::BufRead;
@@ -57,8 +57,11 @@ fn guard(table: &str, interfaces: &[String]) -> Result<(), AnyError> {
     let mut refused = RefusedSources::open(LOG_GROUP)?;
     thread::spawn(move || {
         loop {
-            for source in refused.receive(Duration::from_secs(1)).expect(REPORTS) {
-                println!("refused {}", text(&source));
+            for report in refused.receive(Duration::from_secs(1)).expect(REPORTS) {
+                match report {
+                    PacketReport::Refused(source) => println!("refused {}", text(&source)),
+                    PacketReport::UnknownDestination(address) => println!("unknown {address}"),
+                }
             }
         }
     });
@@ -79,6 +82,7 @@ fn guard(table: &str, interfaces: &[String]) -> Result<(), AnyError> {
         vlans: Vec::new(),
         attached: vec![([10, 9, 0, 0].into(), 16)],
         relay: Vec::new(),
+        own: vec![[10, 9, 0, 1].into()],
         dhcp_to: vec![[10, 9, 0, 1].into()],
         log_group: LOG_GROUP,
         bound_max: 20_000,

@@ -2,7 +2,7 @@
 //! octets are valid.
 
 use crate::netlink_message::{Acknowledgement, messages};
-use crate::refused_packet::{RefusedPacket, write_report};
+use crate::refused_packet::{RefusedPacket, read_destination, write_report};
 
 /// A name, and a check that returns false if the octets cannot be decoded.
 pub type Target = (&'static str, fn(&[u8]) -> bool);
@@ -14,7 +14,11 @@ pub const TARGETS: &[Target] = &[("refused_packet", refused_packet)];
 /// Then reads the same octets as messages of the kernel.
 fn refused_packet(octets: &[u8]) -> bool {
     for message in messages(octets) {
-        let _ = (RefusedPacket::read(&message), Acknowledgement::read(&message));
+        let _ = (
+            RefusedPacket::read(&message),
+            read_destination(&message),
+            Acknowledgement::read(&message),
+        );
     }
     let Some((&[type_high, type_low, ref hardware @ ..], packet)) = octets.split_first_chunk::<8>()
     else {

@@ -26,6 +26,7 @@ pub(crate) enum Property {
     /// The Ethernet type, without VLAN tags.
     Protocol = 1,
     InterfaceName = 6,
+    OutputInterfaceName = 7,
     InterfaceType = 8,
     TransportProtocol = 16,
 }
@@ -58,6 +59,11 @@ pub(crate) enum Instruction {
     /// Does the same, but matches only if the rate for the same element is higher than this.
     AddAboveRate {
         set: &'static str,
+        per_second: u64,
+        burst: u32,
+    },
+    /// Matches at most at this rate.
+    Limit {
         per_second: u64,
         burst: u32,
     },
@@ -124,8 +130,9 @@ impl Instruction {
             }),
             Instruction::AddTo(set) => add(writer, set, |_| {}),
             Instruction::AddAboveRate { set, per_second, burst } => add(writer, set, |writer| {
-                writer.nested(7, |writer| limit_above(writer, per_second, burst));
+                writer.nested(7, |writer| limit(writer, per_second, burst, true));
             }),
+            Instruction::Limit { per_second, burst } => limit(writer, per_second, burst, false),
             Instruction::Log { group, len } => instruction(writer, "log", |writer| {
                 writer.octets(1, &group.to_be_bytes());
                 writer.number(3, len);
@@ -173,15 +180,15 @@ fn add(writer: &mut NetlinkWriter, set: &str, condition: impl FnOnce(&mut Netlin
     });
 }
 
-fn limit_above(writer: &mut NetlinkWriter, per_second: u64, burst: u32) {
+fn limit(writer: &mut NetlinkWriter, per_second: u64, burst: u32, matches_above: bool) {
     instruction(writer, "limit", |writer| {
         writer.octets(1, &per_second.to_be_bytes());
         // The unit is one second.
         writer.octets(2, &1_u64.to_be_bytes());
         writer.number(3, burst);
-        // The unit is one packet. The match is above the rate, and not below it.
+        // The unit is one packet.
         writer.number(4, 0);
-        writer.number(5, 1);
+        writer.number(5, matches_above.into());
     });
 }
 

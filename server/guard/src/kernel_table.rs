@@ -108,20 +108,26 @@ impl KernelTable {
         // The table is not compared until this is done.
         let state = self.loaded_state();
         let mut loaded = state.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut missing = Vec::new();
+        let (mut missing, mut has_egress) = (Vec::new(), true);
         let rule_count = loop {
             let name = self.name.clone();
             let mut transaction = Transaction::new(&name);
             transaction.delete_table();
-            transaction.create_table(ruleset, &all, &counters, &missing);
+            transaction.create_table(ruleset, &all, &counters, &missing, has_egress);
             let rule_count = transaction.rule_count();
             let failures = self.commit(transaction)?;
             let missing_count = missing.len();
             missing.extend(failures.iter().filter_map(missing_interface));
-            if missing.len() == missing_count {
-                self.check(failures)?;
-                break rule_count;
+            if missing.len() > missing_count {
+                continue;
             }
+            // Linux has this hook since 5.16. Without it, ARP requests for unused addresses leave.
+            if failures.iter().any(|(step, _)| *step == TransactionStep::EgressChain) {
+                has_egress = false;
+                continue;
+            }
+            self.check(failures)?;
+            break rule_count;
         };
         self.passing = passing;
         let learning = ruleset.interfaces.iter().filter(|interface| interface.learns);

@@ -7,7 +7,7 @@
 //! A [`PacketSource`] is an address, its interface, and the hardware address of its client. The
 //! caller decides which sources are permitted, and [`KernelTable`] gives them to the kernel. The
 //! rules are in `rules.nft`. [`RefusedSources`] receives some of the sources that the kernel
-//! refused. [`TableChanges`] reports when the table must be loaded again. [`HostRoutes`] adds
+//! refused, and the destinations that no source has. [`TableChanges`] reports when the table must be loaded again. [`HostRoutes`] adds
 //! neighbour entries and routes for single subscribers.
 //!
 //! One transaction changes everything that belongs together, so a reload interrupts no subscriber.
@@ -24,6 +24,7 @@
 //! - IPv6 and interfaces that are not Ethernet are not filtered. Frames with a tag are refused,
 //!   except those of [`Ruleset::vlans`].
 
+mod downstream;
 mod error;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
@@ -47,7 +48,7 @@ mod vlans;
 pub use error::GuardError;
 pub use host_routes::HostRoutes;
 pub use kernel_table::KernelTable;
-pub use refused_sources::RefusedSources;
+pub use refused_sources::{PacketReport, RefusedSources};
 pub use ruleset::{GuardCounters, GuardedInterface, Ruleset, Vlan};
 pub use source::{InterfaceName, InvalidInterfaceName, PacketSource, SourceChange};
 pub use table_changes::{TableChange, TableChanges};

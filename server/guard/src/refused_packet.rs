@@ -3,7 +3,7 @@
 //! They contain the first octets of frames that subscribers sent, so anything may be in them.
 
 use crate::netlink_message::{ACKNOWLEDGE, NetlinkMessage, NetlinkWriter, attribute, field};
-use crate::transaction::{FAMILY_HEADER_LEN, family_header};
+use crate::transaction::{FAMILY_HEADER_LEN, FAMILY_IP, family_header};
 use std::net::Ipv4Addr;
 
 /// Types of messages: a packet, and a setting (NFULNL_MSG_*).
@@ -31,7 +31,7 @@ pub(crate) struct RefusedPacket {
 impl RefusedPacket {
     /// Returns the source that the rules compared, or `None` if this reports no such packet.
     pub(crate) fn read(message: &NetlinkMessage) -> Option<RefusedPacket> {
-        if message.kind != PACKET {
+        if message.kind != PACKET || message.body.first() == Some(&FAMILY_IP) {
             return None;
         }
         let attributes = message.body.get(FAMILY_HEADER_LEN..)?;
@@ -46,6 +46,15 @@ impl RefusedPacket {
         };
         Some(RefusedPacket { interface_index, address: address.into(), hardware })
     }
+}
+
+/// Returns the destination in a report of [`crate::downstream`].
+pub(crate) fn read_destination(message: &NetlinkMessage) -> Option<Ipv4Addr> {
+    if message.kind != PACKET || message.body.first() != Some(&FAMILY_IP) {
+        return None;
+    }
+    let packet = attribute(message.body.get(FAMILY_HEADER_LEN..)?, PAYLOAD)?;
+    field::<4>(packet, 16).map(Ipv4Addr::from)
 }
 
 fn ip_source(packet: &[u8]) -> Option<[u8; 4]> {

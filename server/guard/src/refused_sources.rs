@@ -2,16 +2,26 @@
 
 use crate::error::GuardError;
 use crate::netlink_socket::NetlinkSocket;
-use crate::refused_packet::{RECEIVE_SEQUENCE, RefusedPacket, request_packets};
+use crate::refused_packet::{RECEIVE_SEQUENCE, RefusedPacket, read_destination, request_packets};
 use crate::rules::REPORT_LEN;
 use crate::source::{InterfaceName, PacketSource};
 use netlink_sys::constants::NETLINK_NETFILTER;
 use nix::errno::Errno;
 use nix::net::if_::if_indextoname;
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
-/// The sources of refused packets. The kernel reports each one at most once in 2 s, and at most 20
-/// sources a second of one interface after the first 100.
+/// A packet that the kernel reports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PacketReport {
+    /// It came from this source, and was refused.
+    Refused(PacketSource),
+    /// It is for this address of an attached network, which no permitted source has.
+    UnknownDestination(Ipv4Addr),
+}
+
+/// The sources of refused packets. The kernel reports each one at most once in 2 s, and at most 100
+/// sources a second of one interface after the first 200.
 pub struct RefusedSources {
     socket: NetlinkSocket,
 }
@@ -44,7 +54,7 @@ impl RefusedSources {
     ///
     /// # Errors
     /// See [`GuardError`].
-    pub fn receive(&mut self, timeout: Duration) -> Result<Vec<PacketSource>, GuardError> {
+    pub fn receive(&mut self, timeout: Duration) -> Result<Vec<PacketReport>, GuardError> {
         if !self.socket.wait(timeout)? {
             return Ok(Vec::new());
         }
@@ -54,8 +64,12 @@ impl RefusedSources {
             Err(error) if error.raw_os_error() == Some(Errno::ENOBUFS as i32) => None,
             Err(error) => return Err(error.into()),
         };
-        let packets = messages.into_iter().flatten().filter_map(|m| RefusedPacket::read(&m));
-        Ok(packets.filter_map(|packet| source(&packet)).collect())
+        let reports = messages.into_iter().flatten().filter_map(|message| {
+            let refused = RefusedPacket::read(&message).and_then(|packet| source(&packet));
+            let destination = || read_destination(&message).map(PacketReport::UnknownDestination);
+            refused.map(PacketReport::Refused).or_else(destination)
+        });
+        Ok(reports.collect())
     }
 }
 

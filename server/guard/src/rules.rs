@@ -26,6 +26,8 @@ pub(crate) const TAKEN: &str = "taken";
 pub(crate) const ATTACHED: &str = "attached";
 /// The addresses of the relay agent.
 pub(crate) const RELAY: &str = "relay";
+/// The addresses of this machine.
+pub(crate) const OWN: &str = "own";
 /// The DHCP servers.
 pub(crate) const DHCP_TO: &str = "dhcp_to";
 /// Interfaces with relay agents behind them.
@@ -35,7 +37,7 @@ pub(crate) const LEARN: &str = "learn";
 /// Interfaces, each with the tag of a VLAN that is permitted there.
 pub(crate) const VLANS: &str = "vlans";
 /// Refused sources that were reported within [`REPORT_INTERVAL_MS`].
-const REPORTED: &str = "reported";
+pub(crate) const REPORTED: &str = "reported";
 /// Interfaces with refused sources. This limits their reports.
 const BUDGET: &str = "budget";
 
@@ -47,7 +49,7 @@ const REPORTS_BURST: u32 = 200;
 pub(crate) const REPORT_LEN: u32 = 64;
 
 /// The types of keys, with which `nft` prints elements. The numbers are its own.
-const TYPE_ADDRESS: u32 = 7;
+pub(crate) const TYPE_ADDRESS: u32 = 7;
 const TYPE_INTERFACE: u32 = 41;
 /// Interface, Ethernet type and a number of 16 bits.
 const TYPE_VLAN: u32 = TYPE_INTERFACE << 12 | 10 << 6 | 13;
@@ -72,7 +74,7 @@ pub(crate) struct Set {
 }
 
 /// Returns all sets. At most `bound_max` sources can be permitted.
-pub(crate) fn sets(bound_max: u32) -> [Set; 10] {
+pub(crate) fn sets(bound_max: u32) -> [Set; 11] {
     let set = |name, key_type, size| {
         let key_len = match key_type {
             TYPE_ADDRESS => 4,
@@ -89,6 +91,7 @@ pub(crate) fn sets(bound_max: u32) -> [Set; 10] {
         set(TAKEN, TYPE_ADDRESS, bound_max),
         Set { flags: HAS_INTERVALS, ..set(ATTACHED, TYPE_ADDRESS, 0) },
         set(RELAY, TYPE_ADDRESS, 0),
+        set(OWN, TYPE_ADDRESS, 0),
         set(DHCP_TO, TYPE_ADDRESS, 0),
         set(TRUSTED, TYPE_INTERFACE, 0),
         set(LEARN, TYPE_INTERFACE, 0),
@@ -106,7 +109,7 @@ pub(crate) struct Rule {
     pub(crate) instructions: Vec<Instruction>,
 }
 
-fn rule(chain: &'static str, text: &str, instructions: &[&[Instruction]]) -> Rule {
+pub(crate) fn rule(chain: &'static str, text: &str, instructions: &[&[Instruction]]) -> Rule {
     Rule { chain, text: text.to_owned(), instructions: instructions.concat() }
 }
 
@@ -120,9 +123,9 @@ const IS_UDP: [Instruction; 2] = [Property(Of::TransportProtocol, 1), Equals(&[1
 
 const LINK_DESTINATION: Instruction =
     Field { header: PacketHeader::Link, offset: 0, len: 6, register: 1 };
-const ETHERNET_TYPE: Instruction =
+pub(crate) const ETHERNET_TYPE: Instruction =
     Field { header: PacketHeader::Link, offset: 12, len: 2, register: 1 };
-const IP_DESTINATION: Instruction =
+pub(crate) const IP_DESTINATION: Instruction =
     Field { header: PacketHeader::Network, offset: 16, len: 4, register: 1 };
 const UDP_PORTS: Instruction =
     Field { header: PacketHeader::Transport, offset: 0, len: 4, register: 1 };
@@ -373,6 +376,9 @@ mod tests {
                 text += &format!("\t\t{}\n", rule.text);
             }
             text += "\t}\n";
+        }
+        for rule in [crate::downstream::arp_rule(), crate::downstream::report_rule(100)] {
+            text += &format!("\tchain {} {{\n\t\t{}\n\t}}\n", rule.chain, rule.text);
         }
         let file = concat!(env!("CARGO_MANIFEST_DIR"), "/rules.nft");
         if std::env::var_os("UPDATE_DOCS").is_some() {

@@ -36,6 +36,8 @@ pub struct Ruleset {
     /// The addresses of the relay agent. DHCP messages to them are dropped, because its packet
     /// sockets have received them.
     pub relay: Vec<Ipv4Addr>,
+    /// The addresses that this machine has in the attached networks.
+    pub own: Vec<Ipv4Addr>,
     /// The addresses of the DHCP servers. DHCP messages to them are permitted from every source,
     /// but not with the address of a neighbour.
     pub dhcp_to: Vec<Ipv4Addr>,

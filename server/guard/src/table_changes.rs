@@ -81,8 +81,10 @@ impl TableChanges {
             let mut state = state.lock().unwrap_or_else(PoisonError::into_inner);
             let Some(loaded) = &*state else { continue };
             let mut rule_count = 0;
-            let (result, _) = self.socket.dump(&request_rules(name), |_| rule_count += 1)?;
-            GuardError::check_dump(name, result)?;
+            for request in request_rules(name) {
+                let (result, _) = self.socket.dump(&request, |_| rule_count += 1)?;
+                GuardError::check_dump(name, result)?;
+            }
             let exists = |name: &&InterfaceName| if_nametoindex(name.as_bytes()).is_ok();
             let change = if rule_count < loaded.rule_count {
                 Some(TableChange::Damaged(name.clone()))

@@ -1,6 +1,7 @@
 //! One transaction of nftables as octets. All of its changes happen at the same moment, or none
 //! does.
 
+use crate::downstream;
 use crate::instruction::{self, DATA_VALUE, OBJECT_COUNTER};
 use crate::netlink_message::{
     CREATE, DUMP, NetlinkMessage, NetlinkWriter, attribute, attributes, field, text,
@@ -16,6 +17,13 @@ use std::net::Ipv4Addr;
 const NFTABLES: u16 = 10;
 /// NFPROTO_NETDEV: rules at the interfaces, before routing and bridging.
 const FAMILY_NETDEV: u8 = 5;
+/// NFPROTO_IPV4: the family of the table for [`downstream`].
+pub(crate) const FAMILY_IP: u8 = 2;
+/// The hooks of [`FAMILY_NETDEV`].
+const INGRESS: u32 = 0;
+const EGRESS: u32 = 1;
+/// The hooks of [`FAMILY_IP`].
+const IP_HOOKS: [(&str, u32); 2] = [("on_prerouting", 0), ("on_output", 3)];
 /// Types of messages that begin and end a transaction.
 const BEGIN: u16 = 16;
 const END: u16 = 17;
@@ -54,6 +62,7 @@ pub(crate) enum TransactionStep {
     Set(&'static str),
     Chain,
     InterfaceChain(InterfaceName),
+    EgressChain,
     Rule(String),
     Elements(&'static str),
 }
@@ -65,7 +74,7 @@ impl fmt::Display for TransactionStep {
             TransactionStep::Table => formatter.write_str("the table"),
             TransactionStep::Counter => formatter.write_str("a counter"),
             TransactionStep::Set(name) => write!(formatter, "the set `{name}`"),
-            TransactionStep::Chain => formatter.write_str("a chain"),
+            TransactionStep::Chain | TransactionStep::EgressChain => formatter.write_str("a chain"),
             TransactionStep::InterfaceChain(name) => {
                 write!(formatter, "the chain of interface {name}")
             }
@@ -85,6 +94,8 @@ pub(crate) fn family_header(family: u8, resource: u16) -> [u8; FAMILY_HEADER_LEN
 #[derive(Debug)]
 pub(crate) struct Transaction<'t> {
     table: &'t str,
+    /// The family of the next messages.
+    family: u8,
     writer: NetlinkWriter,
     /// The step of each message, by its sequence number.
     steps: Vec<TransactionStep>,
@@ -95,7 +106,8 @@ impl Transaction<'_> {
     pub(crate) fn new(table: &str) -> Transaction<'_> {
         let mut writer = NetlinkWriter::default();
         writer.message((BEGIN, 0, 0), &family_header(0, NFTABLES), |_| {});
-        Transaction { table, writer, steps: vec![TransactionStep::Transaction], rule_count: 0 }
+        let steps = vec![TransactionStep::Transaction];
+        Transaction { table, family: FAMILY_NETDEV, writer, steps, rule_count: 0 }
     }
 
     /// Returns the messages, and the step of each one by its sequence number.
@@ -118,12 +130,19 @@ impl Transaction<'_> {
         attributes: impl FnOnce(&mut NetlinkWriter),
     ) {
         let head = (NFTABLES << 8 | kind, CREATE | APPEND, self.next_sequence());
-        self.writer.message(head, &family_header(FAMILY_NETDEV, 0), |writer| {
+        self.writer.message(head, &family_header(self.family, 0), |writer| {
             writer.text(TABLE, self.table);
             attributes(writer);
         });
         self.steps.push(step);
         self.rule_count += usize::from(kind == NEW_RULE);
+    }
+
+    /// Adds messages about the table for [`downstream`].
+    fn in_ip_table(&mut self, write: impl FnOnce(&mut Self)) {
+        self.family = FAMILY_IP;
+        write(self);
+        self.family = FAMILY_NETDEV;
     }
 
     /// The number of rules that were created.
@@ -134,18 +153,24 @@ impl Transaction<'_> {
     /// Deletes the table, which need not exist.
     pub(crate) fn delete_table(&mut self) {
         // Deleting a missing table is an error, and making an existing one is none.
-        self.add(NEW_TABLE, TransactionStep::Table, |_| {});
-        self.add(DELETE_TABLE, TransactionStep::Table, |_| {});
+        let delete = |transaction: &mut Self| {
+            transaction.add(NEW_TABLE, TransactionStep::Table, |_| {});
+            transaction.add(DELETE_TABLE, TransactionStep::Table, |_| {});
+        };
+        delete(self);
+        self.in_ip_table(delete);
     }
 
     /// Creates the table with all sets and rules. The sources in `all` are permitted. The
-    /// interfaces in `missing` get no chain. Counters start at `counters`.
+    /// interfaces in `missing` get no chain. Counters start at `counters`. `has_egress` is false for
+    /// a kernel that cannot filter frames that leave.
     pub(crate) fn create_table(
         &mut self,
         ruleset: &Ruleset,
         all: &Difference,
         counters: &GuardCounters,
         missing: &[InterfaceName],
+        has_egress: bool,
     ) {
         self.add(NEW_TABLE, TransactionStep::Table, |_| {});
         for (name, packets) in COUNTERS.into_iter().zip(counters.in_order()) {
@@ -171,13 +196,44 @@ impl Transaction<'_> {
         self.add_elements(rules::RELAY, &relay);
         let dhcp_to: Vec<_> = ruleset.dhcp_to.iter().map(Ipv4Addr::octets).collect();
         self.add_elements(rules::DHCP_TO, &dhcp_to);
-        self.add_networks(&ruleset.attached);
+        self.add_addresses(ruleset);
+        self.in_ip_table(|transaction| transaction.create_ip_table(ruleset));
         self.change_sources(all);
-        for interface in &ruleset.interfaces {
-            if !missing.contains(&interface.name) {
-                self.create_interface_chain(interface.name);
+        let arp = downstream::arp_rule();
+        self.create_chain_of(&arp);
+        let names = ruleset.interfaces.iter().map(|interface| interface.name);
+        for name in names.filter(|name| !missing.contains(name)) {
+            let step = TransactionStep::InterfaceChain(name);
+            self.create_hook(step, &format!("on_{name}"), (INGRESS, Some(name)), FIRST_CHAIN);
+            if has_egress {
+                let step = TransactionStep::EgressChain;
+                self.create_hook(step, &format!("to_{name}"), (EGRESS, Some(name)), arp.chain);
             }
         }
+    }
+
+    fn create_ip_table(&mut self, ruleset: &Ruleset) {
+        self.add(NEW_TABLE, TransactionStep::Table, |_| {});
+        downstream::sets(ruleset.bound_max).for_each(|set| self.create_set(&set));
+        self.add_addresses(ruleset);
+        let rule = downstream::report_rule(ruleset.log_group);
+        self.create_chain_of(&rule);
+        for (chain, hook) in IP_HOOKS {
+            self.create_hook(TransactionStep::Chain, chain, (hook, None), rule.chain);
+        }
+    }
+
+    /// Fills the sets that both tables have.
+    fn add_addresses(&mut self, ruleset: &Ruleset) {
+        let own: Vec<_> = ruleset.own.iter().map(Ipv4Addr::octets).collect();
+        self.add_elements(rules::OWN, &own);
+        self.add_networks(&ruleset.attached);
+    }
+
+    /// Creates a chain with its only rule.
+    fn create_chain_of(&mut self, rule: &Rule) {
+        self.add(NEW_CHAIN, TransactionStep::Chain, |writer| writer.text(3, rule.chain));
+        self.create_rule(rule);
     }
 
     fn create_counter(&mut self, name: &str, packets: u64) {
@@ -212,24 +268,30 @@ impl Transaction<'_> {
         });
     }
 
-    /// Sends the packets that arrive at the interface through the rules.
-    fn create_interface_chain(&mut self, interface: InterfaceName) {
-        let chain = format!("on_{interface}");
-        self.add(NEW_CHAIN, TransactionStep::InterfaceChain(interface), |writer| {
-            writer.text(3, &chain);
+    /// Creates a chain that sends the packets at a hook through the chain `target`.
+    fn create_hook(
+        &mut self,
+        step: TransactionStep,
+        chain: &str,
+        (hook, interface): (u32, Option<InterfaceName>),
+        target: &'static str,
+    ) {
+        self.add(NEW_CHAIN, step.clone(), |writer| {
+            writer.text(3, chain);
             writer.text(7, "filter");
             // Packets that reach the end are accepted.
             writer.number(5, 1);
             writer.nested(4, |writer| {
-                // The hook `ingress`.
-                writer.number(1, 0);
+                writer.number(1, hook);
                 writer.octets(2, &PRIORITY.to_be_bytes());
-                writer.octets(3, &interface.padded());
+                if let Some(interface) = interface {
+                    writer.octets(3, &interface.padded());
+                }
             });
         });
-        self.add(NEW_RULE, TransactionStep::InterfaceChain(interface), |writer| {
-            writer.text(2, &chain);
-            instruction::write(writer, 4, &[instruction::Instruction::Jump(FIRST_CHAIN)]);
+        self.add(NEW_RULE, step, |writer| {
+            writer.text(2, chain);
+            instruction::write(writer, 4, &[instruction::Instruction::Jump(target)]);
         });
     }
 
@@ -253,9 +315,13 @@ impl Transaction<'_> {
             element(writer, &address.octets(), false);
         };
         self.elements(DELETE_ELEMENTS, rules::BOUND, &difference.removed, source);
-        self.elements(DELETE_ELEMENTS, rules::TAKEN, &difference.freed, address);
         self.elements(NEW_ELEMENTS, rules::BOUND, &difference.added, source);
-        self.elements(NEW_ELEMENTS, rules::TAKEN, &difference.taken, address);
+        let change_addresses = |transaction: &mut Self| {
+            transaction.elements(DELETE_ELEMENTS, rules::TAKEN, &difference.freed, address);
+            transaction.elements(NEW_ELEMENTS, rules::TAKEN, &difference.taken, address);
+        };
+        change_addresses(self);
+        self.in_ip_table(change_addresses);
     }
 
     pub(crate) fn add_elements<const N: usize>(&mut self, set: &'static str, keys: &[[u8; N]]) {
@@ -368,7 +434,7 @@ pub(crate) fn read_table(message: &NetlinkMessage) -> Option<String> {
 
 /// Returns a request for all sources that may pass.
 pub(crate) fn request_sources(table: &str) -> Vec<u8> {
-    request(GET_ELEMENTS, table, |writer| writer.text(2, rules::BOUND))
+    request(GET_ELEMENTS, FAMILY_NETDEV, table, |writer| writer.text(2, rules::BOUND))
 }
 
 /// Returns the sources in a part of the answer.
@@ -379,14 +445,14 @@ pub(crate) fn read_sources(message: &NetlinkMessage) -> impl Iterator<Item = Pac
     })
 }
 
-/// Returns a request for all rules.
-pub(crate) fn request_rules(table: &str) -> Vec<u8> {
-    request(GET_RULES, table, |_| {})
+/// Returns the requests for the rules of both tables with this name.
+pub(crate) fn request_rules(table: &str) -> [Vec<u8>; 2] {
+    [FAMILY_NETDEV, FAMILY_IP].map(|family| request(GET_RULES, family, table, |_| {}))
 }
 
 /// Returns a request for all counters.
 pub(crate) fn request_counters(table: &str) -> Vec<u8> {
-    request(GET_OBJECT, table, |writer| writer.number(3, OBJECT_COUNTER))
+    request(GET_OBJECT, FAMILY_NETDEV, table, |writer| writer.number(3, OBJECT_COUNTER))
 }
 
 /// Adds a counter from a part of the answer.
@@ -401,10 +467,15 @@ pub(crate) fn read_counter(message: &NetlinkMessage, counters: &mut GuardCounter
     }
 }
 
-fn request(kind: u16, table: &str, attributes: impl FnOnce(&mut NetlinkWriter)) -> Vec<u8> {
+fn request(
+    kind: u16,
+    family: u8,
+    table: &str,
+    attributes: impl FnOnce(&mut NetlinkWriter),
+) -> Vec<u8> {
     let mut writer = NetlinkWriter::default();
     let head = (NFTABLES << 8 | kind, DUMP, 0);
-    writer.message(head, &family_header(FAMILY_NETDEV, 0), |writer| {
+    writer.message(head, &family_header(family, 0), |writer| {
         writer.text(TABLE, table);
         attributes(writer);
     });

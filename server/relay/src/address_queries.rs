@@ -39,6 +39,8 @@ pub struct OpenQuery {
     pub asked_at: BootTime,
     /// The host that led to it.
     pub sender: Option<Sender>,
+    /// The interface to which the kernel routes a packet that waits for the answer.
+    pub route: Option<InterfaceIndex>,
 }
 
 /// The open and the planned queries.
@@ -64,7 +66,7 @@ impl AddressQueries {
         let is_new = !self.negative.contains_key(&address) && !self.asked.contains_key(&address);
         let may_ask = is_new && self.asked.len() < ASKED_MAX;
         if may_ask {
-            self.asked.insert(address, OpenQuery { asked_at: now, sender });
+            self.asked.insert(address, OpenQuery { asked_at: now, sender, route: None });
         }
         may_ask
     }
@@ -92,9 +94,24 @@ impl AddressQueries {
         self.later.first().map(|(at, _)| *at)
     }
 
+    /// True if a query about an address waits for its answer.
+    pub fn is_open(&self, address: SubscriberAddress) -> bool {
+        self.asked.contains_key(&address)
+    }
+
     /// Returns the host that led to the query about an address.
     pub fn sender(&self, address: SubscriberAddress) -> Option<Sender> {
         self.asked.get(&address)?.sender
+    }
+
+    /// Records that a packet for an address waits at this interface, if its query is open.
+    pub fn set_route(&mut self, address: SubscriberAddress, route: Option<InterfaceIndex>) {
+        self.asked.entry(address).and_modify(|query| query.route = route);
+    }
+
+    /// Returns the interface at which a packet waits for the query about an address.
+    pub fn route(&self, address: SubscriberAddress) -> Option<InterfaceIndex> {
+        self.asked.get(&address)?.route
     }
 
     /// Ends a query and returns it.

@@ -7,7 +7,7 @@ use crate::address_queries::{
 use crate::boot_time::BootTime;
 use crate::concentrator::Concentrator;
 use crate::event::{ConcentratorAction, ConcentratorOutput, JointAnswer, OperatorReport};
-use crate::merging::{ServerRecord, Verdict, judge};
+use crate::merging::{SAME_TIME, ServerRecord, Verdict, judge};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState};
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -43,6 +43,9 @@ impl Concentrator {
         let record = ServerRecord { is_leased: record.is_leased && record.ends > now, ..record };
         let holder = self.subscribers.get(address);
         let verdict = holder.map_or(Verdict::Record, |holder| judge(holder, &record));
+        let is_of_holder = holder.is_some_and(|holder| {
+            holder.state == SubscriberState::Leased && record.hardware == Some(holder.hardware)
+        });
         if let (Some(holder), Some(other)) = (holder, record.hardware)
             && record.is_leased
             && other != holder.hardware
@@ -64,6 +67,15 @@ impl Concentrator {
         }
         match verdict {
             Verdict::Record if self.endings.has_since(address, record.last_transaction) => {}
+            // The answer to a bulk query may be older than an end that arrived before it.
+            Verdict::Record
+                if record.is_leased
+                    && self.endings.may_be_of(address, record.last_transaction)
+                    && !self.queries.is_open(address) =>
+            {
+                self.queries.clear_negative(address);
+                self.ask(now, address, None, output);
+            }
             Verdict::Record if record.is_leased => self.take_lease(now, record, sender),
             Verdict::Record => {
                 if let Some(ended_at) = record.transaction_time() {
@@ -72,6 +84,10 @@ impl Concentrator {
                 self.subscribers.set(address, None);
             }
             Verdict::Undecided => self.queries.plan(address, now.plus(ASK_AGAIN)),
+            // Times in whole seconds can make the end of this very lease seem older than the lease.
+            Verdict::Table if !record.is_leased && is_of_holder => {
+                self.ask(now, address, None, output);
+            }
             Verdict::Table => {}
         }
     }
@@ -90,7 +106,7 @@ impl Concentrator {
         let holder = Subscriber {
             state: SubscriberState::Leased,
             hardware,
-            interface: by_circuit.or(before).or(by_packet),
+            interface: by_circuit.or(before).or(by_packet).or(self.queries.route(address)),
             client_id: record.client_id,
             remote_id: record.remote_id,
             ends: record.ends,
@@ -104,6 +120,7 @@ impl Concentrator {
     /// A server has sent all its records. The leases that were not among them are queried one by
     /// one.
     pub(crate) fn all_records_received(&mut self, now: BootTime, output: &mut ConcentratorOutput) {
+        self.sweep.stop();
         let change = self.recovery.close();
         self.change_filter(change, output);
         if !self.recovery.all_received() {
@@ -218,7 +235,9 @@ impl Concentrator {
             holder.state == SubscriberState::Static
                 || holder.last_transaction >= Some(query.asked_at)
         });
-        if !is_newer {
+        if is_newer && holder.is_some_and(|holder| holder.state == SubscriberState::Leased) {
+            self.queries.plan(address, now.plus(SAME_TIME));
+        } else if !is_newer {
             self.subscribers.set(address, None);
             let kept = if answer.is_managed { NOT_LEASED_KEPT } else { UNKNOWN_KEPT };
             self.queries.set_negative(address, now, kept);

@@ -12,6 +12,7 @@ use crate::recovery::{FilterChange, Recovery};
 use crate::refusals::{PacketRefusal, PacketRefusals, RefusalReason};
 use crate::settings::{AccessInterface, ConcentratorSettings, GuardMode, InterfaceIndex};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, Subscribers, VpnIndex};
+use crate::sweep::Sweep;
 use server_link::EthernetAddress;
 use server_wire::Message;
 use std::collections::BTreeSet;
@@ -35,6 +36,7 @@ pub struct Concentrator {
     pub(crate) endings: Endings,
     pub(crate) queries: AddressQueries,
     pub(crate) recovery: Recovery,
+    pub(crate) sweep: Sweep,
     pub(crate) refusals: PacketRefusals,
     pub(crate) counters: Counters,
     /// The earliest time at which the kernel gets the whole table again.
@@ -76,6 +78,7 @@ impl Concentrator {
             endings: Endings::default(),
             queries: AddressQueries::default(),
             recovery: Recovery::new(now, may_open),
+            sweep: Sweep::default(),
             refusals: PacketRefusals::default(),
             counters: Counters::default(),
             guard_load_from: now,
@@ -143,6 +146,7 @@ impl Concentrator {
                 let address = SubscriberAddress { vpn: self.vpn_of(interface), ip: address };
                 self.refused_source(now, address, Sender { interface, hardware }, output);
             }
+            ConcentratorEvent::UnknownDestination(ip) => self.unknown_destination(now, ip, output),
             ConcentratorEvent::Records(records) => {
                 if !records.is_empty() {
                     self.server_answered(now);
@@ -154,6 +158,7 @@ impl Concentrator {
             ConcentratorEvent::AllRecordsReceived => self.all_records_received(now, output),
             ConcentratorEvent::NamedBySome(addresses) => self.ask_about_each(now, addresses),
             ConcentratorEvent::NoBulkLeasequery => {
+                self.sweep.start(now);
                 self.ask_about_doubtful(now);
                 self.ask_about_gateway(now, output);
             }
@@ -177,8 +182,12 @@ impl Concentrator {
 
     /// Returns the time at which [`ConcentratorEvent::Timer`] is due.
     pub fn next_wake(&self) -> Option<BootTime> {
-        let wakes =
-            [self.subscribers.next_wake(), self.queries.next_wake(), self.recovery.next_wake()];
+        let wakes = [
+            self.subscribers.next_wake(),
+            self.queries.next_wake(),
+            self.recovery.next_wake(),
+            self.sweep.next_wake(),
+        ];
         wakes.into_iter().flatten().min()
     }
 
@@ -296,7 +305,7 @@ impl Concentrator {
         self.attached = all;
     }
 
-    fn is_attached_to(&self, interface: InterfaceIndex, address: Ipv4Addr) -> bool {
+    pub(crate) fn is_attached_to(&self, interface: InterfaceIndex, address: Ipv4Addr) -> bool {
         let networks = &self.agent.link(interface).networks;
         networks.iter().any(|network| network.contains(address))
     }
@@ -339,7 +348,12 @@ impl Concentrator {
         }
     }
 
-    fn found_at(&mut self, now: BootTime, address: SubscriberAddress, interface: InterfaceIndex) {
+    pub(crate) fn found_at(
+        &mut self,
+        now: BootTime,
+        address: SubscriberAddress,
+        interface: InterfaceIndex,
+    ) {
         let Some(holder) = self.subscribers.get(address).cloned() else { return };
         self.hold(now, address, Subscriber { interface: Some(interface), ..holder });
     }
@@ -370,6 +384,7 @@ impl Concentrator {
         while let Some(address) = self.subscribers.pop_due(now) {
             self.lease_due(now, address, output);
         }
+        self.sweep_if_due(now, output);
     }
 
     pub(crate) fn change_filter(

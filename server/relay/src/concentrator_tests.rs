@@ -366,3 +366,35 @@ fn a_kernel_that_refuses_a_subscriber_gets_the_whole_table() {
     }
     assert!(device.asked.is_empty());
 }
+
+#[test]
+fn a_slow_bulk_answer_does_not_restore_a_lease_that_an_operator_has_ended() {
+    for is_leased_again in [false, true] {
+        let mut device = Device::start(|_| {}, vec![]);
+        let lease = device.record(Some(5), GIVEN, 600);
+        let end = ServerRecord { is_leased: false, ..lease.clone() };
+        for record in [&lease, &end, &lease] {
+            device.handle(ConcentratorEvent::Records(vec![record.clone()]));
+        }
+        assert!(!device.passes(SUB0, 5, GIVEN));
+        assert_eq!(device.asked, [GIVEN]);
+        device.answer(GIVEN, vec![if is_leased_again { lease } else { end }], 0);
+        assert_eq!(device.passes(SUB0, 5, GIVEN), is_leased_again);
+    }
+}
+
+#[test]
+fn an_end_that_seems_older_than_its_lease_is_checked() {
+    let mut device = Device::start(|_| {}, vec![]);
+    device.lease(SUB0, 5, GIVEN);
+    let end = ServerRecord { is_leased: false, ..device.record(Some(5), GIVEN, 2) };
+    device.handle(ConcentratorEvent::Records(vec![end]));
+    // The lease is as new as the first query, so only the answer to a second one counts.
+    for _ in 0..2 {
+        assert!(device.passes(SUB0, 5, GIVEN));
+        assert_eq!(std::mem::take(&mut device.asked), [GIVEN]);
+        device.answer(GIVEN, vec![], 0);
+        device.wait(Duration::from_secs(2));
+    }
+    assert!(!device.passes(SUB0, 5, GIVEN));
+}

@@ -48,9 +48,19 @@ impl Endings {
         address: SubscriberAddress,
         last_transaction: Option<BootTime>,
     ) -> bool {
-        let ended_at = self.by_address.get(&address).copied();
-        let both = ended_at.zip(last_transaction);
+        let both = self.by_address.get(&address).copied().zip(last_transaction);
         both.is_some_and(|(ended_at, last)| ended_at.since(last) >= SAME_TIME)
+    }
+
+    /// True if the lease with this last transaction may be the one that has ended. An operator's
+    /// release is no transaction of the client, so it has the same time.
+    pub(crate) fn may_be_of(
+        &self,
+        address: SubscriberAddress,
+        last_transaction: Option<BootTime>,
+    ) -> bool {
+        let both = self.by_address.get(&address).copied().zip(last_transaction);
+        both.is_some_and(|(ended_at, last)| last.since(ended_at) < SAME_TIME)
     }
 }
 

@@ -56,6 +56,8 @@ pub enum ConcentratorEvent<'a> {
         /// The sender's Ethernet address.
         hardware: EthernetAddress,
     },
+    /// A packet must go to this address, which the kernel's table lacks.
+    UnknownDestination(Ipv4Addr),
     /// A server sent records.
     Records(Vec<ServerRecord>),
     /// A server has sent all records of this concentrator.

@@ -18,6 +18,7 @@ mod answers;
 mod boot_time;
 mod concentrator;
 pub mod counters;
+mod destinations;
 mod drop_reason;
 mod endings;
 mod event;
@@ -34,6 +35,7 @@ pub mod settings;
 #[cfg(test)]
 mod simulation_tests;
 pub mod subscribers;
+mod sweep;
 mod template;
 #[cfg(test)]
 mod test_device;

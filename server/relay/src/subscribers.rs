@@ -9,6 +9,7 @@ use crate::settings::InterfaceIndex;
 use server_link::EthernetAddress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
+use std::ops::Bound::{Excluded, Unbounded};
 
 /// A VPN, by the position of its name in the settings. 0 is the global one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -91,6 +92,15 @@ impl Subscribers {
     /// Returns every subscriber, by VPN and address.
     pub fn iter(&self) -> impl Iterator<Item = (SubscriberAddress, &Subscriber)> {
         self.by_address.iter().map(|(address, entry)| (*address, &entry.subscriber))
+    }
+
+    /// Does the same, beginning after this address.
+    pub fn after(
+        &self,
+        address: Option<SubscriberAddress>,
+    ) -> impl Iterator<Item = (SubscriberAddress, &Subscriber)> {
+        let range = self.by_address.range((address.map_or(Unbounded, Excluded), Unbounded));
+        range.map(|(address, entry)| (*address, &entry.subscriber))
     }
 
     /// Returns the number of subscribers.

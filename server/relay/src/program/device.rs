@@ -46,6 +46,11 @@ pub(crate) struct Device {
     pub(crate) access_interfaces: BTreeSet<u32>,
     /// The interfaces with clients that are VLANs.
     pub(crate) vlans: Vec<Vlan>,
+    /// The addresses of the interfaces with clients.
+    pub(crate) own: BTreeSet<Ipv4Addr>,
+    /// True if the relay-id was made at this start. Then this device may have replaced another one,
+    /// whose interfaces had the same names.
+    pub(crate) is_new: bool,
     /// Wakes the timer task, because something is due earlier.
     pub(crate) earlier: Arc<Notify>,
     /// Ends the pauses between bulk leasequeries that failed.
@@ -81,6 +86,8 @@ impl Device {
             authenticator,
             access_interfaces: BTreeSet::new(),
             vlans: Vec::new(),
+            own: BTreeSet::new(),
+            is_new: false,
             found_links: vec![None; settings.interfaces.len()],
             servers: settings.servers.iter().map(|server| ServerHealth::new(*server)).collect(),
             settings,
@@ -366,7 +373,8 @@ impl Device {
         vpn: VpnIndex,
         clocks: Clocks,
     ) -> Option<ServerRecord> {
-        lease_record(record, vpn, Some(self.concentrator.relay_id()), clocks)
+        let relay_id = Some(self.concentrator.relay_id()).filter(|_| !self.is_new);
+        lease_record(record, vpn, relay_id, clocks)
     }
 
     /// Returns the VPN of a record. `None` if no interface belongs to it.
@@ -425,7 +433,9 @@ impl Device {
         }
         relay.sort_unstable();
         relay.dedup();
-        let site = Site { networks, vlans: self.vlans.clone(), relay, dhcp_to };
+        let own: BTreeSet<Ipv4Addr> = self.own.iter().chain(&relay).copied().collect();
+        let (own, vlans) = (Vec::from_iter(own), self.vlans.clone());
+        let site = Site { networks, vlans, relay, own, dhcp_to };
         let all = self.concentrator.subscribers().all_passing();
         self.send_to_kernel(Job::Load { site, all });
     }

@@ -32,6 +32,7 @@ pub(crate) struct Site {
     pub(crate) networks: BTreeMap<VpnIndex, Vec<AttachedNetwork>>,
     pub(crate) vlans: Vec<Vlan>,
     pub(crate) relay: Vec<Ipv4Addr>,
+    pub(crate) own: Vec<Ipv4Addr>,
     pub(crate) dhcp_to: Vec<Ipv4Addr>,
 }
 
@@ -275,6 +276,7 @@ impl Work {
             attached: attached.map(|network| (network.address, network.len)).collect(),
             vlans: site.vlans.clone(),
             relay: site.relay.clone(),
+            own: site.own.clone(),
             dhcp_to: site.dhcp_to.clone(),
             log_group: LOG_GROUP,
             bound_max: SUBSCRIBERS_MAX,

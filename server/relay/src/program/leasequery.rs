@@ -10,6 +10,7 @@ use crate::event::ConcentratorEvent;
 use crate::program::clock::boot_time;
 use crate::program::device::Device;
 use crate::subscribers::SubscriberAddress;
+use crate::sweep::COMPARE_EVERY;
 use server_requestor::{
     ConnectionNotice, Plan, Query, QueryEvent, QueryKey, QueryMode, QueryOutcome, QueryVpn,
     ServerReport, collect, follow,
@@ -24,10 +25,6 @@ use tokio::time::timeout;
 
 /// The time that the connection for changes has before the first query for everything.
 const CONNECT_FIRST: Duration = Duration::from_millis(200);
-/// The interval of the queries for everything if no server reports changes. So a standby has the
-/// clients of the machine that relays, and a lease that a server has ended passes for less than a
-/// minute.
-const FETCH_EVERY: Duration = Duration::from_secs(45);
 /// The time until a server that failed gets the next query for everything: the first and the
 /// longest.
 const RETRY_FIRST: Duration = Duration::from_secs(1);
@@ -148,7 +145,7 @@ async fn fetch_all(
                 }
                 // While a connection reports changes, a new query for everything is needed only
                 // after the connection was lost.
-                while timeout(FETCH_EVERY, connected.notified()).await.is_err()
+                while timeout(COMPARE_EVERY, connected.notified()).await.is_err()
                     && states.followed.get() > 0
                 {}
             }

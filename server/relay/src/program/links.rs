@@ -33,7 +33,11 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
     let settings = Arc::clone(&device.borrow().settings);
     let vlans = vlans_of(&settings).map_err(io::Error::other)?;
     let access = settings.interfaces.iter().filter_map(|configured| found.get(&configured.name));
-    device.borrow_mut().access_interfaces = access.map(|interface| interface.index).collect();
+    device.borrow_mut().access_interfaces = access.clone().map(|found| found.index).collect();
+    let addresses = access.flat_map(|interface| &interface.addresses).map(|own| own.address);
+    let addresses: BTreeSet<Ipv4Addr> = addresses.collect();
+    let has_other_addresses = device.borrow().own != addresses;
+    device.borrow_mut().own = addresses;
     let own = found.values().flat_map(|interface| &interface.addresses);
     let own: BTreeSet<Ipv4Addr> = own.map(|own| own.address).collect();
     let (mut links, mut is_new) = (Vec::new(), false);
@@ -51,7 +55,7 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
     device.borrow_mut().vlans = vlans;
     if !links.is_empty() {
         device.borrow_mut().set_links(links);
-    } else if has_other_vlans || is_new {
+    } else if has_other_vlans || has_other_addresses || is_new {
         // The system has deleted the routes and neighbours of an interface that was down.
         device.borrow_mut().load_kernel();
     }

@@ -17,7 +17,8 @@ use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, VpnInde
 use anyhow::{Context, Result};
 use sd_notify::NotifyState;
 use server_guard::{
-    HostRoutes, InterfaceName, KernelTable, PacketSource, RefusedSources, TableChanges,
+    HostRoutes, InterfaceName, KernelTable, PacketReport, PacketSource, RefusedSources,
+    TableChanges,
 };
 use server_link::InterfaceChanges;
 use server_wire::BOOTP_PORT_SERVER;
@@ -46,8 +47,8 @@ const THREAD_WAIT: Duration = Duration::from_millis(900);
 enum ThreadNotice {
     /// An interface may have changed.
     Links,
-    /// The kernel refused packets.
-    Refused(Vec<PacketSource>),
+    /// The kernel reports packets.
+    Packets(Vec<PacketReport>),
     /// The kernel's table is not complete.
     TableDamaged(String),
     /// A report of the thread for the kernel's table.
@@ -93,6 +94,7 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         server_socket,
         authenticator,
     );
+    device.is_new = is_new;
     let mut guarded = interfaces.iter().filter(|interface| interface.mode != GuardMode::Off);
     device.lacks_table = guarded.any(|interface| !tables.contains_key(&interface.vpn));
     if settings.interfaces.iter().any(|interface| interface.guard != GuardMode::Off)
@@ -267,10 +269,17 @@ fn kernel_interfaces(
 fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
     match notice {
         ThreadNotice::Links => check(links::update(device)),
-        ThreadNotice::Refused(sources) => {
+        ThreadNotice::Packets(reports) => {
             let mut device = device.borrow_mut();
             let settings = Arc::clone(&device.settings);
-            for source in sources {
+            for report in reports {
+                let source = match report {
+                    PacketReport::Refused(source) => source,
+                    PacketReport::UnknownDestination(address) => {
+                        device.take(ConcentratorEvent::UnknownDestination(address));
+                        continue;
+                    }
+                };
                 let name = source.interface.to_string();
                 let found = settings.all_interfaces().find(|(_, found)| found.name == name);
                 if let Some((interface, _)) = found {
@@ -347,8 +356,8 @@ fn watch_kernel(tables: &BTreeMap<VpnIndex, KernelTable>, notify: &UnboundedSend
     let sender = notify.clone();
     match RefusedSources::open(LOG_GROUP) {
         Ok(mut refused) => spawn_thread("refused", move || match refused.receive(THREAD_WAIT) {
-            Ok(sources) if sources.is_empty() => true,
-            Ok(sources) => sender.send(ThreadNotice::Refused(sources)).is_ok(),
+            Ok(reports) if reports.is_empty() => true,
+            Ok(reports) => sender.send(ThreadNotice::Packets(reports)).is_ok(),
             Err(error) => {
                 tracing::warn!(event = "refused_packets_unknown", %error);
                 thread::sleep(THREAD_WAIT);
