@@ -13,6 +13,7 @@ use std::time::Duration;
 const RETRY: Duration = Duration::from_secs(1);
 /// The start of the line with the event itself.
 const DATA: &str = "data: ";
+const ID: &str = "id: ";
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
@@ -39,6 +40,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
                 has_answered = true;
                 // The member may stop at any time. The next call continues after the last event.
                 for line in BufReader::new(answer).lines().map_while(Result::ok) {
+                    // A new stream begins with the id of the present moment.
+                    after = after.or_else(|| line.strip_prefix(ID).map(str::to_owned));
                     let Some(data) = line.strip_prefix(DATA) else { continue };
                     let entry: EventEntry = serde_json::from_str(data)?;
                     after = Some(entry.id.clone());

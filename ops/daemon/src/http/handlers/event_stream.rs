@@ -61,6 +61,8 @@ async fn show(
     let kinds = query.kind.iter().flat_map(|kinds| kinds.split(','));
     let kinds = kinds.map(ops_config::event_kind).collect::<Result<_, _>>().map_err(bad_request)?;
     let reader = EventReader::new(api.backend, kinds, after);
+    // Without it, a caller that is cut off before its first event would not know where to go on.
+    let start = after.is_none().then(|| Ok(format!("id: {}\n\n", reader.last())));
     let chunks = stream::unfold((reader, api.stopping), |(mut reader, mut stopping)| async move {
         let chunk = tokio::select! {
             // The sender is dropped only if the member stops.
@@ -69,7 +71,7 @@ async fn show(
         };
         Some((chunk, (reader, stopping)))
     });
-    let chunks = chunks.take_until(token_ends(api.callers, caller));
+    let chunks = stream::iter(start).chain(chunks).take_until(token_ends(api.callers, caller));
     let headers =
         [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];
     Ok((headers, Body::from_stream(chunks)).into_response())
