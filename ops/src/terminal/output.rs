@@ -107,13 +107,14 @@ impl<W: Write> Listing<W> {
     }
 
     fn csv_page<R: Row>(&mut self, rows: &[R]) -> io::Result<()> {
+        let mut page = csv::Writer::from_writer(Vec::new());
         if self.printed == 0 {
-            writeln!(self.out, "{}", R::COLUMNS.join(","))?;
+            page.write_record(R::COLUMNS)?;
         }
         for row in rows {
-            let cells: Vec<String> = row.cells().iter().map(|cell| quote(cell)).collect();
-            writeln!(self.out, "{}", cells.join(","))?;
+            page.write_record(row.cells())?;
         }
+        self.out.write_all(&page.into_inner().map_err(csv::IntoInnerError::into_error)?)?;
         // The header is printed once, even if the first page is empty.
         self.printed += rows.len().max(1);
         Ok(())
@@ -126,14 +127,6 @@ impl<W: Write> Listing<W> {
             self.printed += 1;
         }
         Ok(())
-    }
-}
-
-/// Quotes a cell as RFC 4180 requires.
-fn quote(cell: &str) -> String {
-    match cell.contains([',', '"', '\n', '\r']) {
-        true => format!("\"{}\"", cell.replace('"', "\"\"")),
-        false => cell.to_owned(),
     }
 }
 

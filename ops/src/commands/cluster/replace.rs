@@ -96,7 +96,7 @@ fn lost_member(cluster: &Cluster, id: u64) -> Result<&Member> {
 pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
     let until = jiff::Timestamp::now().as_second().saturating_add_unsigned(wait_seconds);
     let until = jiff::Timestamp::from_second(until).unwrap_or(jiff::Timestamp::MAX);
-    let until = until.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M on %F");
+    let until = until.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M %Z on %F");
     match member.free_addresses {
         0 => format!("Member {} has no free addresses.", member.id),
         free => format!("{free} free addresses of member {} stay locked until {until}.", member.id),
