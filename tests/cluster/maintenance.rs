@@ -196,8 +196,11 @@ fn a_pair_grows_to_three_servers_and_shrinks_again_under_load() -> Result<()> {
     load.goes_on("the witness left")?;
 
     cluster.members[0].succeed(&["cluster", "drain", "3"])?;
+    let contact = || cluster.members[0].metric("leasehold_peer_contact", &["peer=\"3\""]);
+    ensure!(contact()?.is_some_and(f64::is_finite));
     cluster.members[0].succeed(&["cluster", "remove", "3", "--yes"])?;
     ensure!(voters(&cluster.members[0])? == [1, 2]);
+    ensure!(contact()?.is_some_and(f64::is_nan), "no alert may outlive its member");
     cluster.members[2].stop()?;
     cluster.members.remove(2);
     load.goes_on("the third server left")?;

@@ -166,7 +166,8 @@ fn rest_of_call(tokens: &[Token]) -> (String, Vec<String>) {
 #[test]
 fn every_metric_has_a_meaning_and_the_page_is_current() {
     let mut page = String::from(
-        "What Prometheus reads at `/metrics`. [The admin port](../operate/admin-port.md) says how.\n\n\
+        "What Prometheus reads at `/metrics`. [The admin port](../operate/admin-port.md) says how.\n\
+         Both programs also have the usual `process_*` metrics.\n\n\
          | name | kind | labels | meaning | crate |\n| --- | --- | --- | --- | --- |\n",
     );
     let mut silent = Vec::new();

@@ -16,6 +16,7 @@ use crate::http::auth::token_store::TokenStore;
 use crate::http::port;
 use crate::http::router::router;
 use crate::http::state::Api;
+use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
 use crate::process::reload::Reload;
@@ -143,6 +144,7 @@ pub async fn serve(
         metrics: metrics.clone(),
         records: records.clone(),
         pools: PoolGauges::default(),
+        members: MemberGauges::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
         stopping: stopping.clone(),

@@ -1,51 +1,48 @@
 //! Random numbers: transaction identifiers that others cannot predict, and random parts of waiting
 //! times.
 
-use rustls::crypto::SecureRandom;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
 use std::time::Duration;
 
-/// A source of random numbers. The same seed gives the same numbers, which tests use.
+/// A cryptographically secure source of random numbers. The same seed gives the same numbers, which
+/// tests use.
 #[derive(Clone, Debug)]
 pub struct Draw {
-    state: u64,
+    /// The seed of the next draw. Unlike the generator, it can be cloned.
+    seed: [u8; 32],
 }
 
 impl Draw {
     /// Starts from this seed.
     pub fn from_seed(seed: u64) -> Draw {
-        Draw { state: seed }
+        Draw { seed: StdRng::seed_from_u64(seed).random() }
     }
 
     /// Starts from random numbers of the system.
     pub fn random() -> Draw {
-        let mut seed = [0; 8];
-        let source = rustls::crypto::aws_lc_rs::default_provider().secure_random;
-        // Without randomness of the system, the clock and the process number must be enough.
-        if SecureRandom::fill(source, &mut seed).is_err() {
-            let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
-            seed = (now.map_or(0, |since| since.as_nanos() as u64) ^ u64::from(std::process::id()))
-                .to_le_bytes();
-        }
-        Draw::from_seed(u64::from_le_bytes(seed))
+        Draw { seed: rand::random() }
     }
 
-    /// Returns the next number. The method is SplitMix64.
+    /// Returns the next number.
     pub fn next_u64(&mut self) -> u64 {
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.state;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
+        self.generator().random()
     }
 
     /// Returns a new transaction identifier.
     pub fn xid(&mut self) -> u32 {
-        (self.next_u64() >> 32) as u32
+        self.generator().random()
     }
 
     /// Returns another source, for another task.
     pub fn split(&mut self) -> Draw {
-        Draw::from_seed(self.next_u64())
+        Draw { seed: self.generator().random() }
+    }
+
+    fn generator(&mut self) -> StdRng {
+        let mut generator = StdRng::from_seed(self.seed);
+        self.seed = generator.random();
+        generator
     }
 
     /// Returns this duration, changed by at most `spread` in either direction.

@@ -3,6 +3,7 @@
 use super::auth::callers::Callers;
 use super::error::ApiError;
 use crate::feed::console_records::ConsoleRecords;
+use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
@@ -25,6 +26,7 @@ pub(crate) struct Api {
     pub(crate) records: Arc<ConsoleRecords>,
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
+    pub(crate) members: MemberGauges,
     /// Everybody who may call.
     pub(crate) callers: Arc<Callers>,
     /// The certificates of this member.

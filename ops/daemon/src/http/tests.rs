@@ -7,6 +7,7 @@ use super::error::ApiError;
 use super::port::serve;
 use super::router::{BODY_LEN_MAX, router};
 use super::state::Api;
+use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::tls::certificates::Certificates;
 use axum::http::HeaderMap;
@@ -68,6 +69,7 @@ impl Called {
             metrics: PrometheusBuilder::new().build_recorder().handle(),
             records: member.records.clone(),
             pools: PoolGauges::default(),
+            members: MemberGauges::default(),
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
             stopping,

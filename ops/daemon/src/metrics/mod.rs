@@ -2,15 +2,17 @@
 //!
 //! The other crates declare their own metrics. The gauges here need the whole member.
 
+pub(crate) mod member_gauges;
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
 
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
-use crate::measurements::{Measurements, own_settled_index};
+use crate::measurements::own_settled_index;
 use crate::running_member::RunningMember;
 use crate::usage::usage;
 use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
+use member_gauges::MemberGauges;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use ops_api::verdict::{ProblemKind, Verdict};
 use ops_console::replies::{ReplyCounters, ReplyRecorder};
@@ -151,7 +153,7 @@ fn describe() {
 
 /// Sets the gauges. With many bindings this takes long, so tasks that serve callers must not run it
 /// themselves.
-pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
+pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges, members: &MemberGauges) {
     gauge!("leasehold_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
     let status = backend.status();
     for mode in ["quorum", "isolated", "silent", "sole"] {
@@ -167,35 +169,11 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges) {
     });
     gauge!("leasehold_raft_applied_index").set(applied_index as f64);
     gauge!("leasehold_raft_settled_index").set(own_settled_index(&status) as f64);
-    for member in &status.members {
-        let drained = one_if(member.drain.is_some());
-        gauge!("leasehold_member_drained", "member" => member.id.to_string()).set(drained);
-    }
     for me in status.members.iter().filter(|member| member.id == status.me) {
         let (id, name, role) = (me.id.to_string(), me.name.clone(), me.role.as_str());
         gauge!("leasehold_member_info", "member" => id, "name" => name, "role" => role).set(1.0);
     }
-    for member in status.members.iter().filter(|member| member.id != status.me) {
-        let peer = member.id.to_string();
-        gauge!("leasehold_peer_contact", "peer" => peer.clone()).set(one_if(member.in_contact));
-        let (there, back) =
-            (status.reaches(status.me, member.id), status.reaches(member.id, status.me));
-        gauge!("leasehold_peer_one_way_contact", "peer" => peer.clone())
-            .set(one_if(member.in_contact && there != back));
-        gauge!("leasehold_peer_slow_link", "peer" => peer.clone())
-            .set(one_if(member.slow_link_bits_per_second.is_some()));
-        let measurements = Measurements::from_status(&status, member);
-        let lag_entries = measurements.lag_entries.map(|entries| entries as f64);
-        let measured = [
-            ("leasehold_peer_lag_entries", lag_entries),
-            ("leasehold_peer_round_trip_seconds", measurements.round_trip_seconds),
-            ("leasehold_peer_clock_skew_seconds", measurements.clock_skew_seconds),
-        ];
-        for (name, value) in measured {
-            // Otherwise a gauge would keep its last value when it is no longer measured.
-            gauge!(name, "peer" => peer.clone()).set(value.unwrap_or(f64::NAN));
-        }
-    }
+    members.show(&status);
     // The count is committed. So it is the same on every member, even after a restart.
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
     pools.show(usage(backend));

@@ -6,15 +6,13 @@ use crate::process::{events, targets};
 use metrics::gauge;
 use ops_config::{MemberConfig, TlsFiles};
 use replication_raft::AdminCertificate;
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, Error, OtherError, RootCertStore};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
-use webpki::EndEntityCert;
+use x509_parser::certificate::X509Certificate;
+use x509_parser::parse_x509_certificate;
 
 /// The time before the end at which the warnings start. Programs that renew certificates have done
 /// it by then.
@@ -117,9 +115,10 @@ impl PortCertificate {
     fn from_pem(port: &'static str, file: Option<PathBuf>, pem: &[u8]) -> Option<PortCertificate> {
         let chain: Vec<CertificateDer<'_>> =
             CertificateDer::pem_slice_iter(pem).flatten().collect();
-        let end = chain.iter().filter_map(end_of).min()?;
-        let first = EndEntityCert::try_from(chain.first()?).ok()?;
-        let issuer = common_name(first.issuer()).unwrap_or_else(|| "unknown".to_owned());
+        let chain: Vec<X509Certificate<'_>> = chain.iter().filter_map(parse).collect();
+        let end = chain.iter().map(|each| each.validity().not_after.timestamp()).min()?;
+        let name = chain.first()?.issuer().iter_common_name().find_map(|name| name.as_str().ok());
+        let issuer = name.unwrap_or("unknown").to_owned();
         Some(PortCertificate { port, file, issuer, end })
     }
 
@@ -128,49 +127,14 @@ impl PortCertificate {
     }
 }
 
-/// Returns the end of a certificate's validity. rustls shows it only in the error about an ended
-/// certificate, so the certificate is verified as if the year 10000 had come.
-fn end_of(certificate: &CertificateDer<'_>) -> Option<i64> {
-    match fault_at(253_402_300_800, certificate)? {
-        CertificateError::ExpiredContext { not_after, .. } => {
-            i64::try_from(not_after.as_secs()).ok()
-        }
-        _ => None,
-    }
-}
-
 /// Returns true for the certificate of an authority. Clients that use rustls accept it from no
 /// server, even if they trust this authority.
 pub(crate) fn is_authority(certificate: &CertificateDer<'_>) -> bool {
-    let end = end_of(certificate).and_then(|end| u64::try_from(end).ok());
-    // The dates are checked first.
-    let fault = end.and_then(|end| fault_at(end, certificate));
-    let Some(CertificateError::Other(OtherError(cause))) = fault else { return false };
-    cause.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+    parse(certificate).is_some_and(|certificate| certificate.is_ca())
 }
 
-/// Returns the first fault that rustls finds in the certificate of a server at this time, in
-/// seconds since 1970. There always is one, because no authority is trusted.
-fn fault_at(seconds: u64, certificate: &CertificateDer<'_>) -> Option<CertificateError> {
-    let parsed = ParsedCertificate::try_from(certificate).ok()?;
-    let time = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
-    let authorities = RootCertStore::empty();
-    match verify_server_cert_signed_by_trust_anchor(&parsed, &authorities, &[], time, &[]) {
-        Err(Error::InvalidCertificate(fault)) => Some(fault),
-        _ => None,
-    }
-}
-
-/// Returns the common name in the DER form of a distinguished name.
-fn common_name(name: &[u8]) -> Option<String> {
-    /// The type of the attribute, 2.5.4.3. The type and length of its text follow, then the text.
-    const COMMON_NAME: [u8; 5] = [6, 3, 0x55, 4, 3];
-    /// Higher octets mean that the length has several octets.
-    const LONG_FORM: u8 = 0x80;
-    let at = name.windows(COMMON_NAME.len()).position(|octets| octets == COMMON_NAME)?;
-    let [_, len @ ..LONG_FORM, text @ ..] = &name[at + COMMON_NAME.len()..] else { return None };
-    let text = text.get(..usize::from(*len))?;
-    Some(String::from_utf8_lossy(text).into_owned())
+fn parse<'c>(certificate: &'c CertificateDer<'_>) -> Option<X509Certificate<'c>> {
+    parse_x509_certificate(certificate).ok().map(|(_, certificate)| certificate)
 }
 
 /// Returns a time as text.

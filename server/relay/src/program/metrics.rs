@@ -149,13 +149,14 @@ async fn answer(
             return Ok(());
         }
     }
-    let (status, body) = match request.starts_with(b"GET /metrics ") {
-        true => {
-            update(device).await;
-            ("200 OK", handle.render())
-        }
-        false => ("404 Not Found", "there is only /metrics\n".to_owned()),
-    };
+    let (status, body) =
+        match [b"GET /metrics ", b"GET /metrics?"].iter().any(|it| request.starts_with(*it)) {
+            true => {
+                update(device).await;
+                ("200 OK", handle.render() + &ops_process_metrics::render())
+            }
+            false => ("404 Not Found", "there is only /metrics\n".to_owned()),
+        };
     let head = format!(
         "HTTP/1.1 {status}\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: {}\r\n\
          Connection: close\r\n\r\n",

@@ -45,8 +45,8 @@ async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     let (backend, me) = (api.backend.clone(), api.backend.member.member_id());
     metrics::show_verdict(&super::problems::verdict(&api, |server| server == me).await);
     let rendered = tokio::task::spawn_blocking(move || {
-        metrics::refresh(&backend, &api.pools);
-        metrics::old_names::add_to(api.metrics.render())
+        metrics::refresh(&backend, &api.pools, &api.members);
+        metrics::old_names::add_to(api.metrics.render()) + &ops_process_metrics::render()
     });
     let text = match rendered.await {
         Ok(text) => text,

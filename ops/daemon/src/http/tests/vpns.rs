@@ -201,7 +201,11 @@ fn pools_and_their_metrics_are_counted_by_vpn() {
     assert_eq!(subnets.items[2].pools[0].free["1"], 85);
     let recorder = PrometheusBuilder::new().build_recorder();
     ::metrics::with_local_recorder(&recorder, || {
-        crate::metrics::refresh(&called.member.running, &PoolGauges::default())
+        crate::metrics::refresh(
+            &called.member.running,
+            &PoolGauges::default(),
+            &MemberGauges::default(),
+        )
     });
     let text = recorder.handle().render();
     let value = |vpn: &str, subnet: &str| {
