@@ -3,6 +3,7 @@
 //! Each step first checks whether it is done already. So the command can be repeated after an
 //! error, and continues from there.
 
+mod data_access;
 mod first_config;
 mod other_servers;
 
@@ -72,7 +73,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE", default_value = CONFIG)]
     config: PathBuf,
     /// Data directory of the new member
-    #[arg(long, value_name = "DIR", default_value = "/var/lib/leasehold")]
+    #[arg(long, value_name = "DIR", default_value = data_access::STATE_DIRECTORY)]
     data: PathBuf,
     /// Do not ask for confirmation
     #[arg(long)]
@@ -86,10 +87,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     if path.exists() {
         println!("{}: is there already, and stays as it is", path.display());
     } else {
+        if is_for_service(arguments) {
+            data_access::drop_in(&arguments.data)?;
+        }
         write_config(arguments, &interfaces, join.as_deref())?;
     }
     let text = fs::read_to_string(path).with_context(|| unreadable(path))?;
     let config = ops_config::member(&path.display().to_string(), &text)?;
+    if is_for_service(arguments) && AdminClient::new(&AdminTarget::local(&config.data_dir)).is_err()
+    {
+        data_access::prepare(&config.data_dir)?;
+    }
     if let Some(file) = &arguments.restore
         && !config.data_dir.join(IDENTITY).exists()
     {
@@ -125,6 +133,11 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
     println!("{}", result(&config, &cluster));
     Ok(())
+}
+
+/// True if systemd runs this member.
+fn is_for_service(arguments: &Arguments) -> bool {
+    arguments.config == Path::new(CONFIG) && sd_notify::booted().unwrap_or(false)
 }
 
 fn unreadable(path: &Path) -> String {
@@ -169,12 +182,19 @@ fn no_room(link: &ClientLink) -> String {
 
 /// Writes a file without secrets. The service has another user, which must read it.
 fn write_readable(path: &Path, text: &str) -> std::io::Result<()> {
-    if let Some(folder) = path.parent().filter(|folder| !folder.exists()) {
-        fs::create_dir_all(folder)?;
-        fs::set_permissions(folder, Permissions::from_mode(0o755))?;
-    }
+    path.parent().map_or(Ok(()), create_readable)?;
     fs::write(path, text)?;
     fs::set_permissions(path, Permissions::from_mode(0o644))
+}
+
+/// Creates the missing folders of a path so that all users can read them, whatever the umask is.
+fn create_readable(folder: &Path) -> std::io::Result<()> {
+    if folder.as_os_str().is_empty() || folder.exists() {
+        return Ok(());
+    }
+    folder.parent().map_or(Ok(()), create_readable)?;
+    fs::create_dir(folder)?;
+    fs::set_permissions(folder, Permissions::from_mode(0o755))
 }
 
 /// Returns the named link, or the only one that can have clients.
@@ -310,7 +330,7 @@ fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
         return Ok(api);
     }
     let path = arguments.config.display();
-    if arguments.config != Path::new(CONFIG) || !sd_notify::booted().unwrap_or(false) {
+    if !is_for_service(arguments) {
         bail!(
             "the member does not run, and systemd does not start it here. Start `leasehold serve \
              --config {path}`, then repeat this command: it continues from there"
