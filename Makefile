@@ -37,7 +37,7 @@ FUZZ_TARGETS ?=
 help:
 	@echo "make demo    build, then run a pair and a witness with clients (DEMO_OPTIONS=...); as root the"
 	@echo "             clients are behind an access concentrator"
-	@echo "make package Debian packages and a container image, in the folder PACKAGES=target/packages"
+	@echo "make package packages, archives and a container image, in the folder PACKAGES=target/packages"
 	@echo "             (TRAINING=no compiles once instead of twice, and gives a slower server)"
 	@echo "make test    everything that CI runs"
 	@echo "make simulate  the rules of availability under every fault"
@@ -79,6 +79,7 @@ demo: compilers
 	$(CARGO_TARGET_DIR)/release/leasehold demo $(DEMO_OPTIONS)
 
 package: compilers
+	@tests/install-packages.sh rpm
 	ops/deploy/build.sh
 	ops/deploy/package.sh $(CARGO_TARGET_DIR)/programs $(PACKAGES)
 

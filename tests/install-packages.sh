@@ -2,7 +2,7 @@
 # install-packages.sh: installs, from Debian's own packages, what the build and the tests need
 # and this machine lacks. No service of any of them is started.
 #
-# Usage: install-packages.sh [build] [demo] [peers] [console] [monitoring] [profiles] [shellcheck] [python] [node]
+# Usage: install-packages.sh [build] [demo] [peers] [console] [monitoring] [profiles] [rpm] [shellcheck] [python] [node]
 #        (none named: build and peers)
 #   build  what compiling the workspace needs beside the Rust toolchain (RocksDB: clang, libclang)
 #   demo   the network tools with which root gets an access concentrator in `leasehold demo`
@@ -10,6 +10,7 @@
 #   peers  what the network-namespace suite and the bench run: DHCP clients, relays and servers
 #          that we did not write, a dissector, and the network tools
 #   profiles  llvm-profdata, for ops/deploy/build.sh
+#   rpm    rpmbuild, for ops/deploy/package.sh
 #   console  the browser that tests the console
 #   `shellcheck`, python, node  for tests/lint/run.sh
 # Run by a user who is not root it uses sudo, and says what to do where there is none.
@@ -19,7 +20,7 @@ set -euo pipefail
 BUILD=(build-essential pkg-config clang libclang-dev curl ca-certificates tzdata)
 PEERS=(iproute2 nftables ethtool procps socat jq iputils-ping iputils-arping tcpdump tshark isc-dhcp-relay isc-dhcp-client udhcpc
   dhcpcd-base systemd systemd-container debootstrap skopeo podman openssl expect isc-dhcp-server kea-dhcp4-server kea-admin kea-common kea-doc knot knot-dnsutils age
-  dnsmasq-base python3 lintian e2fsprogs)
+  dnsmasq-base python3 lintian e2fsprogs rpm)
 CONSOLE=(chromium chromium-driver python3-selenium)
 
 [ $# -gt 0 ] || set -- build peers
@@ -31,6 +32,7 @@ for group in "$@"; do
     peers) wanted+=("${PEERS[@]}") ;;
     console) wanted+=("${CONSOLE[@]}") ;;
     profiles) wanted+=(llvm-19) ;;
+    rpm) wanted+=(rpm) ;;
     shellcheck) wanted+=(shellcheck) ;;
     python) wanted+=(python3-venv) ;;
     node) wanted+=(nodejs npm) ;;

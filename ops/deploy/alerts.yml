@@ -153,7 +153,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
-          action: "Replace the file that `leasehold cluster status` names, and run `systemctl reload leasehold`; restart instead if the file is in /etc/leasehold/tls."
+          action: "Replace the file that `leasehold cluster status` names, and run `systemctl reload leasehold`."
           page: docs/operate/monitoring.md#leaseholdcertificateends
       - alert: LeaseholdPoolNearlyFull
         expr: leasehold:subnet_free:ratio < 0.05

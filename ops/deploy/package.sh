@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# package.sh: puts built programs into Debian packages and a container image.
+# package.sh: puts built programs into Debian packages, RPMs, tar archives and a container image.
 #
 # Usage: package.sh PROGRAMS FOLDER
 #   PROGRAMS  the folder with `leasehold` and `leasehold-relay`
-#   FOLDER    gets leasehold_VERSION_ARCH.deb, leasehold-relay_VERSION_ARCH.deb, and
-#             leasehold-image.tar, which `docker load` and `podman load` read; also the symbols of
-#             each program, as NAME_VERSION_ARCH.debug
-# Needs dpkg-dev and ca-certificates. Nothing is downloaded but the sources of crates that cargo has not fetched yet.
+#   FOLDER    gets a .deb, an .rpm and a .tar.gz of each program, its symbols as NAME_VERSION_ARCH.debug,
+#             and leasehold-image.tar, which `docker load` and `podman load` read
+# Needs dpkg-dev, rpm and ca-certificates. Nothing is downloaded but the sources of crates that cargo has not fetched yet.
 # Exit status: 0 all were written.
 set -euo pipefail
 
@@ -17,6 +16,8 @@ folder=$(realpath "$2")
 cd "$(dirname "$0")/../.."
 deploy=$PWD/ops/deploy
 MAINTAINER="The Leasehold authors <packages@leasehold.invalid>"
+# That of Enterprise Linux 9.
+GLIBC_MAX=2.34
 version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -1)
 arch=$(dpkg --print-architecture)
 # The same programs give the same files.
@@ -32,6 +33,7 @@ licences() {
   echo "Leasehold is licensed under MIT or Apache-2.0, at your choice:"
   cat LICENSE-MIT
   echo "The text of Apache-2.0 is in /usr/share/common-licenses/Apache-2.0."
+  [ "$1" != ops ] || echo "It contains libstdc++, under the GCC Runtime Library Exception 3.1 to /usr/share/common-licenses/GPL-3."
   echo
   echo "The program contains these libraries. A licence text that several have stands once."
   cargo tree --locked --package "$1" --edges normal --prefix none --no-dedupe \
@@ -57,6 +59,43 @@ licences() {
     done
 }
 
+pack() { # FOLDER FILE PATH...
+  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -C "$1" -cf "$2" "${@:3}"
+}
+
+# Refuses a program that needs libraries which the oldest supported systems lack.
+check_libraries() {
+  local needs newest
+  needs=$(objdump --private-headers "$1")
+  newest=$(grep -o 'GLIBC_[0-9.]*[0-9]' <<<"$needs" | sort -V | tail -n 1)
+  if grep -q 'NEEDED.*libstdc++' <<<"$needs"; then
+    echo "package.sh: $1 needs libstdc++.so; install libstdc++.a, and build it again" >&2
+    exit 1
+  elif dpkg --compare-versions "${newest#GLIBC_}" gt $GLIBC_MAX; then
+    echo "package.sh: $1 needs $newest, and may need at most $GLIBC_MAX; build it on Debian 12" >&2
+    exit 1
+  fi
+}
+
+# Writes the files of a Debian package as a tar archive and as an RPM: its name, its description.
+other_formats() {
+  local name=$1 root=$work/$1.other summary=${2%%$'\n'*} machine
+  machine=$(uname -m)
+  mkdir "$root"
+  cp -a "$work/$name"/{etc,usr} "$root"
+  rm "$root/usr/share/doc/$name/changelog.gz"
+  # Only Debian has the folder with common licences, and this one of zsh.
+  sed -i "s|/usr/share/common-licenses/|/usr/share/doc/$name/|" "$root/usr/share/doc/$name/copyright"
+  install -m 644 /usr/share/common-licenses/{Apache-2.0,GPL-3} "$root/usr/share/doc/$name"
+  mv "$root"/usr/share/zsh/{vendor-completions,site-functions}
+  pack "$root" - etc usr | gzip -1n >"$folder/$name-$version-$machine.tar.gz"
+  rpmbuild -bb --quiet --buildroot "$root" --define "_topdir $work/rpm" --define "_rpmdir $folder" \
+    --define "program $name" --define "program_version $version" \
+    --define "program_summary ${summary#Description: }" "$deploy/packages/rpm.spec"
+  echo "$folder/$name-$version-$machine.tar.gz"
+  echo "$folder/$name-$version-1.$machine.rpm"
+}
+
 # Lays out a package: its name, the crate of its program, the section of its description.
 package() {
   local name=$1 crate=$2 description=$3 root=$work/$1 doc
@@ -64,6 +103,7 @@ package() {
   mkdir -p "$root/DEBIAN" "$root/etc/leasehold" "$doc/examples" "$root/usr/share/man/man1" \
     "$root/usr/share/zsh/vendor-completions" "$root/usr/share/fish/vendor_completions.d" \
     "$root/usr/share/bash-completion/completions"
+  check_libraries "$programs/$name"
   install -D -m 755 "$programs/$name" "$root/usr/bin/$name"
   symbols=$folder/${name}_${version}_$arch.debug
   objcopy --only-keep-debug "$programs/$name" "$symbols"
@@ -85,6 +125,7 @@ package() {
       install -d -m 700 "$root/etc/leasehold/tls"
       install -m 644 "$deploy"/{member,network}.toml "$deploy"/{alerts.yml,grafana.json} "$doc/examples"
       install -D -m 644 "$deploy/packages/$name/sysctl.conf" "$root/usr/lib/sysctl.d/30-$name.conf"
+      install -D -m 755 {"$deploy/packages","$root/usr/lib"}/leasehold/copy-tls
       cp -r docs/* "$doc"
       ;;
     leasehold-relay)
@@ -113,6 +154,7 @@ $description
 CONTROL
   dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$folder/${name}_${version}_$arch.deb" >/dev/null
   echo "$folder/${name}_${version}_$arch.deb"
+  other_formats "$name" "$description"
 }
 
 package leasehold ops "Description: highly available DHCPv4 server
@@ -141,10 +183,7 @@ printf 'root:x:0:\n' >"$root/etc/group"
 # have private ones too.
 awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
 install -D -m 644 {,"$root"}/usr/share/doc/ca-certificates/copyright
-pack() {
-  tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -C "$1" -cf "$2" .
-}
-pack "$root" "$work/layer.tar"
+pack "$root" "$work/layer.tar" .
 layer=$(sha256sum <"$work/layer.tar" | cut -d' ' -f1)
 created=$(date -u -d "@$SOURCE_DATE_EPOCH" +%FT%TZ)
 layout=$work/oci
@@ -184,5 +223,5 @@ printf '{"schemaVersion":2,"manifests":[%s,"annotations":{"org.opencontainers.im
 # For programs that do not read the layout of OCI.
 printf '[{"Config":"blobs/sha256/%s","RepoTags":["leasehold:%s"],"Layers":["blobs/sha256/%s"]}]' \
   "$config" "$version" "$layer" >"$layout/manifest.json"
-pack "$layout" "$folder/leasehold-image.tar"
+pack "$layout" "$folder/leasehold-image.tar" .
 echo "$folder/leasehold-image.tar"

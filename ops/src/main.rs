@@ -7,6 +7,13 @@ use std::process::ExitCode;
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+/// The libstdc++ in this program calls it, and glibc has it only since 2.36.
+#[expect(unsafe_code, reason = "it has the signature and the meaning of that in glibc")]
+#[unsafe(no_mangle)]
+extern "C" fn arc4random() -> u32 {
+    rand::random()
+}
+
 fn main() -> ExitCode {
     ops::commands::run()
 }

@@ -121,12 +121,12 @@ END
   expect "$here/person.exp" "" nsenter --net="/run/netns/$lab-container" unshare -m bash "$root/commands" \
     >>"$work/container.out" 2>&1
 }
-check "docs/operate/install.md: Without Debian: a container"
+check "docs/operate/install.md: Without systemd: a container"
 connect container 192.0.2.40/24
 if container <<<"docker load <leasehold-image.tar && docker run --rm leasehold:0.2.0 --version"; then
   typed=()
   while IFS= read -r -d '' heading && read -r -d '' _ && IFS= read -r -d '' command; do
-    [ "$heading" != "Without Debian: a container" ] || typed+=("$command")
+    [ "$heading" != "Without systemd: a container" ] || typed+=("$command")
   done < <(commands docs/operate/install.md)
   # The first `setup` ends when it has written member.toml. The last one may come before the member answers.
   {
@@ -138,6 +138,14 @@ if container <<<"docker load <leasehold-image.tar && docker run --rm leasehold:0
 else
   echo "SKIPPED container: podman starts none here" >&2
 fi
+
+connect other 192.0.2.50/24
+machine other
+on other sh -c 'cp /packages/*.tar.gz /root'
+at=other page docs/operate/install.md "Other distributions" "x86_64=$(uname -m)"
+run other "leasehold setup eth1 --data /srv/leases"
+[[ $(lease) == 192.0.2.* ]]
+run other "leasehold lease list && test -e /srv/leases/authorization && systemctl stop leasehold"
 
 machine a
 page README.md "The first lease" "target/packages/="
@@ -349,7 +357,7 @@ until_true has_mode a sole
 [ "$(on a leasehold lease list --state active --output json | jq length)" = 250 ]
 
 check "all commands of the pages were run"
-done["docs/operate/install.md: Without Debian: a container"]=yes
+done["docs/operate/install.md: Without systemd: a container"]=yes
 find ./*.md docs -name '*.md' | while read -r file; do
   file=${file#./}
   commands "$file" | while IFS= read -r -d '' heading && IFS= read -r -d '' machine && IFS= read -r -d '' command; do

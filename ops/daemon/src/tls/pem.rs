@@ -15,6 +15,8 @@ use std::sync::Arc;
 
 /// The file in the data directory with the keys and certificates of this member.
 pub const PEER_KEY: &str = "peer.key";
+/// The folder for the operator's keys and certificates, which only root can read.
+const TLS_FOLDER: &str = "/etc/leasehold/tls";
 
 /// Returns the transport to the other members. Their certificates come from the cluster's own
 /// authority, unless files are configured.
@@ -39,7 +41,7 @@ pub(crate) fn peer_transport(
 /// A file cannot be read or used.
 pub(crate) fn peer_transport_of(files: &TlsFiles) -> Result<TcpTransport, ServeError> {
     let certificate = read_certificate("peer.tls.certificate", files)?;
-    let key = read("peer.tls.key", &files.key)?;
+    let key = read_key("peer.tls.key", &files.key)?;
     let authority = match &files.authority {
         Some(path) => read("peer.tls.ca", path)?,
         None => String::new(),
@@ -60,7 +62,7 @@ pub(crate) fn peer_transport_of(files: &TlsFiles) -> Result<TcpTransport, ServeE
 pub fn admin_server(files: &TlsFiles) -> Result<Arc<ServerConfig>, ServeError> {
     let (certificate_key, key_key) = ("admin.tls.certificate", "admin.tls.key");
     let certificate = read_certificate(certificate_key, files)?;
-    let key = read(key_key, &files.key)?;
+    let key = read_key(key_key, &files.key)?;
     admin_server_of(&certificate, &key).map_err(|error| match error {
         AdminTlsError::Certificate(reason) => unusable(certificate_key, &files.certificate, reason),
         AdminTlsError::Key(reason) => unusable(key_key, &files.key, reason),
@@ -104,7 +106,7 @@ pub(crate) fn leasequery_server(files: &TlsFiles) -> Result<LeasequeryTls, Serve
     let (certificate_key, key_key) = ("leasequery.tls.certificate", "leasequery.tls.key");
     let authority_key = "leasequery.tls.client_ca";
     let certificate = read_certificate(certificate_key, files)?;
-    let key = read(key_key, &files.key)?;
+    let key = read_key(key_key, &files.key)?;
     let (authority, authority_file) = match &files.authority {
         Some(path) => (read(authority_key, path)?, path),
         None => (String::new(), &files.certificate),
@@ -142,8 +144,13 @@ pub fn problems(config: &MemberConfig) -> Vec<ServeError> {
 /// that in each handshake.
 pub fn read_certificate(key: &'static str, files: &TlsFiles) -> Result<String, ServeError> {
     let text = read(key, &files.certificate)?;
-    let first = CertificateDer::from_pem_slice(text.as_bytes());
-    if first.is_ok_and(|first| certificates::is_authority(&first)) {
+    let chain = CertificateDer::pem_slice_iter(text.as_bytes()).flatten();
+    let authorities: Vec<bool> = chain.map(|each| certificates::is_authority(&each)).collect();
+    if let [true, rest @ ..] = &authorities[..] {
+        if rest.contains(&false) {
+            let reason = "the chain is in the wrong order; put the server's certificate first";
+            return Err(unusable(key, &files.certificate, reason.to_owned()));
+        }
         return Err(ServeError::AuthorityCertificate {
             key,
             certificate: files.certificate.clone(),
@@ -153,16 +160,37 @@ pub fn read_certificate(key: &'static str, files: &TlsFiles) -> Result<String, S
     Ok(text)
 }
 
+fn read_key(key: &'static str, path: &Path) -> Result<String, ServeError> {
+    let text = read(key, path)?;
+    if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
+        let reason = format!(
+            "the key has a passphrase; `openssl pkey -in {} -out FILE` writes it without",
+            path.display()
+        );
+        return Err(unusable(key, path, reason));
+    }
+    Ok(text)
+}
+
 fn read(key: &'static str, path: &Path) -> Result<String, ServeError> {
-    let read = std::fs::read_to_string(path).or_else(|error| match credential(path) {
-        Some(copy) if error.kind() == ErrorKind::PermissionDenied => std::fs::read_to_string(copy),
-        _ => Err(error),
-    });
+    let mut read = std::fs::read_to_string(path);
+    if read.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
+        let copies = [copy_of_unit(path), credential(path)];
+        for copy in copies.into_iter().flatten() {
+            read = read.or_else(|_| std::fs::read_to_string(copy));
+        }
+    }
     read.map_err(|source| ServeError::Unreadable { key, path: path.to_owned(), source })
 }
 
-/// Returns the copy of a file that systemd made for the service. The unit copies all files of one
-/// folder, which only root can read. The copies have the names of the folder and of the file.
+/// Returns the copy of a file in [`TLS_FOLDER`]. The unit makes it before each start and reload.
+fn copy_of_unit(path: &Path) -> Option<PathBuf> {
+    let copies = PathBuf::from(std::env::var_os("LEASEHOLD_TLS_COPIES")?);
+    Some(copies.join(path.strip_prefix(TLS_FOLDER).ok()?))
+}
+
+/// Returns the copy that systemd makes if a unit has `LoadCredential=` with the file's folder. It has
+/// the names of the folder and of the file.
 fn credential(path: &Path) -> Option<PathBuf> {
     let copies = PathBuf::from(std::env::var_os("CREDENTIALS_DIRECTORY")?);
     let folder = path.parent()?.file_name()?.to_str()?;
@@ -176,6 +204,29 @@ fn unusable(key: &'static str, path: &Path, reason: String) -> ServeError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_reversed_chain_and_an_encrypted_key_are_named() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let (certificate, key) = (folder.path().join("a.pem"), folder.path().join("a.key"));
+        let files = TlsFiles { certificate, key, authority: None };
+        let issue = |is_ca| {
+            let mut parameters = rcgen::CertificateParams::default();
+            parameters.is_ca = is_ca;
+            let pair = rcgen::KeyPair::generate().expect("a key can be drawn");
+            parameters.self_signed(&pair).expect("it signs itself").pem()
+        };
+        let own = issue(rcgen::IsCa::NoCa);
+        let authority = issue(rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained));
+        let check = |chain: [&str; 2], expected: &str| {
+            std::fs::write(&files.certificate, chain.concat()).expect("writable");
+            std::fs::write(&files.key, "-----BEGIN ENCRYPTED PRIVATE KEY-----").expect("writable");
+            let error = admin_server(&files).map(drop).expect_err("it is unusable").to_string();
+            assert!(error.contains(expected), "{error}");
+        };
+        check([&authority, &own], "wrong order");
+        check([&own, &authority], "has a passphrase");
+    }
 
     #[test]
     fn the_certificate_of_an_authority_is_refused_with_the_command_that_makes_a_right_one() {
