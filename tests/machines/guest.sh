@@ -37,6 +37,15 @@ lease() {
   inside "$1" udhcpc -i "$2" -n -q -t 10 -T 2 -s /bin/true 2>&1 |
     sed -n 's/.*lease of \([0-9.]*\) obtained.*/\1/p' | grep .
 }
+# Runs the server's program in the namespace `server`.
+server() { inside server /mnt/unpacked/usr/bin/leasehold "$@"; }
+# Starts the concentrator as a new device.
+forget_subscribers() {
+  systemctl stop leasehold-relay
+  leasehold-relay unguard >/dev/null
+  rm -r /var/lib/leasehold-relay/*
+  systemctl start leasehold-relay
+}
 restart_machine() { touch /mnt/boot && systemctl reboot && sleep infinity; }
 remove_cables() {
   ip -all netns delete

@@ -14,9 +14,9 @@ set -euo pipefail
 here=$(realpath "$(dirname "$0")")
 packages=$1 load=$2
 shift 2
-[ $# -gt 0 ] || set -- server links concentrator
+[ $# -gt 0 ] || set -- server links concentrator vrf rpm
 GUEST=linux-image-amd64,initramfs-tools,udev,kmod,systemd,systemd-sysv,dbus,libstdc++6,procps
-TOOLS=iproute2,nftables,udhcpc,iputils-ping,tcpdump,curl,jq,qemu-system-x86
+TOOLS=iproute2,nftables,udhcpc,iputils-ping,tcpdump,curl,jq,openssl,rpm,qemu-system-x86
 MINUTES_MAX=30
 
 skip() { echo "SKIPPED machines: $1" >&2; exit 0; }
@@ -48,7 +48,7 @@ if [ ! -e "$machine/disk" ]; then
   mv "$machine/disk.new" "$machine/disk"
 fi
 
-cp -r "$packages"/*.deb "$here/guest.sh" "$here/parts" "$work"
+cp -r "$packages"/*.{deb,rpm} "$here/guest.sh" "$here/parts" "$work"
 dpkg-deb --extract "$packages"/leasehold_*.deb "$work/unpacked"
 cp "$load" "$work/leasehold-load"
 printf '%s\n' "$@" >"$work/wanted"

@@ -43,6 +43,17 @@ server lease release --yes "$(cat tagged.address)" >/dev/null
 within 60 is_refused tagged
 passes stacked
 
+check "a new device without bulk leasequery finds a silent subscriber on a VLAN, without ARP"
+echo "tcp = false" >>/etc/leasehold/relay.toml
+forget_subscribers
+inside stacked tcpdump -n -l -Q in -i eth0.40.7 'arp or udp port 9' >captured 2>tcpdump.out &
+tcpdump=$!
+within 20 grep listening tcpdump.out
+inside server bash -c "echo >/dev/udp/10.9.3.253/9; echo >/dev/udp/$(cat stacked.address)/9"
+within 10 grep UDP captured
+pkill -P $tcpdump
+not grep "ARP, Request" captured
+
 check "a purge removes the filter and the neighbour entries"
 dpkg --purge leasehold-relay >/dev/null
 [ -z "$(nft list tables)$(ip neighbour show nud permanent)" ]

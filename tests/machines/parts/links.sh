@@ -10,7 +10,6 @@ LINKS=(
   "br0 bridged eth0 5"
 )
 export LEASEHOLD_DATA=/root/data
-server() { inside server /mnt/unpacked/usr/bin/leasehold "$@"; }
 passes() { inside "$1" ping -q -c 1 -W 2 192.0.2.1 >/dev/null; }
 is_refused() { ! inside "$1" ping -q -c 2 -i 0.3 -W 1 192.0.2.1 >/dev/null; }
 says() { leasehold-relay status | tee status.out | grep -q "$1" || { cat status.out; return 1; }; }

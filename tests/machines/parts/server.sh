@@ -13,32 +13,33 @@ connect() {
   in=client vlan eth0 30
 }
 
-# Prints the number of messages that the server has dropped for this reason.
-dropped() {
-  curl -sf -H @/var/lib/leasehold/authorization http://127.0.0.1:6780/metrics |
-    awk -v label="reason=\"$1\"" '/^leasehold_dhcp_drops_total/ && index($1, label) { sum += $2 } END { print sum + 0 }'
-}
-
-# A relay agent with 2,000 clients that do not retransmit. The kernel must drop none. An emulated
-# server may need more than a second for them, and then drops the rest as a backlog.
+# A relay agent with 2,000 clients that do not retransmit.
 burst() {
   ip -n client address replace 10.30.0.2/16 dev eth0.30
   inside client ping -q -c 1 10.30.0.1 >/dev/null
   inside client /mnt/leasehold-load run --server 10.30.0.1:67 --relay 10.30.0.2:67 --count 2000 \
     --first-client "$1" --outstanding 2000 --timeout 15s --linger 15s >burst.json
-  offers=$(jq .discover_offer.count burst.json)
-  echo "   $offers offers, $(dropped backlog) dropped as a backlog, $(dropped socket_full) by the kernel"
-  [ "$(dropped socket_full)" = 0 ] && [ $((offers + $(dropped backlog))) -ge 2000 ] && [ "$offers" -ge 1000 ]
+  jq -e '.discover_offer.count == 2000' burst.json >/dev/null || { cat burst.json; false; }
 }
 
+# issue NAME: a certificate of this name, in files that only root can read and to which links lead
+issue() {
+  mkdir -p "/root/acme/$1"
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj "/CN=$1" \
+    -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE \
+    -keyout "/root/acme/$1/admin.key" -out "/root/acme/$1/admin.pem" 2>/dev/null
+  ln -sf "/root/acme/$1"/admin.{key,pem} /etc/leasehold/tls
+}
+shows() { curl -sf --cacert "/root/acme/$1/admin.pem" https://127.0.0.1:6780/livez; }
+
 if once server; then
-  check "the server serves a VLAN of a bond"
+  check "the server serves a VLAN of a bond, with its data in /srv"
   connect
   dpkg --install /mnt/leasehold_*.deb >/dev/null
-  leasehold setup bond0.30 --yes >/dev/null
+  leasehold setup bond0.30 --data /srv/leases --yes >/dev/null
   lease client eth0.30 >address
 
-  check "it takes a burst of 2,000 DHCPDISCOVERs"
+  check "it answers all of a burst of 2,000 DHCPDISCOVERs"
   burst 0
 
   check "it is still enabled after its package was removed and installed again"
@@ -54,11 +55,25 @@ within 120 systemctl --quiet is-active leasehold
 connect
 [ "$(within 60 lease client eth0.30 && cat last.out)" = "$(cat address)" ]
 
-check "it takes the burst again"
+check "it answers all of another burst"
 burst 2000
+
+check "it reads a linked certificate, and its successor at a reload"
+issue first
+printf '[admin.tls]\ncertificate = "tls/admin.pem"\nkey = "tls/admin.key"\n' >>/etc/leasehold/member.toml
+systemctl restart leasehold
+shows first >/dev/null
+process=$(pgrep -x leasehold)
+issue second
+systemctl reload leasehold
+within 20 shows second
+[ "$(pgrep -x leasehold)" = "$process" ]
+not setpriv --reuid nobody --regid nogroup --clear-groups test -r /run/leasehold-tls/admin.key
+rm /etc/leasehold/tls/*
 
 check "a purge leaves no service"
 dpkg --purge leasehold >/dev/null 2>&1
 not pgrep -x leasehold
+not test -e /run/leasehold-tls
 not test -L /etc/systemd/system/multi-user.target.wants/leasehold.service
 remove_cables bond0

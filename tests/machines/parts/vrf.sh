@@ -1,0 +1,62 @@
+# The packaged server and concentrator, each with its clients in a VRF. guest.sh sources this.
+# shellcheck shell=bash
+
+unset LEASEHOLD_DATA
+check "the server serves a link in a VRF"
+ip link add blue up type vrf table 10
+cable port5 blue
+ip link set port5 master blue
+ip address add 10.50.0.1/24 dev port5
+dpkg --install /mnt/leasehold_*.deb >/dev/null
+cat >/etc/leasehold/member.toml <<END
+member = { data_dir = "/var/lib/leasehold" }
+peer = { listen = "127.0.0.1:6747" }
+dhcp = { listen = ["10.50.0.1:67"], server_id = "10.50.0.1", interfaces = ["port5"], vrf = "blue" }
+END
+leasehold setup --yes >/dev/null
+[[ $(lease blue eth0) == 10.50.0.* ]]
+
+check "and a relay agent there"
+ip -n blue address add 10.50.0.2/24 dev eth0
+inside blue /mnt/leasehold-load run --server 10.50.0.1:67 --relay 10.50.0.2:67 --count 5 --timeout 15s |
+  jq -e '.done == 5' >/dev/null
+dpkg --purge leasehold >/dev/null 2>&1
+rm -r /var/lib/leasehold
+
+check "the concentrator serves and guards a link in a VRF"
+cable up5 server
+ip address add 192.0.2.20/24 dev up5
+ip -n server address add 192.0.2.1/24 dev eth0
+export LEASEHOLD_DATA=/root/vrf-data
+cat >vrf.toml <<END
+member = { data_dir = "vrf-data" }
+peer = { listen = "127.0.0.1:6747" }
+dhcp = { listen = ["192.0.2.1:67"], server_id = "192.0.2.1" }
+END
+cat >network.toml <<END
+leasequery = { permitted = ["192.0.2.20/32"] }
+subnet = [{ prefix = "10.50.0.0/24", vpn = "blue", pools = ["10.50.0.10-10.50.0.99"] }]
+END
+server serve --config vrf.toml >server.log 2>&1 &
+within 60 server cluster init
+server config apply network.toml >/dev/null
+dpkg --install /mnt/leasehold-relay_*.deb >/dev/null
+cat >/etc/leasehold/relay.toml <<END
+relay = { servers = ["192.0.2.1"], address = "192.0.2.20" }
+interface = [{ name = "port5", vpn = "blue" }]
+guard = { when_no_server = "closed" }
+END
+systemctl start leasehold-relay
+reaches_router() { inside blue ping -q -c 1 -W 2 10.50.0.1 >/dev/null; }
+not reaches_router
+address=$(lease blue eth0)
+ip -n blue address flush dev eth0
+ip -n blue address add "$address/24" dev eth0
+reaches_router
+
+check "a packet in the VRF finds its subscriber after the table was lost"
+forget_subscribers
+ip vrf exec blue ping -q -c 1 -W 10 "$address" >/dev/null
+dpkg --purge leasehold-relay >/dev/null
+pkill -x leasehold
+remove_cables blue
