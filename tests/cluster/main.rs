@@ -12,6 +12,7 @@ mod damage;
 mod day_alone;
 mod demo;
 mod events;
+mod examples;
 mod formation;
 mod history;
 mod hosts;
