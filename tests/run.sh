@@ -94,10 +94,12 @@ for part in "$@"; do
       fi
       "${as_root[@]}" tests/namespaces/suite.sh
       "${as_root[@]}" tests/namespaces/direct.sh
+      "${as_root[@]}" tests/namespaces/relayed.sh
       "${as_root[@]}" tests/namespaces/irregular.sh
       "${as_root[@]}" tests/namespaces/full_socket.sh
       "${as_root[@]}" tests/namespaces/guard.sh
       "${as_root[@]}" tests/namespaces/concentrator.sh
+      "${as_root[@]}" tests/namespaces/downstream.sh
       "${as_root[@]}" tests/namespaces/clusters.sh
       "${as_root[@]}" tests/namespaces/moving.sh
       ;;
