@@ -128,7 +128,7 @@ fn read(item: &ConfigValue<'_>) -> Option<Definition> {
     Some(Definition { name: name?, space, code: code? as u8, format: format? })
 }
 
-fn format(text: &str) -> Result<Format, String> {
+pub(super) fn format(text: &str) -> Result<Format, String> {
     let found = FORMATS.iter().find(|(name, _)| *name == text).map(|(_, format)| *format);
     found.ok_or_else(|| {
         let known: Vec<&str> = FORMATS.iter().map(|(name, _)| *name).collect();

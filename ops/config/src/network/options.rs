@@ -1,6 +1,6 @@
 //! The options in the configuration, by name or by code.
 
-use super::definitions::{Definitions, Space};
+use super::definitions::{self, Definitions, Space};
 use crate::value;
 use ops_config_file::{ConfigValue, Section, suggestion};
 use replication_ledger::{Octets, OptionValue, Sending};
@@ -89,15 +89,18 @@ pub(super) fn within(mut own: Vec<OptionValue>, outer: &[OptionValue]) -> Vec<Op
     own
 }
 
-/// True for a table with the key `value`. A table without `send` has sub-options if the option can
-/// have them.
+/// True for a table with the key `value`. A table without `send`, or without both `value` and `format`,
+/// has sub-options if the option can have them.
 fn is_long_form(name: &str, item: &ConfigValue<'_>) -> bool {
     let has_sub_options = matches!(OptionCode::by_name(name), Some(VENDOR | ENTERPRISES));
-    let says_send = |section: Section<'_>| section.entries().iter().any(|(key, _)| *key == "send");
-    item.is_table() && (!has_sub_options || item.section().is_some_and(says_send))
+    let has = |wanted: &str| {
+        item.section()
+            .is_some_and(|section| section.entries().iter().any(|(key, _)| *key == wanted))
+    };
+    item.is_table() && (!has_sub_options || has("send") || (has("value") && has("format")))
 }
 
-/// Reads `{ code = …, value = …, send = … }`.
+/// Reads `{ code = …, value = …, format = …, send = … }`.
 fn in_long_form(
     name: &str,
     item: &ConfigValue<'_>,
@@ -120,14 +123,23 @@ fn in_long_form(
         return Some(OptionValue { sending, ..OptionValue::new(code.0, Vec::new()) });
     }
     let value = section.need("value", "write text, or hexadecimal after \"0x\"");
+    let format = section.take("format");
     section.finish();
-    let option = match code {
-        Some(code) => {
-            let code = OptionCode(code.integer(1..=254)? as u8);
+    let code = match code {
+        Some(code) => Some(OptionCode(code.integer(1..=254)? as u8)),
+        None => None,
+    };
+    let option = match (code, format) {
+        (_, Some(format)) => {
+            let code = code.or(named)?;
+            refuse_set_by_server(code, item)?;
+            OptionValue::new(code.0, encode_as(format.parse(definitions::format)?, name, &value?)?)
+        }
+        (Some(code), None) => {
             refuse_set_by_server(code, item)?;
             by_code(code, &value?, definitions)?
         }
-        None => {
+        (None, None) => {
             named?;
             by_name(name, &value?, definitions)?
         }
