@@ -15,6 +15,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 use std::time::Duration;
 use ureq::http::{Method, Request, Response, StatusCode};
 use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, parse_pem};
@@ -25,8 +26,16 @@ const CONNECT_DEADLINE: Duration = Duration::from_secs(5);
 /// The longest answer in octets.
 const ANSWER_LEN_MAX: u64 = 256 << 20;
 
-/// The data directory that the sample member.toml names.
-const DATA_DIR: &str = "/var/lib/leasehold";
+/// The configuration file in the unit of the package.
+pub(crate) const CONFIG: &str = "/etc/leasehold/member.toml";
+/// The data directory in that unit.
+pub(crate) const DATA_DIR: &str = "/var/lib/leasehold";
+/// The data directory of the service: that of [`CONFIG`] if it exists, or else [`DATA_DIR`].
+static SERVICE_DATA_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
+    let text = std::fs::read_to_string(CONFIG).ok();
+    let named = text.and_then(|text| Some(ops_config::member(CONFIG, &text).ok()?.data_dir));
+    named.filter(|folder| folder.exists()).unwrap_or_else(|| DATA_DIR.into())
+});
 /// The address of the admin port if member.toml names none.
 const ADMIN_URL: &str = "http://127.0.0.1:6780";
 /// A longer body is sent only after the member has accepted the token.
@@ -42,7 +51,7 @@ pub(crate) struct AdminTarget {
     #[arg(long, value_name = "URL", env = "LEASEHOLD_ADMIN")]
     admin: Option<String>,
     /// Data directory of a member on this machine, which has its address and a token. Default:
-    /// /var/lib/leasehold
+    /// that of /etc/leasehold/member.toml, else /var/lib/leasehold
     #[arg(long, value_name = "DIR", env = "LEASEHOLD_DATA")]
     data: Option<PathBuf>,
     /// File with the secret of a token. Default: the administrator's in the data directory
@@ -66,7 +75,7 @@ impl AdminTarget {
     }
 
     fn directory(&self) -> &Path {
-        self.data.as_deref().unwrap_or(Path::new(DATA_DIR))
+        self.data.as_deref().unwrap_or_else(|| &SERVICE_DATA_DIR)
     }
 
     /// True if `base` is the URL of the member that uses the data directory.

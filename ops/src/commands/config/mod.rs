@@ -398,8 +398,8 @@ fn warn_of_members(settings: &Settings, members: impl IntoIterator<Item = (Strin
 
 /// Returns the addresses of the member on this machine, if its file can be read.
 fn local_member() -> Option<Vec<(String, Ipv4Addr)>> {
-    let text = std::fs::read_to_string(super::setup::CONFIG).ok()?;
-    let config = ops_config::member(super::setup::CONFIG, &text).ok()?;
+    let text = std::fs::read_to_string(crate::client::CONFIG).ok()?;
+    let config = ops_config::member(crate::client::CONFIG, &text).ok()?;
     let dhcp = config.dhcp?;
     let all: BTreeSet<Ipv4Addr> =
         dhcp.listen.iter().map(|it| *it.ip()).chain([dhcp.server_id]).collect();

@@ -1,13 +1,13 @@
 //! Lets the service write to a data directory of the operator's choice. Its unit permits only
-//! [`STATE_DIRECTORY`].
+//! [`DATA_DIR`].
 
+use crate::client::DATA_DIR;
 use anyhow::{Context, Result, bail, ensure};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 
-pub(super) const STATE_DIRECTORY: &str = "/var/lib/leasehold";
 const DROP_IN: &str = "/etc/systemd/system/leasehold.service.d/data.conf";
 /// The folders that the unit hides or replaces, and those that a reboot empties.
 const UNUSABLE: [&str; 6] = ["/home", "/root", "/run", "/tmp", "/var/tmp", "/dev"];
@@ -17,7 +17,7 @@ const UNUSABLE: [&str; 6] = ["/home", "/root", "/run", "/tmp", "/var/tmp", "/dev
 /// # Errors
 /// The service cannot use this directory.
 pub(super) fn drop_in(data: &Path) -> Result<Option<String>> {
-    if data.starts_with(STATE_DIRECTORY) {
+    if data.starts_with(DATA_DIR) {
         return Ok(None);
     }
     let refused = |reason| format!("the data directory cannot be {}: {reason}", data.display());

@@ -9,7 +9,7 @@ mod other_servers;
 
 use super::cluster::backup::{self, RestoreArguments};
 use super::cluster::rejoin::{self, is_out};
-use crate::client::{AdminClient, AdminTarget};
+use crate::client::{AdminClient, AdminTarget, CONFIG, DATA_DIR};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
@@ -34,8 +34,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// The configuration file in the unit of the package.
-pub(super) const CONFIG: &str = "/etc/leasehold/member.toml";
 const SERVICE: &str = "leasehold.service";
 /// The time that a member has to answer, and then to serve clients.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
@@ -73,7 +71,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "FILE", default_value = CONFIG)]
     config: PathBuf,
     /// Data directory of the new member
-    #[arg(long, value_name = "DIR", default_value = data_access::STATE_DIRECTORY)]
+    #[arg(long, value_name = "DIR", default_value = DATA_DIR)]
     data: PathBuf,
     /// Do not ask for confirmation
     #[arg(long)]
