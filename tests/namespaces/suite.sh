@@ -83,7 +83,8 @@ for number in 1 2 3; do
   check "$client sees no option 82" sh -c "! tshark -r '$WORK/$place.pcap' \
     -Y 'dhcp.option.dhcp == 5 && dhcp.option.type == 82' 2>/dev/null | grep -q ."
 done
-check "a renewal by unicast was answered" within 5 sees servers \
+# If the killed server had all three clients, they have rebound, and renew only now.
+check "a renewal by unicast was answered" within "$LEASE" sees servers \
   'dhcp.option.dhcp == 5 && dhcp.ip.relay == 0.0.0.0 && dhcp.ip.client != 0.0.0.0'
 
 if [ "$DRIVER" = leasehold ]; then
