@@ -23,14 +23,15 @@ fn dns_response(octets: &[u8]) -> bool {
         algorithm: DnsKeyAlgorithm::HmacSha256,
         secret: b"leasehold".as_slice().into(),
     };
-    let accepts = |key: Option<&DnsKey>| {
+    let answer = |key: Option<&DnsKey>| {
         let key = key.map(|key| SigningKey::new(key).expect("a key"));
         let asking = Asking { update: &Update::new(b"\x01z\0"), key, fence: &|| true };
         let sent = Sent { id: ID, ..asking.sign().expect("a request") };
-        matches!(sent.answer(octets), Ok(Some(DnsAnswer::Whole(_))))
+        sent.answer(octets).ok().flatten()
     };
-    assert!(!accepts(Some(&key)), "a response without the secret");
-    accepts(None)
+    let is_believed = matches!(answer(Some(&key)), Some(DnsAnswer::Whole(_)));
+    assert!(!is_believed, "a response without the secret");
+    answer(None).is_some()
 }
 
 #[cfg(test)]
