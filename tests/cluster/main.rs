@@ -26,6 +26,7 @@ mod many_addresses;
 mod member_ids;
 mod mutual_tls;
 mod name_changes;
+mod name_constraints;
 mod names;
 mod older_disk;
 mod own_host;

@@ -31,6 +31,9 @@ pub struct SignInLink {
     pub secret: String,
     /// The number of seconds for which the link is valid.
     pub seconds: u64,
+    /// The URL of the console for other machines, if the port listens on all addresses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
 }
 
 /// The link that a browser has opened.

@@ -6,6 +6,7 @@
 //! refused completely. [`ops_config_file`] handles TOML and positions; the other modules handle the
 //! meaning of the keys. No database and no async runtime is used here.
 
+mod ca_names;
 mod expression;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
@@ -19,6 +20,7 @@ mod revision;
 mod secrets;
 pub mod value;
 
+pub use ca_names::{CaNames, ca_name};
 pub use host_entry::{HostBoot, HostEntry};
 pub use hosts::{host, host_entry, host_keys};
 pub use member::{

@@ -1,5 +1,6 @@
 //! member.toml: the settings of one member.
 
+use super::ca_names::{CaNames, ca_name};
 use super::network::clients;
 use super::{old_names, value};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
@@ -104,6 +105,8 @@ pub struct AdminConfig {
     pub token_file: Option<PathBuf>,
     /// The certificate that the operator has made. Its authority is not used.
     pub tls: Option<TlsFiles>,
+    /// More names for the authority, if this member founds a cluster.
+    pub ca_names: CaNames,
 }
 
 impl AdminConfig {
@@ -208,7 +211,12 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
             let peer_tls = peer.as_ref().and_then(|peer| peer.tls.as_ref());
             read_admin(section, base, peer_tls.is_some())
         }
-        None => Some(AdminConfig { listen: default_admin(), token_file: None, tls: None }),
+        None => Some(AdminConfig {
+            listen: default_admin(),
+            token_file: None,
+            tls: None,
+            ca_names: CaNames::default(),
+        }),
     };
     let of_requestors = leasequery.iter().flat_map(|it| &it.listen_tcp).map(|it| (*it).into());
     let mut ports: Vec<_> = of_requestors.map(|it| ("leasequery.listen_tcp", it)).collect();
@@ -434,7 +442,9 @@ fn read_admin(
     };
     let token_file = section.take("token_file").and_then(|item| path(&item, base));
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "", false));
-    let admin = listen.map(|listen| AdminConfig { listen, token_file, tls });
+    let ca_names = section.take("ca_names").map(|item| item.parse_each(ca_name));
+    let ca_names = CaNames::of(ca_names.unwrap_or_default());
+    let admin = listen.map(|listen| AdminConfig { listen, token_file, tls, ca_names });
     if let Some(AdminConfig { listen, tls: None, .. }) = &admin
         && !listen.ip().is_loopback()
         && has_own_authority

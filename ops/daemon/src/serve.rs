@@ -147,6 +147,7 @@ pub async fn serve(
         members: MemberGauges::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
+        console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),
         stopping: stopping.clone(),
         rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
     };

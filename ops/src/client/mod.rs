@@ -83,6 +83,11 @@ impl AdminTarget {
         data_directory::admin_url(self.directory()).is_ok_and(|url| url.as_deref() == Some(base))
     }
 
+    /// True if `base` was read in the data directory, and not named by the user.
+    pub(crate) fn is_found_here(&self, base: &str) -> bool {
+        self.admin.is_none() && self.is_local(base)
+    }
+
     /// Returns the authorities for the certificate of `base`.
     ///
     /// The file with the keys of a member has the certificates of this member and of the cluster.

@@ -13,8 +13,11 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let SignInLink { secret, seconds } = api.post(SIGN_IN_LINK_PATH, &serde_json::json!({}))?;
-    println!("{}/#link?secret={secret}", api.base());
+    let SignInLink { secret, seconds, url } =
+        api.post(SIGN_IN_LINK_PATH, &serde_json::json!({}))?;
+    // The browser seldom runs on the server. But an address that the user has named is kept.
+    let url = url.filter(|_| arguments.target.is_found_here(api.base()));
+    println!("{}/#link?secret={secret}", url.as_deref().unwrap_or(api.base()));
     eprintln!("Open this link in a browser within {seconds} s. It signs in once.");
     Ok(())
 }

@@ -66,6 +66,7 @@ pub use member_handle::{Answerer, MemberHandle, MemberOptions, MemberResources};
 pub use openraft::TokioRuntime;
 pub use peers::admin_certificate::AdminCertificate;
 pub use peers::credentials::CLUSTER_AUTHORITY;
+pub use peers::permitted_names::PermittedNames;
 pub use peers::transport;
 pub use proposals::gate::{OnGatedOutcome, OnOutcome};
 pub use recovery::hand_over::HandedOver;

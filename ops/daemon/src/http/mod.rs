@@ -15,6 +15,7 @@ pub(crate) mod handlers;
 mod legacy_output;
 mod old_names;
 mod openapi;
+mod plain_http;
 pub mod port;
 mod request;
 pub(crate) mod router;

@@ -4,6 +4,7 @@
 //! there are too many.
 
 use super::connections::{AdminConnection, AdminConnections, Admission};
+use super::plain_http;
 use axum::Router;
 use axum::body::Body;
 use futures_util::{StreamExt, stream};
@@ -14,7 +15,8 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
-use std::future::Future;
+use std::convert::Infallible;
+use std::future::{Future, ready};
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
@@ -25,11 +27,13 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsAcceptor;
 
 /// The timeout of a TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The first byte of a TLS connection (RFC 8446 section 5.1). No HTTP method begins with it.
+const HANDSHAKE_RECORD: u8 = 22;
 /// The timeout for a complete header, also between two calls.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The longest header in bytes.
@@ -126,10 +130,30 @@ async fn secure(
     watcher: Watcher,
 ) {
     let Some(tls) = tls else { return answer_calls(stream, service, caller, watcher).await };
+    let (deadline, mut first) = (Instant::now() + HANDSHAKE_TIMEOUT, [0]);
+    let Ok(Ok(1)) = timeout_at(deadline, stream.peek(&mut first)).await else { return };
+    if first != [HANDSHAKE_RECORD] {
+        return timeout_at(deadline, redirect(stream)).await.unwrap_or_default();
+    }
     let handshake = TlsAcceptor::from(tls).accept(stream);
-    if let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, handshake).await {
+    if let Ok(Ok(stream)) = timeout_at(deadline, handshake).await {
         answer_calls(stream, service, caller, watcher).await;
     }
+}
+
+/// Answers one call in plain HTTP, and closes the connection.
+async fn redirect(stream: TcpStream) {
+    let Ok(local) = stream.local_addr() else { return };
+    let service = service_fn(|request: hyper::Request<Incoming>| {
+        ready(Ok::<_, Infallible>(plain_http::answer(&request, local)))
+    });
+    let connection = http1::Builder::new()
+        .keep_alive(false)
+        .max_header_size(HEADER_LEN_MAX)
+        .max_buf_size(BUFFER_LEN_MAX)
+        .serve_connection(TokioIo::new(stream), service);
+    // An error ends only this connection.
+    let _ = connection.await;
 }
 
 async fn answer_calls(

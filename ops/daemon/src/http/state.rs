@@ -31,6 +31,8 @@ pub(crate) struct Api {
     pub(crate) callers: Arc<Callers>,
     /// The certificates of this member.
     pub(crate) certificates: Certificates,
+    /// The URL of the console for other machines, if the port listens on all addresses.
+    pub(crate) console_url: Option<String>,
     /// True when the member stops. Then answers without an end are ended, too.
     pub(crate) stopping: watch::Receiver<bool>,
     /// The steps by which this member gets a new id.

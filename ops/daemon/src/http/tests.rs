@@ -72,6 +72,7 @@ impl Called {
             members: MemberGauges::default(),
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
+            console_url: None,
             stopping,
             rejoin: crate::rejoin::Rejoin::new(member.directory().to_owned(), Some(MemberId(1))),
         };

@@ -50,6 +50,10 @@ pub const HOOK_FAILED: &str = "hook_failed";
 pub const CERTIFICATE_ENDS: &str = "certificate_ends";
 /// The member could not renew the certificate of its admin port.
 pub const CERTIFICATE_NOT_RENEWED: &str = "certificate_not_renewed";
+/// The name constraints of the cluster exclude names of this machine.
+pub const CERTIFICATE_LACKS_NAMES: &str = "certificate_lacks_names";
+/// The name constraints of the cluster exclude the address of the admin port.
+pub const CERTIFICATE_OF_OWN_CA: &str = "certificate_of_own_ca";
 
 /// LEASEHOLD_PRETEND_VERSION is set.
 pub const TEST_VERSION_SET: &str = "test_version_set";
@@ -114,6 +118,18 @@ pub const EVENTS: &[(&str, &str)] = &[
         "The certificate of a port (`peer`, `admin` or `leasequery`) ends within two weeks, or has \
          ended: `end` says when. From then on callers and requestors refuse it; members do not. \
          Replace `file` and run `systemctl reload leasehold`. The event is written once a day.",
+    ),
+    (
+        CERTIFICATE_LACKS_NAMES,
+        "The certificate of the admin port does not have these `names` of the machine, because the \
+         name constraints of the cluster's CA exclude them. Call the port by the address that \
+         `leasehold console` prints, or name a certificate of your own in `admin.tls`.",
+    ),
+    (
+        CERTIFICATE_OF_OWN_CA,
+        "The name constraints of the cluster's CA exclude `address`, so this server has signed the \
+         certificate of its admin port with its own key. Callers must also trust what `leasehold \
+         cluster certificates --authority` prints here.",
     ),
     (
         CERTIFICATE_NOT_RENEWED,

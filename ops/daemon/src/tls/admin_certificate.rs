@@ -5,11 +5,12 @@
 //! old one is valid for 60 days more. So there is time to notice that a member cannot renew it.
 
 use super::certificates::Certificates;
+use super::name_constraints::{self, Fitted};
 use super::{host_names, pem};
 use crate::error::{ServeError, chain};
 use crate::process::{events, targets};
 use ops_config::MemberConfig;
-use replication_ledger::Fingerprint;
+use replication_ledger::{Fingerprint, Role};
 use replication_raft::transport::Transport;
 use replication_raft::transport::tcp::TcpTransport;
 use rustls::ServerConfig;
@@ -37,6 +38,7 @@ struct Renewal {
     transport: TcpTransport,
     listen: IpAddr,
     advertised: IpAddr,
+    is_witness: bool,
     last: Option<Issue>,
     certificates: Certificates,
     tls: watch::Sender<Option<Arc<ServerConfig>>>,
@@ -72,7 +74,8 @@ impl AdminCertificateRenewal {
             is_needed: config.admin.uses_tls() && config.admin.tls.is_none(),
             transport: transport.clone(),
             listen: config.admin.listen.ip(),
-            advertised: config.peer.advertise.ip(),
+            advertised: config.peer.advertise.ip().to_canonical(),
+            is_witness: config.role == Role::Witness,
             last: None,
             certificates: certificates.clone(),
             tls: tls.clone(),
@@ -119,8 +122,8 @@ impl Renewal {
             return Ok(());
         }
         let valid = now.saturating_sub(BACKDATED_SECONDS)..now + LIFETIME_SECONDS;
-        let issued =
-            self.transport.issue_for_admin_port(next.names.iter().cloned().collect(), valid);
+        let Fitted { names, left_out, own_authority, is_outside } = self.fit(&next.names);
+        let issued = self.transport.issue_for_admin_port(names, valid, own_authority.as_ref());
         let failed = |reason| ServeError::AdminCertificate { reason };
         let issued = issued.map_err(|error| failed(error.to_string()))?;
         let config = pem::admin_server_of(&issued.certificate, &issued.key);
@@ -128,7 +131,34 @@ impl Renewal {
         self.tls.send_replace(Some(config));
         self.certificates.set_issued(&issued);
         self.last = Some(next);
+        if !left_out.is_empty() {
+            tracing::info!(
+                target: targets::ADMIN_CERTIFICATE, event = events::CERTIFICATE_LACKS_NAMES,
+                names = left_out.join(" ")
+            );
+        }
+        if is_outside && !self.is_witness {
+            tracing::warn!(
+                target: targets::ADMIN_CERTIFICATE, event = events::CERTIFICATE_OF_OWN_CA,
+                address = %self.address()
+            );
+        }
         Ok(())
+    }
+
+    /// Returns the address that callers on other machines are told.
+    fn address(&self) -> IpAddr {
+        if self.listen.is_unspecified() { self.advertised } else { self.listen.to_canonical() }
+    }
+
+    fn fit(&self, names: &BTreeSet<String>) -> Fitted {
+        let authority = self.transport.authority_certificate();
+        match authority.and_then(|pem| name_constraints::of_authority(&pem)) {
+            Some(permitted) => {
+                name_constraints::fit(names, self.address(), self.is_witness, permitted)
+            }
+            None => Fitted { names: names.iter().cloned().collect(), ..Fitted::default() },
+        }
     }
 }
 

@@ -3,4 +3,5 @@
 pub(crate) mod admin_certificate;
 pub mod certificates;
 mod host_names;
+mod name_constraints;
 pub mod pem;

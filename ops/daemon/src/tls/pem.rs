@@ -1,6 +1,6 @@
 //! Reads certificates and keys. Errors name the file and its key in member.toml.
 
-use super::certificates;
+use super::{certificates, host_names, name_constraints};
 use crate::error::ServeError;
 use ops_config::{MemberConfig, TlsFiles};
 use replication_raft::TransportError;
@@ -10,6 +10,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use server_net::{LeasequeryTls, TlsFileError};
 use std::io::ErrorKind;
+use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -32,7 +33,11 @@ pub(crate) fn peer_transport(
     }
     let path = data_dir.join(PEER_KEY);
     let opened = TcpTransport::open(&path, config.id);
-    opened.map_err(|source| ServeError::PeerKey { path, source })
+    let opened = opened.map_err(|source| ServeError::PeerKey { path, source })?;
+    // All addresses count, because the admin port may be opened after the cluster was founded.
+    let advertised = config.peer.advertise.ip().to_canonical();
+    let own = host_names::of_port(Ipv4Addr::UNSPECIFIED.into(), advertised);
+    Ok(opened.permitting(name_constraints::of_founder(&own, advertised, &config.admin.ca_names)))
 }
 
 /// Returns the transport with certificates of the operator's own authority.

@@ -1,5 +1,6 @@
 //! The first member.toml and network.toml of a new server, from the settings of the machine.
 
+use clap::Args;
 use ops_config::value::socket;
 use replication_ledger::{AddressRange, Prefix, Role};
 use server_wire::BOOTP_PORT_SERVER;
@@ -34,6 +35,18 @@ pub(crate) struct ClientSettings {
     pub(crate) domain: Option<String>,
 }
 
+/// The settings of the admin port.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct AdminSettings {
+    /// Open the console and the API to other machines, with TLS on port 6780
+    #[arg(long)]
+    pub(crate) open_console: bool,
+    /// A DNS name or network of members that will join, for the name constraints of the new cluster's
+    /// CA. Can be repeated. Default: this machine, its network and private addresses
+    #[arg(long, value_name = "NAME", value_parser = ops_config::ca_name, conflicts_with_all = ["join", "restore"])]
+    pub(crate) ca_name: Vec<String>,
+}
+
 /// Returns member.toml. `link` is `None` for a witness.
 pub(crate) fn member_toml(
     id: Option<u32>,
@@ -41,6 +54,7 @@ pub(crate) fn member_toml(
     data_dir: &Path,
     peer: IpAddr,
     link: Option<&ClientLink>,
+    admin: &AdminSettings,
 ) -> String {
     let role = if link.is_some() { Role::Server } else { Role::Witness }.as_str();
     let line = |setting: String, comment: &str| format!("{setting:<33} # {comment}\n");
@@ -66,8 +80,16 @@ pub(crate) fn member_toml(
     }
     let peer = SocketAddr::new(peer, PEER_PORT);
     text += &format!("[peer]\n{}\n", line(format!("listen = \"{peer}\""), "for the other members"));
-    let admin = "listen = \"127.0.0.1:6780\"".to_owned();
-    text += &format!("[admin]\n{}", line(admin, "\"0.0.0.0:6780\": also for other machines"));
+    let (address, comment) = match (admin.open_console, peer.is_ipv4()) {
+        (false, _) => ("127.0.0.1", "\"0.0.0.0:6780\": also for other machines"),
+        (true, true) => ("0.0.0.0", "console and API, with TLS"),
+        (true, false) => ("[::]", "console and API, with TLS"),
+    };
+    text += &format!("[admin]\n{}", line(format!("listen = \"{address}:6780\""), comment));
+    if !admin.ca_name.is_empty() {
+        text +=
+            &line(format!("ca_names = {:?}", admin.ca_name), "read when the cluster is founded");
+    }
     text
 }
 
@@ -212,10 +234,33 @@ mod tests {
         }
         for link in [Some(&link), None] {
             let data = Path::new("/var/lib/leasehold");
-            let text = member_toml(Some(7), "dhcp-a", data, link_address(), link);
+            let text = member_toml(
+                Some(7),
+                "dhcp-a",
+                data,
+                link_address(),
+                link,
+                &AdminSettings::default(),
+            );
             let read = ops_config::member("member.toml", &text).expect("it is good");
             assert_eq!((read.id.0, read.dhcp.is_some()), (7, link.is_some()), "{text}");
         }
+    }
+
+    #[test]
+    fn the_console_is_open_only_if_that_is_asked_for() {
+        let check = |open_console, peer: &str, expected: &str| {
+            let admin = AdminSettings { open_console, ca_name: vec!["dhcp-b".to_owned()] };
+            let peer = peer.parse().expect("an address");
+            let text = member_toml(None, "dhcp-a", Path::new("/d"), peer, None, &admin);
+            let read = ops_config::member("member.toml", &text).expect("it is good");
+            assert_eq!(read.console_url(), expected);
+            assert_eq!(read.admin.listen.is_ipv6(), expected.contains('['));
+            assert_eq!(read.admin.ca_names.domains, ["dhcp-b"]);
+        };
+        check(false, "192.0.2.1", "http://127.0.0.1:6780");
+        check(true, "192.0.2.1", "https://192.0.2.1:6780");
+        check(true, "2001:db8::1", "https://[2001:db8::1]:6780");
     }
 
     fn link_address() -> IpAddr {

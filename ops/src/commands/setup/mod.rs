@@ -14,11 +14,11 @@ use crate::terminal::confirmation::confirm;
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use first_config::{ClientLink, ClientSettings};
+use first_config::{AdminSettings, ClientLink, ClientSettings};
 use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH, MemberMode};
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_api::rejoin::Rejoin;
-use ops_config::MemberConfig;
+use ops_config::{CaNames, MemberConfig};
 use ops_daemon::data_directory::IDENTITY;
 use replication_ledger::{AddressRange, MemberId, Prefix};
 use replication_member::{Mode, SilentReason};
@@ -67,6 +67,8 @@ pub(crate) struct Arguments {
     /// Only store and vote, so that a pair has a majority without one of its servers
     #[arg(long, requires = "join", conflicts_with = "interface")]
     witness: bool,
+    #[command(flatten)]
+    admin: AdminSettings,
     /// The member.toml to write. An existing one is not changed
     #[arg(long, value_name = "FILE", default_value = CONFIG)]
     config: PathBuf,
@@ -92,6 +94,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
     let text = fs::read_to_string(path).with_context(|| unreadable(path))?;
     let config = ops_config::member(&path.display().to_string(), &text)?;
+    check_admin(&arguments.admin, &config).with_context(|| path.display().to_string())?;
     if is_for_service(arguments) && AdminClient::new(&AdminTarget::local(&config.data_dir)).is_err()
     {
         data_access::prepare(&config.data_dir)?;
@@ -133,6 +136,21 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     Ok(())
 }
 
+/// Refuses flags that an existing member.toml contradicts, so that none is silently ignored.
+fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
+    let (listen, names) = (config.admin.listen, &wanted.ca_name);
+    let restart = "under [admin], run `systemctl restart leasehold`, and repeat this command";
+    if wanted.open_console && listen.ip().is_loopback() {
+        bail!("--open-console: write listen = \"0.0.0.0:{}\" {restart}", listen.port());
+    }
+    if !names.is_empty() && CaNames::of(names.clone()) != config.admin.ca_names {
+        bail!(
+            "--ca-name: counts only before the cluster is founded; write ca_names = {names:?} {restart}"
+        );
+    }
+    Ok(())
+}
+
 /// True if systemd runs this member.
 fn is_for_service(arguments: &Arguments) -> bool {
     arguments.config == Path::new(CONFIG) && sd_notify::booted().unwrap_or(false)
@@ -167,7 +185,8 @@ fn write_config(
             first_config::network_toml(link, &settings).with_context(|| no_room(link))?;
         confirm_clients(arguments.yes, &interfaces[&link.interface], link, &settings, &pools)?;
     }
-    let text = first_config::member_toml(id, name, &arguments.data, peer, link.as_ref());
+    let text =
+        first_config::member_toml(id, name, &arguments.data, peer, link.as_ref(), &arguments.admin);
     let path = &arguments.config;
     write_readable(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
     println!("{}: written", path.display());
@@ -429,6 +448,13 @@ fn result(config: &MemberConfig, cluster: &Cluster) -> String {
          \x20      leasehold config show     what clients get; change it with `leasehold config apply`",
         dhcp.interfaces.join(", ")
     );
+    if !config.admin.listen.ip().is_loopback() {
+        text.push_str(&format!(
+            "\n       leasehold console         signs you in at {}; the browser warns until it trusts\n\
+             \x20                                what `leasehold cluster certificates --authority` prints",
+            config.console_url()
+        ));
+    }
     let next = match cluster.members.len() {
         1 => "a second server, so that clients notice nothing if this one fails",
         2 => "a witness, so that the other server serves in full if one fails",
@@ -489,6 +515,7 @@ mod tests {
             Path::new("/d"),
             [10, 0, 0, 1].into(),
             None,
+            &AdminSettings::default(),
         );
         let config = ops_config::member("m.toml", &text).expect("the text is valid");
         let check = |reason: SilentReason, is_final: bool, parts: &[&str]| {

@@ -3,7 +3,8 @@
 //! A server signs the certificate of its admin port with the key of the cluster's authority. A
 //! witness does not have that key, and neither has a member outside of a cluster. Such a member
 //! signs with its own key, under the name in its own certificate. So the file with its keys also
-//! has what its callers must trust.
+//! has what its callers must trust. A server does the same if the name constraints of the cluster's
+//! authority exclude its address.
 //!
 //! These certificates are good only for a server of TLS. Both sides of a connection between members
 //! must show one that is good for clients too, so nobody becomes a member with them.
@@ -11,6 +12,7 @@
 use super::credentials::{
     Credentials, authority_certificate, common_name, draw_key, member_common_name, unusable,
 };
+use super::permitted_names::PermittedNames;
 use crate::error::TransportError;
 use rcgen::{
     CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose, date_time_ymd,
@@ -31,24 +33,27 @@ pub struct AdminCertificate {
 
 impl Credentials {
     /// Issues a certificate with a new key. `names` are host names and addresses, `valid` is in
-    /// seconds since 1970.
+    /// seconds since 1970. With `own_authority` the member signs with its own key, as an authority
+    /// for those names.
     pub(crate) fn issue_for_admin_port(
         &self,
         member: MemberId,
         names: Vec<String>,
         valid: Range<u64>,
+        own_authority: Option<&PermittedNames>,
     ) -> Result<AdminCertificate, TransportError> {
         let cluster = self.authority.as_ref().and_then(|authority| {
             let key = authority.key.as_ref()?;
             Some((&authority.certificate, key))
         });
         let mut parameters = authority_certificate();
-        let (authority, issuer_key) = match cluster {
+        let (authority, issuer_key) = match cluster.filter(|_| own_authority.is_none()) {
             Some((certificate, key)) => {
                 (certificate.clone(), KeyPair::from_pem(key).map_err(unusable)?)
             }
             None => {
                 parameters.distinguished_name = common_name(&member_common_name(member));
+                parameters.name_constraints = own_authority.map(PermittedNames::constraints);
                 let key = KeyPair::from_pem(&self.key).map_err(unusable)?;
                 (parameters.self_signed(&key).map_err(unusable)?.pem(), key)
             }
@@ -110,14 +115,15 @@ mod tests {
     fn issue(credentials: &Credentials, member: u64) -> AdminCertificate {
         let names = ["dhcp-a.example.net", "192.0.2.1", "2001:db8::1"].map(str::to_owned);
         let valid = 1000 * DAY..1090 * DAY;
-        let issued = credentials.issue_for_admin_port(MemberId(member), names.to_vec(), valid);
+        let issued =
+            credentials.issue_for_admin_port(MemberId(member), names.to_vec(), valid, None);
         issued.expect("issues a certificate")
     }
 
     #[test]
     fn callers_trust_the_authority_and_the_file_with_the_keys() {
         let alone = Credentials::draw(MemberId(1)).expect("draws a key");
-        let server = alone.found_authority(MemberId(1)).expect("founds an authority");
+        let server = alone.found_authority(MemberId(1), None).expect("founds an authority");
         let witness = Credentials::draw(MemberId(3)).expect("draws a key");
         let shown = CertificateDer::from_pem_slice(witness.certificate.as_bytes());
         let joined = server.issue(&shown.expect("a certificate"), MemberId(3), Role::Witness);
@@ -160,9 +166,9 @@ mod tests {
     #[test]
     fn it_makes_nobody_a_member() {
         let alone = Credentials::draw(MemberId(1)).expect("draws a key");
-        let server = alone.found_authority(MemberId(1)).expect("founds an authority");
+        let server = alone.found_authority(MemberId(1), None).expect("founds an authority");
         let names = vec!["member-2".to_owned(), "leasehold-peer".to_owned()];
-        let issued = server.issue_for_admin_port(MemberId(1), names, 0..u64::MAX);
+        let issued = server.issue_for_admin_port(MemberId(1), names, 0..u64::MAX, None);
         let issued = issued.expect("issues a certificate");
         let shown = CertificateDer::from_pem_slice(issued.certificate.as_bytes());
         let tls = Tls::new(&server).expect("the keys are good");

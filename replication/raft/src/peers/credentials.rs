@@ -14,6 +14,7 @@
 
 use crate::consensus::codec::{self, Reader};
 use crate::error::{Malformed, TransportError};
+use crate::peers::permitted_names::PermittedNames;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1, UnparsedPublicKey};
 use bytes::Bytes;
 use rcgen::{
@@ -89,9 +90,15 @@ impl Credentials {
     }
 
     /// Returns these credentials with a new authority, which has certified this member.
-    pub(crate) fn found_authority(&self, member: MemberId) -> Result<Credentials, TransportError> {
+    pub(crate) fn found_authority(
+        &self,
+        member: MemberId,
+        permitted: Option<&PermittedNames>,
+    ) -> Result<Credentials, TransportError> {
         let (own, key) = (KeyPair::from_pem(&self.key).map_err(unusable)?, draw_key()?);
-        let certificate = authority_certificate().self_signed(&key).map_err(unusable)?.pem();
+        let mut parameters = authority_certificate();
+        parameters.name_constraints = permitted.map(PermittedNames::constraints);
+        let certificate = parameters.self_signed(&key).map_err(unusable)?.pem();
         let issuer = Issuer::new(authority_certificate(), &key);
         let signed = member_certificate(member)?.signed_by(&own, &issuer).map_err(unusable)?;
         let authority = Authority { certificate, key: Some(key.serialize_pem()) };

@@ -82,7 +82,7 @@ mod tests {
             KeyFile::open(&folder.path().join(format!("{id}.key")), MemberId(id)).expect("opens")
         };
         let (founder, newcomer, witness) = (open(1), open(2), open(3));
-        founder.change(Credentials::found_authority).expect("founds an authority");
+        founder.change(|it, id| it.found_authority(id, None)).expect("founds an authority");
         let join = |file: &KeyFile, member: u64, role| {
             let own = file.credentials().certificate;
             let shown = CertificateDer::from_pem_slice(own.as_bytes()).expect("a certificate");
@@ -108,9 +108,11 @@ mod tests {
         let path = folder.path().join("peer.key");
         let open = || KeyFile::open(&path, MemberId(2)).expect("opens");
         let alone = open().credentials();
-        let joined = open().change(Credentials::found_authority).expect("founds an authority");
+        let joined =
+            open().change(|it, id| it.found_authority(id, None)).expect("founds an authority");
         let text = joined.to_text();
-        let former = Credentials::draw(MemberId(1)).and_then(|it| it.found_authority(MemberId(1)));
+        let former =
+            Credentials::draw(MemberId(1)).and_then(|it| it.found_authority(MemberId(1), None));
         let older = [alone.to_text(), former.expect("draws").to_text()];
         let cut = text.match_indices("-----BEGIN").map(|(at, _)| text[..at].into());
         let flipped = |bit: usize| {

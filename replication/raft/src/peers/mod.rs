@@ -7,6 +7,7 @@ pub(crate) mod join_token;
 pub(crate) mod key_file;
 pub(crate) mod leader_request;
 pub(crate) mod network;
+pub(crate) mod permitted_names;
 pub(crate) mod report_bytes;
 pub(crate) mod rpc;
 pub(crate) mod slow_links;

@@ -122,7 +122,7 @@ async fn make_link(
 ) -> Result<Json<SignInLink>, ApiError> {
     let caller = api.callers.admit(&headers, Permission::Read)?;
     let secret = api.callers.make_link(&caller, now().seconds())?;
-    Ok(Json(SignInLink { secret, seconds: links::LIFETIME_SECONDS }))
+    Ok(Json(SignInLink { secret, seconds: links::LIFETIME_SECONDS, url: api.console_url }))
 }
 
 /// Sets the cookie for a link. No foreign page can make this call: browsers would ask this port for

@@ -16,6 +16,7 @@ use crate::limits;
 use crate::peers::admin_certificate::AdminCertificate;
 use crate::peers::credentials::{Credentials, Issued};
 use crate::peers::key_file::KeyFile;
+use crate::peers::permitted_names::PermittedNames;
 use crate::peers::slow_links;
 use arc_swap::ArcSwap;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -51,6 +52,8 @@ pub struct TcpTransport {
     tls: Arc<ArcSwap<Tls>>,
     /// `None` with the operator's own authority.
     keys: Option<Arc<KeyFile>>,
+    /// The name constraints of an authority that this member founds.
+    permitted: Option<Arc<PermittedNames>>,
 }
 
 impl TcpTransport {
@@ -61,7 +64,17 @@ impl TcpTransport {
     pub fn open(file: &Path, member: MemberId) -> Result<TcpTransport, TransportError> {
         let keys = KeyFile::open(file, member)?;
         let tls = Arc::new(ArcSwap::from_pointee(Tls::new(&keys.credentials())?));
-        Ok(TcpTransport { tls, keys: Some(Arc::new(keys)) })
+        Ok(TcpTransport { tls, keys: Some(Arc::new(keys)), permitted: None })
+    }
+
+    /// Sets the name constraints of the authority, in case this member founds one.
+    pub fn permitting(self, names: PermittedNames) -> TcpTransport {
+        TcpTransport { permitted: Some(Arc::new(names)), ..self }
+    }
+
+    /// Returns the certificate of the cluster's own authority as a PEM text.
+    pub fn authority_certificate(&self) -> Option<String> {
+        Some(self.keys.as_ref()?.credentials().authority?.certificate)
     }
 
     /// Uses certificates that the operator's own authority has issued. The PEM texts are this
@@ -76,7 +89,7 @@ impl TcpTransport {
         authority: &str,
     ) -> Result<TcpTransport, TransportError> {
         let tls = Tls::with_own_authority(certificate, key, authority)?;
-        Ok(TcpTransport { tls: Arc::new(ArcSwap::from_pointee(tls)), keys: None })
+        Ok(TcpTransport { tls: Arc::new(ArcSwap::from_pointee(tls)), keys: None, permitted: None })
     }
 
     /// Uses the certificates of another transport for new connections, because the operator's own
@@ -86,7 +99,8 @@ impl TcpTransport {
     }
 
     /// Issues a certificate with a new key for the admin port of this member. `names` are host
-    /// names and addresses, `valid` is in seconds since 1970.
+    /// names and addresses, `valid` is in seconds since 1970. With `own_authority` the member signs
+    /// with its own key, as an authority for those names.
     ///
     /// # Errors
     /// With the operator's own authority, whose key no member has, or if a name cannot be used.
@@ -94,10 +108,11 @@ impl TcpTransport {
         &self,
         names: Vec<String>,
         valid: Range<u64>,
+        own_authority: Option<&PermittedNames>,
     ) -> Result<AdminCertificate, TransportError> {
         let reason = "the cluster has no authority of its own".to_owned();
         let keys = self.keys.as_ref().ok_or(TransportError::Tls { reason })?;
-        keys.credentials().issue_for_admin_port(keys.member(), names, valid)
+        keys.credentials().issue_for_admin_port(keys.member(), names, valid, own_authority)
     }
 
     /// Changes the credentials. They are in the file when this returns.
@@ -164,7 +179,9 @@ impl Transport for TcpTransport {
     }
 
     fn found_authority(&self) -> Result<(), TransportError> {
-        self.change(|credentials, member| credentials.found_authority(member))
+        self.change(|credentials, member| {
+            credentials.found_authority(member, self.permitted.as_deref())
+        })
     }
 
     fn issue(

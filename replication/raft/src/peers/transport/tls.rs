@@ -102,7 +102,8 @@ impl Tls {
         let mut chain = certificates("peer certificate", certificate)?;
         let own_key = fingerprint_of_key(&chain[0])?;
         let roots = authority.map(|text| certificates("peer authority", text)).transpose()?;
-        let trusted = roots.as_ref().map(|roots| verifier(roots, &provider)).transpose()?;
+        let trusted = roots.as_ref().map(|roots| verifier(roots, &provider, is_own_authority));
+        let trusted = trusted.transpose()?;
         let authority = roots.as_ref().map(|roots| fingerprint(&roots[0]));
         // A new member knows the fingerprint of the authority, but not its certificate.
         chain.extend(roots.into_iter().flatten());
@@ -183,7 +184,9 @@ impl Tls {
                 };
                 let named = issuers.iter().find(|issuer| Some(fingerprint(issuer)) == authority);
                 let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-                let trusted = named.map(|root| verifier(&[root.clone().into_owned()], &provider));
+                let trusted = named.map(|root| {
+                    verifier(&[root.clone().into_owned()], &provider, self.is_own_authority)
+                });
                 let is_certified = trusted.and_then(Result::ok).is_some_and(|trusted| {
                     trusted.verify_client_cert(leaf, &[], UnixTime::now()).is_ok()
                 });
@@ -209,11 +212,17 @@ fn certificates(what: &str, pem: &str) -> Result<Vec<CertificateDer<'static>>, T
 fn verifier(
     roots: &[CertificateDer<'static>],
     provider: &Arc<CryptoProvider>,
+    is_own_authority: bool,
 ) -> Result<Arc<dyn ClientCertVerifier>, TransportError> {
     let mut store = RootCertStore::empty();
     for root in roots {
         let added = store.add(root.clone());
         added.map_err(|error| unusable("peer authority", error.to_string()))?;
+    }
+    // The name constraints of the cluster's authority are for callers of the admin port. They cannot
+    // list the names of members, whose ids are not known in advance.
+    if !is_own_authority {
+        store.roots.iter_mut().for_each(|root| root.name_constraints = None);
     }
     WebPkiClientVerifier::builder_with_provider(Arc::new(store), Arc::clone(provider))
         .build()
