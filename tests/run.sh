@@ -2,7 +2,7 @@
 # run.sh: every test that CI runs, in the order in which a fault is found soonest.
 #
 # Usage: run.sh [packages] [build] [lint] [unit] [monitoring] [released] [conformance] [abuse]
-#        [cluster] [namespaces] [imports] [install] [availability] [machines] [alerts] [soak] [upgrade]
+#        [cluster] [sso] [namespaces] [imports] [install] [availability] [machines] [alerts] [soak] [upgrade]
 #        [audit]
 #        (none: all but the last five)
 #   packages     installs what is missing (install-packages.sh)
@@ -15,6 +15,7 @@
 #   conformance  black box by RFC section, one member on loopback
 #   abuse        junk, floods and readers that stop, against one member on loopback
 #   cluster      real processes on loopback, killed and restarted; the training of `make package`
+#   sso          single sign-on at a real OpenID Connect provider on loopback
 #   namespaces   in network namespaces: real DHCP clients, directly and behind a relay agent, and a
 #                dissector; the source guard; the access concentrator, also with two clusters; a
 #                socket that fills up; irregular messages, beside three other servers;
@@ -38,7 +39,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 [ $# -gt 0 ] || set -- packages build lint unit monitoring released conformance abuse cluster \
-  namespaces imports install availability
+  sso namespaces imports install availability
 
 # Debian's packages for the peers are wanted only where their suite can run.
 may_be_root() { [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; }
@@ -82,6 +83,7 @@ for part in "$@"; do
         "${CARGO_TARGET_DIR:-target}/release/leasehold-training" --clients 4000
       fi
       ;;
+    sso) tests/single-sign-on/run.sh ;;
     namespaces | imports | alerts)
       if [ "$(id -u)" = 0 ]; then
         as_root=()

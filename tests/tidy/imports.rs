@@ -14,6 +14,7 @@ const OURS: &[(&str, &[&str])] = &[
     ("ops-process-metrics", &[]),
     ("ops-config", &["ops-config-file", "server-wire", "server-rules", "replication-ledger"]),
     ("ops-api", &["ops-config", "replication-ledger", "replication-member"]),
+    ("ops-oidc", &["ops-config"]),
     ("ops-tables", &["ops-api", "ops-config"]),
     ("ops-import", &["server-wire", "ops-config", "ops-config-file", "ops-tables"]),
     (
@@ -50,6 +51,7 @@ const OURS: &[(&str, &[&str])] = &[
             "ops-api",
             "ops-config",
             "ops-console",
+            "ops-oidc",
             "ops-process-metrics",
             "ops-tables",
             "server-net",
@@ -109,6 +111,7 @@ const FOREIGN: &[(&str, &[&str])] = &[
     ("rustix", &["server-net", "ops", "ops-daemon"]),
     ("signal-hook", &["ops"]),
     ("age", &["ops"]),
+    ("openidconnect", &["ops-oidc"]),
     ("csv", &["ops-tables"]),
     ("quick-xml", &["ops-import"]),
     ("indicatif", &["ops"]),

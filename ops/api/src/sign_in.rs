@@ -8,6 +8,8 @@ use utoipa::ToSchema;
 pub const SIGN_IN_PATH: &str = "/sign-in";
 /// Makes a [`SignInLink`].
 pub const SIGN_IN_LINK_PATH: &str = "/sign-in/link";
+/// A sign-in by OpenID Connect.
+pub const SIGN_IN_OIDC_PATH: &str = "/sign-in/oidc";
 
 /// The user that is signed in with a browser.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -16,12 +18,15 @@ pub struct SignedInUser {
     pub member: String,
     /// True if it serves clients.
     pub serves: bool,
-    /// The name of the token; null if no user is signed in.
+    /// The name of the token or person; null if no user is signed in.
     pub name: Option<String>,
-    /// The role of the token.
+    /// The role of the token or person.
     pub role: Option<Permission>,
     /// The end of the session, in seconds since 1970.
     pub until: Option<u64>,
+    /// The URL of this console for single sign-on, if the member has a provider.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub single_sign_on: Option<String>,
 }
 
 /// A link that signs a browser in once: `/#link?secret=…` at the same port.
@@ -42,4 +47,21 @@ pub struct SignInLink {
 pub struct OpenedLink {
     /// Its secret.
     pub secret: String,
+}
+
+/// A sign-in at the OpenID Connect provider that has begun.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ProviderPage {
+    /// The page to which the browser goes.
+    pub url: String,
+}
+
+/// The parameters with which the provider has sent the browser back.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ProviderReply {
+    /// The authorization code.
+    pub code: String,
+    /// The state.
+    pub state: String,
 }

@@ -15,6 +15,7 @@ mod hosts;
 pub mod limits;
 mod member;
 mod network;
+mod oidc;
 mod old_names;
 mod revision;
 mod secrets;
@@ -30,6 +31,7 @@ pub use member::{
 pub use network::hooks::event_kind;
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
 pub use network::{network, network_with_warnings, reservation_problems};
+pub use oidc::{OidcConfig, OidcGroup, is_protected_url};
 pub use ops_config_file::{InvalidFile, Problem};
 pub use revision::{
     compress, describe_change, revision_heading, revision_tag, split_heading, stored_text,

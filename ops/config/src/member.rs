@@ -2,6 +2,7 @@
 
 use super::ca_names::{CaNames, ca_name};
 use super::network::clients;
+use super::oidc::{self, OidcConfig};
 use super::{old_names, value};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
 use replication_ledger::{MemberId, MessageRates, Role};
@@ -107,6 +108,8 @@ pub struct AdminConfig {
     pub tls: Option<TlsFiles>,
     /// More names for the authority, if this member founds a cluster.
     pub ca_names: CaNames,
+    /// Single sign-on to the console.
+    pub oidc: Option<OidcConfig>,
 }
 
 impl AdminConfig {
@@ -216,6 +219,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
             token_file: None,
             tls: None,
             ca_names: CaNames::default(),
+            oidc: None,
         }),
     };
     let of_requestors = leasequery.iter().flat_map(|it| &it.listen_tcp).map(|it| (*it).into());
@@ -444,7 +448,8 @@ fn read_admin(
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "", false));
     let ca_names = section.take("ca_names").map(|item| item.parse_each(ca_name));
     let ca_names = CaNames::of(ca_names.unwrap_or_default());
-    let admin = listen.map(|listen| AdminConfig { listen, token_file, tls, ca_names });
+    let oidc = section.section("oidc").and_then(|section| oidc::read(section, base));
+    let admin = listen.map(|listen| AdminConfig { listen, token_file, tls, ca_names, oidc });
     if let Some(AdminConfig { listen, tls: None, .. }) = &admin
         && !listen.ip().is_loopback()
         && has_own_authority
@@ -505,7 +510,7 @@ fn read_log(mut section: Section<'_>) -> LogConfig {
     LogConfig { format, level, leases, dhcpd }
 }
 
-fn path(item: &ConfigValue<'_>, base: &Path) -> Option<PathBuf> {
+pub(crate) fn path(item: &ConfigValue<'_>, base: &Path) -> Option<PathBuf> {
     let text = item.text()?;
     if text.is_empty() {
         item.fail("must name a file or directory");

@@ -4,6 +4,7 @@ import { Unreachable, call, get, may, reader } from "./api.js";
 import { byId, done, field, h, show } from "./dom.js";
 import { first, now } from "./now.js";
 import { problemsOf } from "./problems.js";
+import { returnFromProvider, singleSignOn } from "./single-sign-on.js";
 import { time } from "./words.js";
 
 /** Each screen: the entry of the navigation that it belongs to, and what draws it. Only the first view is
@@ -176,6 +177,7 @@ async function begin() {
   let session;
   try {
     await openLink();
+    await returnFromProvider();
     session = await get("sign-in");
   } catch (error) {
     if (!(error instanceof Unreachable)) throw error;
@@ -190,7 +192,7 @@ async function begin() {
   show(byId("signed-in"), "Signed in as ", h("b", {}, session.name), `, role ${session.role}, until ${time(session.until)}. This page comes from ${session.member}.`);
   const limits = { read: "you can look at everything and change nothing", operate: "you can change hosts, leases and which server serves, but neither the network nor the members" };
   byId("role").hidden = may("admin");
-  show(byId("role"), "Your token has the role ", h("b", {}, session.role), `: ${limits[session.role]}.`);
+  show(byId("role"), "You have the role ", h("b", {}, session.role), `: ${limits[session.role]}.`);
   await open();
   readConsoles();
 }
@@ -200,7 +202,7 @@ function signIn(session) {
   document.title = "Sign in · Leasehold";
   const submit = async event => {
     event.preventDefault();
-    const form = event.target, button = form.querySelector("button");
+    const form = event.target, button = form.querySelector("button:not([type])");
     button.disabled = true;
     try {
       await call("POST", "sign-in", { token: new FormData(form).get("token").trim() });
@@ -217,9 +219,10 @@ function signIn(session) {
   };
   show(byId("view"), h("form", { class: "sign-in", onsubmit: submit, "data-key": "sign-in" },
     h("div", {}, h("h1", {}, "Sign in"), h("p", { class: "soft" }, `You reach ${session.member}, which ${session.serves ? "serves clients" : "serves no clients"}.`)),
+    singleSignOn(session.single_sign_on),
     h("input", { type: "text", hidden: true, autocomplete: "username", value: session.member }),
     field("Token", { name: "token", type: "password", required: true, autocomplete: "current-password" }, ["Your administrator makes one: ", h("code", {}, "leasehold token new NAME --role operate")]),
-    h("p", { class: "bad", role: "alert" }), h("button", { class: "primary" }, "Sign in"),
+    h("p", { class: "bad", role: "alert" }), h("button", { class: !session.single_sign_on && "primary" }, "Sign in"),
     h("p", { class: "soft" }, "Without a token: run ", h("code", {}, "leasehold console"), ` as root on the machine of ${session.member}. It prints a link that signs you in.`)));
   byId("field-token").focus();
 }

@@ -34,6 +34,7 @@ macro_rules! texts {
 const TEXTS: &[(&str, &str)] = texts![
     "index.html" "style.css" "api.js" "app.js" "chart.js" "cluster.js" "deeds.js" "diff.js" "dom.js"
     "find.js" "history.js" "hosts.js" "network.js" "now.js" "problems.js" "several.js" "words.js"
+    "single-sign-on.js"
 ];
 
 static FILES: LazyLock<BTreeMap<&'static str, File>> =

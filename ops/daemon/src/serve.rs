@@ -11,6 +11,7 @@ use crate::error::ServeError;
 use crate::feed::console_records::{self, ConsoleRecords};
 use crate::feed::{dhcpd_log, lease_log, webhooks};
 use crate::http::auth::callers::Callers;
+use crate::http::auth::oidc::SingleSignOn;
 use crate::http::auth::token_keeper;
 use crate::http::auth::token_store::TokenStore;
 use crate::http::port;
@@ -137,7 +138,8 @@ pub async fn serve(
             (None, None)
         }
     };
-    let callers = Arc::new(Callers::new(Arc::clone(&tokens), running.clone()));
+    let callers = Callers::new(Arc::clone(&tokens), running.clone());
+    let callers = Arc::new(callers.with_single_sign_on(SingleSignOn::of(&config)));
     let (stop_admin, stopping) = watch::channel(false);
     let api = Api {
         backend: running.clone(),

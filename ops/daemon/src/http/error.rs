@@ -42,6 +42,18 @@ pub(crate) enum ApiError {
     /// A page of another origin made the call with the cookie of a signed-in user.
     #[error("a page of another host or port sent this change; make it in the console itself")]
     ForeignPage,
+    /// The OpenID Connect provider cannot be asked.
+    #[error("{reason}. Try again, or sign in with a token")]
+    ProviderUnusable {
+        /// The problem.
+        reason: String,
+    },
+    /// Single sign-on has not led to a session.
+    #[error("{reason}")]
+    SignInRefused {
+        /// The problem.
+        reason: String,
+    },
     /// The call is malformed.
     #[error("{reason}")]
     BadRequest {
@@ -153,6 +165,10 @@ impl ApiError {
             }
             ApiError::Forbidden { .. } => (StatusCode::FORBIDDEN, "forbidden"),
             ApiError::ForeignPage => (StatusCode::FORBIDDEN, "foreign-page"),
+            ApiError::ProviderUnusable { .. } => {
+                (StatusCode::SERVICE_UNAVAILABLE, "provider-unusable")
+            }
+            ApiError::SignInRefused { .. } => (StatusCode::FORBIDDEN, "sign-in-refused"),
             ApiError::BadRequest { .. } => (StatusCode::BAD_REQUEST, "bad-request"),
             ApiError::NotFound { .. } => (StatusCode::NOT_FOUND, "not-found"),
             ApiError::NoMethod { .. } => (StatusCode::METHOD_NOT_ALLOWED, "no-method"),

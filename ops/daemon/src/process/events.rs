@@ -22,6 +22,12 @@ pub const ADMIN_CHANGE: &str = "admin_change";
 pub const ADMIN_FAILED: &str = "admin_failed";
 /// A call of the admin API had no token that permits it.
 pub const ADMIN_REFUSED: &str = "admin_refused";
+/// A person has signed in by OpenID Connect.
+pub const SIGNED_IN: &str = "signed_in";
+/// A sign-in by OpenID Connect has failed.
+pub const SIGN_IN_FAILED: &str = "sign_in_failed";
+/// The provider knows a person, but no group of this person has a role.
+pub const SIGN_IN_WITHOUT_ROLE: &str = "sign_in_without_role";
 /// Tokens and certificates were read again.
 pub const RELOADED: &str = "reloaded";
 /// Tokens or certificates could not be read again.
@@ -87,6 +93,22 @@ pub const EVENTS: &[(&str, &str)] = &[
         "A call of the admin API had no token, or one that does not permit the call; `reason` says \
          which. `count` is the number of such calls from this address since the last line. There \
          is at most one line a minute for each address.",
+    ),
+    (
+        SIGNED_IN,
+        "A person has signed in to the console by single sign-on. `subject` is the provider's \
+         permanent ID for `name`, and `group` has given the `role`.",
+    ),
+    (
+        SIGN_IN_FAILED,
+        "Single sign-on has failed; `cause` has the reason. Tokens still work. `count` is the \
+         number of failures for this address since the last line. There is at most one line a \
+         minute for each address.",
+    ),
+    (
+        SIGN_IN_WITHOUT_ROLE,
+        "The provider has authenticated `name`, but none of this person's `groups` is in \
+         `admin.oidc.group`. If the list is empty, check `groups_claim` and `scopes`.",
     ),
     (
         RELOADED,

@@ -2,7 +2,8 @@
 
 use super::{certificates, host_names, name_constraints};
 use crate::error::ServeError;
-use ops_config::{MemberConfig, TlsFiles};
+use ops_config::{MemberConfig, OidcConfig, TlsFiles};
+use ops_oidc::ProviderFiles;
 use replication_raft::TransportError;
 use replication_raft::transport::tcp::TcpTransport;
 use rustls::ServerConfig;
@@ -126,6 +127,24 @@ pub(crate) fn leasequery_server(files: &TlsFiles) -> Result<LeasequeryTls, Serve
     })
 }
 
+/// Reads the client secret and the authority of the OpenID Connect provider.
+///
+/// # Errors
+/// A file cannot be read or used.
+pub(crate) fn provider_files(config: &OidcConfig) -> Result<ProviderFiles, ServeError> {
+    let secret = config.client_secret_file.as_deref();
+    let secret = secret.map(|path| read("admin.oidc.client_secret_file", path)).transpose()?;
+    let authority = config.authority.as_deref().map(|path| {
+        let (key, reason) = ("admin.oidc.ca", "it has no certificate in PEM form");
+        let text = read(key, path)?;
+        match CertificateDer::from_pem_slice(text.as_bytes()) {
+            Ok(_) => Ok(text),
+            Err(_) => Err(unusable(key, path, reason.to_owned())),
+        }
+    });
+    Ok(ProviderFiles { secret, authority: authority.transpose()? })
+}
+
 /// Returns the text of a certificate that the member has read before, if it still can.
 pub(crate) fn certificate_in_use(path: &Path) -> Option<String> {
     read("certificate", path).ok()
@@ -136,6 +155,7 @@ pub(crate) fn certificate_in_use(path: &Path) -> Option<String> {
 pub fn problems(config: &MemberConfig) -> Vec<ServeError> {
     let checks = [
         config.admin.tls.as_ref().map(|files| admin_server(files).map(drop)),
+        config.admin.oidc.as_ref().map(|oidc| provider_files(oidc).map(drop)),
         config.peer.tls.as_ref().map(|files| peer_transport_of(files).map(drop)),
         config.leasequery.tls.as_ref().map(|files| leasequery_server(files).map(drop)),
     ];

@@ -2,6 +2,7 @@
 //!
 //! It reads only what this member has applied, so it needs no quorum.
 
+use super::oidc::SingleSignOn;
 use super::token_store::{TokenFiles, TokenStore};
 use super::token_uses::TokenUses;
 use super::tokens::{self, LOCAL};
@@ -20,6 +21,7 @@ use std::time::Instant;
 pub(crate) struct Callers {
     pub(crate) files: Arc<TokenStore>,
     pub(crate) member: RunningMember,
+    pub(crate) single_sign_on: Option<Arc<SingleSignOn>>,
     uses: Mutex<TokenUses>,
     links: Mutex<Links>,
 }
@@ -44,7 +46,18 @@ impl Caller {
 
 impl Callers {
     pub(crate) fn new(files: Arc<TokenStore>, member: RunningMember) -> Callers {
-        Callers { files, member, uses: Mutex::default(), links: Mutex::default() }
+        Callers {
+            files,
+            member,
+            single_sign_on: None,
+            uses: Mutex::default(),
+            links: Mutex::default(),
+        }
+    }
+
+    /// Also admits the people whom this provider has authenticated.
+    pub(crate) fn with_single_sign_on(self, single_sign_on: Option<Arc<SingleSignOn>>) -> Callers {
+        Callers { single_sign_on, ..self }
     }
 
     pub(super) fn uses(&self) -> MutexGuard<'_, TokenUses> {
@@ -130,7 +143,7 @@ impl Callers {
     }
 
     /// The key of cookies. The hash of `local` is stored nowhere, so only this member knows it.
-    fn session_key(&self) -> String {
+    pub(super) fn session_key(&self) -> String {
         tokens::hash_text(&self.files.in_force().local)
     }
 
@@ -142,6 +155,10 @@ impl Callers {
     /// Returns the caller in this value of a cookie, and the end of the session. `now` is in
     /// seconds since 1970.
     pub(crate) fn open_session(&self, value: &str, now: u64) -> Option<(Caller, u64)> {
+        let person = self.single_sign_on.as_ref().and_then(|it| it.open_session(self, value, now));
+        if person.is_some() {
+            return person;
+        }
         let (claim, key) = (Claim::parse(value)?, self.session_key());
         let named = self.list(|_, name| name == claim.token).into_iter().map(|(hash, _)| hash);
         let mut hashes = named.chain((claim.token == LOCAL).then(|| self.files.in_force().local));

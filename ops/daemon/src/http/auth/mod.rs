@@ -2,6 +2,7 @@
 
 pub(crate) mod callers;
 pub(crate) mod gate;
+pub(crate) mod oidc;
 pub mod old_names;
 pub(crate) mod refusals;
 pub(crate) mod sign_in;

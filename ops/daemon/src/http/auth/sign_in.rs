@@ -5,6 +5,7 @@
 //! `Authorization` need no such check.
 
 use super::callers::{Caller, Callers};
+use super::oidc;
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::port::CallerConnection;
@@ -24,13 +25,13 @@ use std::sync::Arc;
 
 /// The start of the cookie's name. The id of the member follows, because browsers share cookies
 /// between all ports of a host.
-const COOKIE: &str = "leasehold-";
+pub(super) const COOKIE: &str = "leasehold-";
 /// With this prefix, browsers accept the cookie only over TLS and from this host.
 const HOST_PREFIX: &str = "__Host-";
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 pub(crate) fn routes() -> Vec<Route> {
-    vec![
+    let own = vec![
         Operation::get(SIGN_IN_PATH, "Who is signed in with the cookie of the console")
             .returns::<SignedInUser>()
             .public_route(show),
@@ -51,7 +52,8 @@ pub(crate) fn routes() -> Vec<Route> {
         Operation::post(SIGN_IN_LINK_PATH, "Makes a link that signs a browser in once")
             .returns::<SignInLink>()
             .route(Read, make_link),
-    ]
+    ];
+    [own, oidc::routes()].into_iter().flatten().collect()
 }
 
 /// Returns the caller as whom the browser of this call is signed in.
@@ -62,25 +64,40 @@ pub(crate) fn admit(
 ) -> Result<Caller, ApiError> {
     let headers = request.headers();
     let (caller, _) = session(callers, headers).ok_or(ApiError::Unauthorized)?;
-    let text = |header: HeaderName| headers.get(header).and_then(|value| value.to_str().ok());
-    let is_own = is_own_page(text(SEC_FETCH_SITE), text(header::ORIGIN), text(header::HOST));
-    if !request.method().is_safe() && !is_own {
+    if !request.method().is_safe() && !is_from_console(headers) {
         return Err(ApiError::ForeignPage);
     }
     caller.permitted(needed)
 }
 
-/// Returns the session in the cookies. Those of other members and other programs on this host are
-/// ignored.
+/// True if a page of this port has made the call.
+pub(super) fn is_from_console(headers: &HeaderMap) -> bool {
+    let text = |header: HeaderName| headers.get(header).and_then(|value| value.to_str().ok());
+    is_own_page(text(SEC_FETCH_SITE), text(header::ORIGIN), text(header::HOST))
+}
+
+/// True if the caller of a call with these headers would still be admitted.
+pub(crate) fn is_still_valid(callers: &Callers, caller: &Caller, headers: &HeaderMap) -> bool {
+    // A person has no token, only a session.
+    callers.find(caller.hash).is_some()
+        || session(callers, headers).is_some_and(|(found, _)| found.hash == caller.hash)
+}
+
+/// Returns the session in the cookies. Those of other members are ignored.
 fn session(callers: &Callers, headers: &HeaderMap) -> Option<(Caller, u64)> {
     let now = now().seconds();
+    cookie_values(headers).find_map(|value| callers.open_session(value, now))
+}
+
+/// Returns the values of our cookies, without those of other programs on this host.
+pub(super) fn cookie_values(headers: &HeaderMap) -> impl Iterator<Item = &str> {
     let values = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
     let cookies = values.flat_map(|value| value.split(';')).filter_map(|one| one.split_once('='));
     let ours = cookies.filter(|(name, _)| {
         let name = name.trim();
         name.strip_prefix(HOST_PREFIX).unwrap_or(name).starts_with(COOKIE)
     });
-    ours.into_iter().find_map(|(_, value)| callers.open_session(value.trim(), now))
+    ours.map(|(_, value)| value.trim())
 }
 
 /// Returns the signed-in user. Without a cookie, returns only the name of this member, for the
@@ -90,7 +107,7 @@ async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<SignedInUser> 
     Json(reader(&api, session))
 }
 
-fn reader(api: &Api, session: Option<(Caller, u64)>) -> SignedInUser {
+pub(super) fn reader(api: &Api, session: Option<(Caller, u64)>) -> SignedInUser {
     let status = api.backend.status();
     let me = status.members.into_iter().find(|member| member.id == status.me);
     let member = me.map_or_else(|| format!("member {}", status.me), |me| me.name);
@@ -99,10 +116,11 @@ fn reader(api: &Api, session: Option<(Caller, u64)>) -> SignedInUser {
         Some((Caller { name, role, .. }, until)) => (Some(name), Some(role), Some(until)),
         None => (None, None, None),
     };
-    SignedInUser { member, serves, name, role, until }
+    let single_sign_on = api.callers.single_sign_on.as_ref().map(|it| it.redirect_uri().to_owned());
+    SignedInUser { member, serves, name, role, single_sign_on, until }
 }
 
-type SignedIn = ([(HeaderName, String); 1], Json<SignedInUser>);
+pub(super) type SignedIn = ([(HeaderName, String); 1], Json<SignedInUser>);
 
 /// Sets the cookie for the token of this call.
 async fn begin(
@@ -139,7 +157,7 @@ async fn open_link(
 fn sign_in(api: &Api, connection: &CallerConnection, caller: Caller) -> SignedIn {
     let until = now().seconds() + LIFETIME_SECONDS;
     let value = api.callers.seal_session(&caller, until);
-    let cookie = cookie(api, connection, &value, LIFETIME_SECONDS);
+    let cookie = cookie(api, connection, COOKIE, &value, LIFETIME_SECONDS);
     (cookie, Json(reader(api, Some((caller, until)))))
 }
 
@@ -148,12 +166,14 @@ async fn end(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
 ) -> (StatusCode, [(HeaderName, String); 1]) {
-    (StatusCode::NO_CONTENT, cookie(&api, &connection, "", 0))
+    (StatusCode::NO_CONTENT, cookie(&api, &connection, COOKIE, "", 0))
 }
 
-fn cookie(
+/// Returns the header that sets a cookie. `name` begins with [`COOKIE`].
+pub(super) fn cookie(
     api: &Api,
     connection: &CallerConnection,
+    name: &str,
     value: &str,
     seconds: u64,
 ) -> [(HeaderName, String); 1] {
@@ -161,6 +181,6 @@ fn cookie(
     // Browsers refuse `Secure` from a port without TLS. Such a port is only on loopback.
     let (prefix, secure) = if connection.uses_tls { (HOST_PREFIX, "; Secure") } else { ("", "") };
     let rules = "Path=/; HttpOnly; SameSite=Strict";
-    let text = format!("{prefix}{COOKIE}{member}={value}; Max-Age={seconds}; {rules}{secure}");
+    let text = format!("{prefix}{name}{member}={value}; Max-Age={seconds}; {rules}{secure}");
     [(header::SET_COOKIE, text)]
 }

@@ -2,6 +2,7 @@
 
 use crate::feed::event_reader::EventReader;
 use crate::http::auth::callers::{Caller, Callers};
+use crate::http::auth::sign_in;
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;
@@ -71,15 +72,16 @@ async fn show(
         };
         Some((chunk, (reader, stopping)))
     });
-    let chunks = stream::iter(start).chain(chunks).take_until(token_ends(api.callers, caller));
+    let chunks =
+        stream::iter(start).chain(chunks).take_until(token_ends(api.callers, caller, headers));
     let headers =
         [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-store")];
     Ok((headers, Body::from_stream(chunks)).into_response())
 }
 
-/// Waits until the caller's token is removed or has expired.
-async fn token_ends(callers: Arc<Callers>, caller: Caller) {
-    while callers.find(caller.hash).is_some() {
+/// Waits until the caller's token is removed or has expired, or a person's session has ended.
+async fn token_ends(callers: Arc<Callers>, caller: Caller, headers: HeaderMap) {
+    while sign_in::is_still_valid(&callers, &caller, &headers) {
         tokio::time::sleep(TOKEN_INTERVAL).await;
     }
 }

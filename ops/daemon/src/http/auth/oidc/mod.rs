@@ -1,0 +1,216 @@
+//! `/sign-in/oidc`: a browser signs in at an OpenID Connect provider.
+//!
+//! The provider sends the browser back to the console, whose script passes the code on. So both
+//! calls come from our own page, and the cookies can stay `SameSite=Strict`. The random values of an
+//! attempt are in a cookie: the member stores nothing for a caller who has not signed in.
+
+mod cookies;
+mod groups;
+mod places;
+
+use super::callers::{Caller, Callers};
+use super::gate::REFUSAL_DELAY;
+use super::refusals::RefusedCalls;
+use super::sign_in::{self, SignedIn};
+use super::tokens;
+use crate::error::chain;
+use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::port::{self, CallerConnection};
+use crate::http::request::Body;
+use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
+use crate::process::{events, targets};
+use crate::restore::now;
+use crate::tls::pem;
+use axum::extract::{FromRequest, Request, State};
+use axum::http::{HeaderMap, HeaderName};
+use axum::{Extension, Json};
+use cookies::{ATTEMPT, SESSION, Session};
+use ops_api::sign_in::{ProviderPage, ProviderReply, SIGN_IN_OIDC_PATH, SignedInUser};
+use ops_config::MemberConfig;
+use ops_oidc::{Attempt, Person, Provider, ProviderFiles, SignInError};
+use places::Places;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Instant, SystemTime};
+
+/// The start of the name of the cookie with an attempt.
+const ATTEMPT_COOKIE: &str = "leasehold-attempt-";
+/// The time that a person has at the provider, in seconds.
+const ATTEMPT_SECONDS: u64 = 15 * 60;
+/// The most groups in a line of the log.
+const LOGGED_GROUPS_MAX: usize = 20;
+
+/// The provider of a member.
+pub(crate) struct SingleSignOn {
+    provider: Provider,
+    places: Places,
+    failures: Mutex<RefusedCalls>,
+}
+
+impl SingleSignOn {
+    /// Returns `None` if member.toml names no provider. This neither calls it nor reads a file.
+    pub(crate) fn of(config: &MemberConfig) -> Option<Arc<SingleSignOn>> {
+        let oidc = config.admin.oidc.clone()?;
+        let redirect_uri = oidc.redirect_uri.clone().unwrap_or_else(|| config.console_url() + "/");
+        let provider = Provider::new(oidc, redirect_uri);
+        Some(Arc::new(SingleSignOn {
+            provider,
+            places: Places::default(),
+            failures: Mutex::default(),
+        }))
+    }
+
+    pub(super) fn redirect_uri(&self) -> &str {
+        self.provider.redirect_uri()
+    }
+
+    /// The key of its cookies. They end if the member gets another provider.
+    fn key(&self, callers: &Callers) -> String {
+        let config = self.provider.config();
+        format!("{} {} {}", callers.session_key(), config.issuer, config.client_id)
+    }
+
+    /// Returns the person in this value of a cookie, and the end of the session. The role is that
+    /// which the group has now.
+    pub(super) fn open_session(
+        &self,
+        callers: &Callers,
+        value: &str,
+        now: u64,
+    ) -> Option<(Caller, u64)> {
+        let (session, until): (Session, _) =
+            cookies::open(&self.key(callers), SESSION, value, now)?;
+        let group = groups::strongest(&self.provider.config().groups, &[session.group])?;
+        // No token has such a name, so nobody can pose as one in the log.
+        let name = format!("{} (SSO)", session.name);
+        Some((Caller { hash: tokens::hash(value), name, role: group.role.into() }, until))
+    }
+
+    /// Calls the provider on a thread of its own. The files are read each time, so that a new secret
+    /// needs no restart.
+    async fn call<T: Send + 'static>(
+        self: &Arc<Self>,
+        caller: SocketAddr,
+        step: impl FnOnce(&Provider, &ProviderFiles, SystemTime) -> Result<T, SignInError>
+        + Send
+        + 'static,
+    ) -> Result<T, ApiError> {
+        let unusable = |reason: &str| ApiError::ProviderUnusable { reason: reason.to_owned() };
+        let place = self.places.take(caller.ip());
+        let place =
+            place.ok_or_else(|| unusable("too many sign-ins are waiting for the provider"))?;
+        let this = Arc::clone(self);
+        let result = blocking(move || {
+            // The thread goes on if the caller closes its connection, so it holds the place.
+            let _place = place;
+            let files = pem::provider_files(this.provider.config());
+            files.map(|files| step(&this.provider, &files, SystemTime::now()))
+        });
+        let (cause, error) = match result.await {
+            Ok(Ok(done)) => return Ok(done),
+            Ok(Err(error @ SignInError::Unusable(_))) => (chain(&error), unusable(&chain(&error))),
+            Ok(Err(error)) => (chain(&error), ApiError::SignInRefused { reason: chain(&error) }),
+            Err(error) => {
+                (chain(&error), unusable("the member cannot read a file that `admin.oidc` names"))
+            }
+        };
+        self.record_failure(caller, &cause);
+        tokio::time::sleep(REFUSAL_DELAY).await;
+        Err(error)
+    }
+
+    fn record_failure(&self, caller: SocketAddr, cause: &str) {
+        let mut failures = self.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(count) = failures.add(caller.ip(), Instant::now()) else { return };
+        drop(failures);
+        tracing::warn!(target: targets::API, event = events::SIGN_IN_FAILED, %caller, cause, count);
+    }
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::post(SIGN_IN_OIDC_PATH, "Begins single sign-on of a browser: sets a cookie")
+            .returns::<ProviderPage>()
+            .refuses(&[403, 404, 503])
+            .public_route(begin),
+        Operation::put(SIGN_IN_OIDC_PATH, "Signs a browser in with the code of the provider")
+            .body::<ProviderReply>()
+            .returns::<SignedInUser>()
+            .refuses(&[403, 404, 503])
+            .public_route(finish),
+    ]
+}
+
+/// Returns the provider, for a call of the console itself.
+fn admit(api: &Api, headers: &HeaderMap) -> Result<Arc<SingleSignOn>, ApiError> {
+    let what = "single sign-on at this member; see `admin.oidc` in member.toml".to_owned();
+    let found = api.callers.single_sign_on.clone().ok_or(ApiError::NotFound { what })?;
+    if sign_in::is_from_console(headers) { Ok(found) } else { Err(ApiError::ForeignPage) }
+}
+
+async fn begin(
+    State(api): State<Api>,
+    Extension(connection): Extension<Arc<CallerConnection>>,
+    headers: HeaderMap,
+) -> Result<([(HeaderName, String); 1], Json<ProviderPage>), ApiError> {
+    let sso = admit(&api, &headers)?;
+    let draw = || api.callers.files.draw_secret();
+    let attempt = Attempt { state: draw()?, nonce: draw()?, verifier: draw()? };
+    let value =
+        cookies::seal(&sso.key(&api.callers), ATTEMPT, &attempt, now().seconds() + ATTEMPT_SECONDS);
+    let url = sso.call(connection.address, move |it, files, now| it.begin(&attempt, files, now));
+    let url = url.await?;
+    let cookie = sign_in::cookie(&api, &connection, ATTEMPT_COOKIE, &value, ATTEMPT_SECONDS);
+    Ok((cookie, Json(ProviderPage { url })))
+}
+
+async fn finish(
+    State(api): State<Api>,
+    Extension(connection): Extension<Arc<CallerConnection>>,
+    headers: HeaderMap,
+    request: Request,
+) -> Result<SignedIn, ApiError> {
+    let (sso, caller) = (admit(&api, &headers)?, connection.address);
+    let body = Body::from_request(request.map(port::with_timeout), &());
+    let Body(ProviderReply { code, state }) = body.await?;
+    let key = sso.key(&api.callers);
+    let attempt = sign_in::cookie_values(&headers)
+        .filter_map(|value| cookies::open::<Attempt>(&key, ATTEMPT, value, now().seconds()))
+        .find(|(attempt, _)| attempt.state == state);
+    let Some((attempt, _)) = attempt else {
+        let reason = "this sign-in is too old, or was not the last one that this browser began";
+        return Err(ApiError::SignInRefused { reason: format!("{reason}; begin again") });
+    };
+    let person = sso.call(caller, move |it, files, now| it.finish(&attempt, &code, files, now));
+    let session = session_of(&sso, person.await?, caller)?;
+    let (now, seconds) = (now().seconds(), u64::from(sso.provider.config().session_seconds));
+    let value = cookies::seal(&key, SESSION, &session, now + seconds);
+    let user = sign_in::reader(&api, sso.open_session(&api.callers, &value, now));
+    Ok((sign_in::cookie(&api, &connection, sign_in::COOKIE, &value, seconds), Json(user)))
+}
+
+/// Chooses the group that gives a person a role, and writes the result to the audit log.
+fn session_of(sso: &SingleSignOn, person: Person, caller: SocketAddr) -> Result<Session, ApiError> {
+    let (Person { name, subject, groups }, config) = (person, sso.provider.config());
+    let Some(group) = groups::strongest(&config.groups, &groups) else {
+        let groups = format!("{:?}", &groups[..groups.len().min(LOGGED_GROUPS_MAX)]);
+        tracing::warn!(
+            target: targets::API, event = events::SIGN_IN_WITHOUT_ROLE, %caller, name, subject, groups
+        );
+        return Err(ApiError::SignInRefused {
+            reason: format!(
+                "{name} is in no group that has a role here; the provider's claim `{}` has {groups}. \
+                 Ask an administrator of this cluster",
+                config.groups_claim
+            ),
+        });
+    };
+    let role = ops_api::tokens::Permission::from(group.role);
+    tracing::info!(
+        target: targets::API, event = events::SIGNED_IN, %caller, name, subject, group = group.name,
+        %role
+    );
+    Ok(Session { name, group: group.name.clone() })
+}
