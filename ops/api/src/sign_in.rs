@@ -22,6 +22,9 @@ pub struct SignedInUser {
     pub name: Option<String>,
     /// The role of the token or person.
     pub role: Option<Permission>,
+    /// The label of the subnets to which the user's changes are limited; null if there is no limit.
+    #[serde(default)]
+    pub label: Option<String>,
     /// The end of the session, in seconds since 1970.
     pub until: Option<u64>,
     /// The URL of this console for single sign-on, if the member has a provider.

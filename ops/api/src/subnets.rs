@@ -22,6 +22,15 @@ pub struct Subnet {
     pub vpn: Option<String>,
     /// Its prefix.
     pub prefix: String,
+    /// Its name.
+    pub name: Option<String>,
+    /// A text for people.
+    pub note: Option<String>,
+    /// The number of its VLAN.
+    pub vlan: Option<u16>,
+    /// Its labels.
+    #[serde(default)]
+    pub labels: Vec<String>,
     /// The link that it shares with other subnets; null if it has one of its own.
     pub network: Option<String>,
     /// The number of addresses that are reserved for known clients.

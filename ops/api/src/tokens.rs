@@ -34,9 +34,11 @@ pub const AWAY_HEADER: &str = "Leasehold-Away";
 pub enum Permission {
     /// Read everything but secrets.
     Read,
-    /// Also release leases, drain servers and choose the leader.
+    /// Also change hosts, release leases, drain servers and choose the leader.
     Operate,
-    /// Also change the members, the configuration and the tokens, and take backups.
+    /// Also change subnets, pools, classes and options.
+    Network,
+    /// Also change the members, the whole configuration and the tokens, and take backups.
     Admin,
 }
 
@@ -45,6 +47,7 @@ impl fmt::Display for Permission {
         f.write_str(match self {
             Permission::Read => "read",
             Permission::Operate => "operate",
+            Permission::Network => "network",
             Permission::Admin => "admin",
         })
     }
@@ -55,6 +58,7 @@ impl From<TokenRole> for Permission {
         match role {
             TokenRole::Read => Permission::Read,
             TokenRole::Operate => Permission::Operate,
+            TokenRole::Network => Permission::Network,
             TokenRole::Admin => Permission::Admin,
         }
     }
@@ -65,6 +69,7 @@ impl From<Permission> for TokenRole {
         match permission {
             Permission::Read => TokenRole::Read,
             Permission::Operate => TokenRole::Operate,
+            Permission::Network => TokenRole::Network,
             Permission::Admin => TokenRole::Admin,
         }
     }
@@ -104,6 +109,10 @@ pub struct NewToken {
     /// expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_seconds: Option<u32>,
+    /// Limits its changes to the subnets with this label, with their hosts and leases. Only for the
+    /// roles `operate` and `network`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub label: Option<String>,
 }
 
 /// The secret of a new token. It is not stored, so it cannot be read again.
@@ -147,6 +156,9 @@ pub struct TokenEntry {
     /// When it was last used, in seconds since 1970. A use at another member may show a minute
     /// later. For a token in a file, only uses since the member's start count.
     pub last_used: Option<u64>,
+    /// The label of the subnets to which its changes are limited; null if there is no limit.
+    #[serde(default)]
+    pub label: Option<String>,
 }
 
 /// The result of an adoption.

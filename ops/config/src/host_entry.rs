@@ -59,6 +59,9 @@ pub struct HostEntry {
     /// A text for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
+    /// The groups that it belongs to, for synchronisations.
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    pub labels: Vec<String>,
     /// The version that was read. If a change has one, it replaces that version only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,

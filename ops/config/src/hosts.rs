@@ -4,7 +4,7 @@ use super::host_entry::{HostBoot, HostEntry};
 use super::network::boot::{self, BootKeys};
 use super::network::definitions::Definitions;
 use super::network::{options, vpns};
-use super::{stored_text, value};
+use super::{labels, stored_text, value};
 use ops_config_file::{Problems, Section, parse};
 use replication_ledger::{Boot, Globals, Host, Octets, OptionValue, ReservationKey, VpnAddress};
 use serde_json::{Map, Value};
@@ -69,6 +69,7 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
             return Err(format!("classes: there is no [[class]] `{class}` in network.toml"));
         }
     }
+    labels::check_all(&entry.labels).map_err(|reason| format!("labels: {reason}"))?;
     let lease_seconds = entry.lease.as_deref().map(value::lease_time).transpose();
     let texts = serde_json::to_string(&entry.options).unwrap_or_default();
     Ok(Host {
@@ -83,6 +84,7 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
         classes: entry.classes.iter().map(|class| class.as_str().into()).collect(),
         is_blocked: entry.blocked,
         note: entry.note.as_deref().unwrap_or_default().into(),
+        labels: entry.labels.iter().map(|label| label.as_str().into()).collect(),
         ..Host::new(&name, keys)
     })
 }
@@ -190,6 +192,7 @@ pub fn host_entry(host: &Host, globals: &Globals) -> HostEntry {
         classes: host.classes.iter().map(|class| class.to_string()).collect(),
         blocked: host.is_blocked,
         note: Some(host.note.to_string()).filter(|note| !note.is_empty()),
+        labels: host.labels.iter().map(|label| label.to_string()).collect(),
         version: Some(host_version(globals.epoch, host.changed_index)),
         ..HostEntry::default()
     };

@@ -12,6 +12,7 @@ mod expression;
 pub mod fuzz;
 mod host_entry;
 mod hosts;
+pub mod labels;
 pub mod limits;
 mod member;
 mod network;

@@ -15,3 +15,11 @@ pub const CLASS_QUESTIONS_MAX: usize = 4096;
 /// The most reservations by expression in one subnet. Every message from its link is compared with
 /// each of them.
 pub const EXPRESSION_RESERVATIONS_MAX: usize = 64;
+/// The longest name of a subnet in octets.
+pub const SUBNET_NAME_LEN_MAX: usize = 200;
+/// The longest note of a subnet in octets.
+pub const SUBNET_NOTE_LEN_MAX: usize = 4096;
+/// The most labels of one subnet or host.
+pub const LABELS_MAX: usize = 32;
+/// The longest label in octets.
+pub const LABEL_LEN_MAX: usize = 63;

@@ -38,6 +38,9 @@ pub(crate) struct NewArguments {
     /// The time after which it is refused, such as 90d; without it, the token never expires
     #[arg(long, value_name = "DURATION", value_parser = ops_config::value::duration)]
     expires: Option<u32>,
+    /// Let it change only the subnets with this label, with their hosts and leases
+    #[arg(long)]
+    label: Option<String>,
     /// Write a profile instead: a file with address, token and authority, with which `leasehold`
     /// commands on another machine need no arguments
     #[arg(long, value_name = "FILE")]
@@ -77,11 +80,10 @@ pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::New(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let (name, role, lifetime_seconds) =
-                (arguments.name, arguments.role, arguments.expires);
+            let NewArguments { name, role, expires: lifetime_seconds, label, .. } = arguments;
             let make = || {
                 let made: TokenSecret =
-                    api.post(TOKENS_PATH, &NewToken { name, role, lifetime_seconds })?;
+                    api.post(TOKENS_PATH, &NewToken { name, role, lifetime_seconds, label })?;
                 made.warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
                 Ok(made.secret)
             };
@@ -166,7 +168,8 @@ fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
 
 impl Row for TokenEntry {
     const COLUMNS: &'static [&'static str] =
-        &["name", "role", "scope", "state", "member", "expires", "last_used"];
+        &["name", "role", "scope", "state", "member", "expires", "last_used", "label"];
+    const RARE: &'static [&'static str] = &["label"];
 
     fn cells(&self) -> Vec<String> {
         let moment = |seconds: Option<u64>| {
@@ -181,6 +184,7 @@ impl Row for TokenEntry {
             self.member.map(|id| id.to_string()).unwrap_or_default(),
             moment(self.expires).unwrap_or_default(),
             moment(self.last_used).unwrap_or_default(),
+            self.label.clone().unwrap_or_default(),
         ]
     }
 }

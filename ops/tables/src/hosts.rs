@@ -27,6 +27,7 @@ impl Record for HostEntry {
         "lease",
         "boot.script",
         "boot.without",
+        "labels",
     ];
     const ALIASES: &'static [(&'static str, &'static str)] = &[
         ("macaddress", "mac"),
@@ -68,6 +69,7 @@ impl Record for HostEntry {
             text(&self.lease),
             text(script),
             joined(without),
+            joined(&self.labels),
         ]
     }
 
@@ -104,6 +106,7 @@ impl Record for HostEntry {
             classes: list(row, "classes"),
             blocked: blocked.unwrap_or_default(),
             note: row.text("note"),
+            labels: list(row, "labels"),
             version: None,
         };
         if row.is_powershell

@@ -75,6 +75,7 @@ pub use settings::client_rules::{
     Authoritative, Boot, BootpService, ClientRules, MessageRates, PacketRules, VendorClass,
 };
 pub use settings::conditionals::Conditional;
+pub use settings::description::SubnetDescription;
 pub use settings::dns::{DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, NameRules, TakeOver};
 pub use settings::leasequery::{
     ActiveLeasequerySettings, AuthenticationProtocol, DraftNumbers, LeasequeryDialect,

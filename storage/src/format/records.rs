@@ -18,8 +18,9 @@ use replication_ledger::{
     LossyRecovery, MemberId, MemberRecord, Merge, MessageRates, NameRules, Octets, OptionValue,
     OwnershipMap, PacketRules, Part, PartnerDown, PoolRules, Prefix, Proposal, Question,
     ReplacedHost, RequestorSettings, Reservation, ReservationKey, Resumed, Role, RunningTime,
-    SecretHash, Sending, Session, Settings, Step, Subnet, TakeOver, Test, Timestamp, Token,
-    TokenRole, Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
+    SecretHash, Sending, Session, Settings, Step, Subnet, SubnetDescription, TakeOver, Test,
+    Timestamp, Token, TokenRole, Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber,
+    VpnRange, WallClock,
 };
 use std::collections::VecDeque;
 
@@ -36,7 +37,9 @@ fields! {
     Displaced { since 7: 1 client, 2 until; }
     FirstTransaction { since 7: 1 at, 2 off_millis; }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
-    Token { since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds; }
+    Token {
+        since 7: 1 name, 2 role, 3 member, 4 is_adopted, 5 expires_seconds, 6 used_seconds, 7 label;
+    }
     MemberRecord {
         since 6: 1 name, 2 role, 3 server_identifier, 4 key, 5 session, 6 settled_index, 7 lost,
             8 removed, 9 merged_sequence;
@@ -55,8 +58,9 @@ fields! {
     Subnet {
         since 6: 1 prefix, 2 network, 3 pools, 4 pool_rules, 5 allocation, 6 relays, 7 options,
             8 lease, 9 boot, 10 reservations, 11 clients, 12 vpn;
-        since 7: 13 conditionals;
+        since 7: 13 conditionals, 14 description;
     }
+    SubnetDescription { since 7: 1 name, 2 note, 3 vlan, 4 labels; }
     PoolRules {
         since 6: 1 range, 2 classes, 3 options, 4 lease, 5 allocation;
         since 7: 6 boot, 7 conditionals;
@@ -121,7 +125,7 @@ fields! {
     Host {
         since 6: 1 name, 2 vpn, 3 subnet, 4 keys, 5 addresses, 6 host_name, 7 options,
             8 options_source, 9 boot, 10 classes, 11 is_blocked, 12 note, 13 changed_index;
-        since 7: 14 lease_seconds;
+        since 7: 14 lease_seconds, 15 labels;
     }
     HostChange { since 6: 1 name, 2 replaces, 3 host; }
 }
@@ -164,7 +168,7 @@ variants! {
             31 UpdateNames(addresses);
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
-    TokenRole { since 7: 0 Read, 1 Operate, 2 Admin; }
+    TokenRole { since 7: 0 Read, 1 Operate, 2 Admin, 3 Network; }
     Role { since 6: 0 Server, 1 Witness; }
     ReservationKey {
         since 6: 0 Hardware(hardware), 1 ClientIdentifier(octets), 2 CircuitId(octets),

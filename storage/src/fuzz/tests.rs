@@ -112,6 +112,7 @@ pub(crate) fn about_tokens() -> Vec<Command> {
     let token = Token {
         name: "anna".to_owned(),
         role: TokenRole::Admin,
+        label: None,
         member: MemberId(1),
         is_adopted: true,
         expires_seconds: Some(99),

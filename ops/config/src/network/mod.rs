@@ -5,6 +5,7 @@ mod classes;
 pub(crate) mod clients;
 mod conditionals;
 pub(crate) mod definitions;
+mod description;
 mod dns;
 mod draft_numbers;
 pub(crate) mod hooks;
@@ -27,7 +28,8 @@ use ops_config_file::{ConfigValue, InvalidFile, Problem, Problems, Section, pars
 use pools::Pools;
 use replication_ledger::{
     Allocation, AutoPartnerDown, Boot, ClientRules, Conditional, LeaseTimes, MemberId, OptionValue,
-    Prefix, Reservation, ReservationKey, Settings, Subnet, Vpn, VpnAddress, VpnNumber,
+    Prefix, Reservation, ReservationKey, Settings, Subnet, SubnetDescription, Vpn, VpnAddress,
+    VpnNumber,
 };
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -48,6 +50,7 @@ pub(super) struct SubnetDraft<'a> {
     clients: ClientRules,
     vpn: Vpn,
     conditionals: Vec<Conditional>,
+    description: SubnetDescription,
 }
 
 impl<'a> SubnetDraft<'a> {
@@ -209,6 +212,7 @@ fn read_subnet<'a>(
     let prefix = section
         .need("prefix", "write for example prefix = \"10.20.0.0/16\"")
         .and_then(|item| item.parse(value::prefix));
+    let description = description::read(&mut section);
     let network = section.take("network").and_then(|item| item.text().map(str::to_owned));
     let listed = |item: Option<ConfigValue<'a>>| item.map(|item| item.items()).unwrap_or_default();
     let relays = listed(section.take("relays"));
@@ -236,6 +240,7 @@ fn read_subnet<'a>(
         clients: layer.clients.rules(layer.lease.quarantine_seconds()),
         vpn: layer.vpn,
         conditionals: layer.conditionals,
+        description,
     })
 }
 
@@ -298,5 +303,6 @@ fn finish_subnet(draft: SubnetDraft<'_>) -> Subnet {
         clients: draft.clients,
         vpn: draft.vpn,
         conditionals: draft.conditionals,
+        description: draft.description,
     }
 }

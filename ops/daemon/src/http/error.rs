@@ -39,6 +39,14 @@ pub(crate) enum ApiError {
         /// The permission that the call needs.
         needed: Permission,
     },
+    /// The change reaches beyond the subnets to which the caller is limited.
+    #[error("you may change only subnets with the label `{label}`, and {reason}")]
+    OutsideLabel {
+        /// The label of the caller.
+        label: String,
+        /// What lies outside.
+        reason: String,
+    },
     /// A page of another origin made the call with the cookie of a signed-in user.
     #[error("a page of another host or port sent this change; make it in the console itself")]
     ForeignPage,
@@ -163,7 +171,7 @@ impl ApiError {
             ApiError::Unauthorized | ApiError::Expired { .. } => {
                 (StatusCode::UNAUTHORIZED, "unauthorized")
             }
-            ApiError::Forbidden { .. } => (StatusCode::FORBIDDEN, "forbidden"),
+            ApiError::Forbidden { .. } | ApiError::OutsideLabel { .. } => (StatusCode::FORBIDDEN, "forbidden"),
             ApiError::ForeignPage => (StatusCode::FORBIDDEN, "foreign-page"),
             ApiError::ProviderUnusable { .. } => {
                 (StatusCode::SERVICE_UNAVAILABLE, "provider-unusable")

@@ -10,6 +10,7 @@ use super::{handlers, old_names, openapi};
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::from_fn_with_state;
 use axum::{Extension, Router};
+use ops_api::tokens::Permission;
 use std::sync::{Arc, Mutex};
 
 /// The longest body in bytes, unless the route sets another limit.
@@ -25,11 +26,13 @@ pub(crate) fn router(api: Api) -> Router {
     let description = openapi::Description(openapi::text(routes()).into());
     let refusals = Arc::new(Mutex::new(RefusedCalls::default()));
     let mut router = Router::new();
-    for Route { operation, handler, permission } in old_names::add_to(routes(), &api) {
+    for Route { operation, handler, permission, checks_label } in old_names::add_to(routes(), &api)
+    {
         let handler = match permission {
             Some(permission) => {
                 let (callers, refusals) = (api.callers.clone(), refusals.clone());
-                let gate = Gate { callers, refusals, permission };
+                let admits_limited = checks_label || permission == Permission::Read;
+                let gate = Gate { callers, refusals, permission, admits_limited };
                 handler.route_layer(from_fn_with_state(gate, admit))
             }
             None => handler,

@@ -17,6 +17,8 @@ pub(crate) struct Route {
     pub(super) handler: MethodRouter<Api>,
     /// The permission that a caller needs. `None`: no token is needed.
     pub(super) permission: Option<Permission>,
+    /// Its handler refuses changes outside of the label to which a caller is limited.
+    pub(super) checks_label: bool,
 }
 
 impl Operation {
@@ -37,11 +39,16 @@ impl Operation {
             HttpMethod::Delete => routing::delete(handler),
             _ => routing::post(handler),
         };
-        Route { operation: self, handler, permission: None }
+        Route { operation: self, handler, permission: None, checks_label: false }
     }
 }
 
 impl Route {
+    /// Admits callers that are limited to a label. Without this, they can only read.
+    pub(super) fn checking_label(self) -> Route {
+        Route { checks_label: true, ..self }
+    }
+
     /// Sets the most bytes of a body.
     pub(super) fn with_body_len_max(self, len: usize) -> Route {
         Route { handler: self.handler.layer(DefaultBodyLimit::max(len)), ..self }

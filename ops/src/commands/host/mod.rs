@@ -114,6 +114,9 @@ pub(crate) struct ChangeArguments {
     /// A text for people
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
+    /// A label; several are allowed
+    #[arg(long = "label", value_name = "LABEL")]
+    labels: Vec<String>,
     #[command(flatten)]
     target: AdminTarget,
 }
@@ -145,6 +148,9 @@ pub(crate) struct KeyArguments {
 pub(crate) struct ListArguments {
     #[command(flatten)]
     keys: KeyArguments,
+    /// Only hosts with this label
+    #[arg(long)]
+    label: Option<String>,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -211,7 +217,9 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let api = AdminClient::new(&arguments.target)?;
             let out = BufWriter::new(io::stdout().lock());
             let mut listing = Listing::new(out, arguments.output.output);
-            pages(&api, &arguments.keys.query(), |page| Ok(listing.page(&page.items)?))?;
+            let label = arguments.label.map(|label| format!("&label={}", escape(&label)));
+            let query = arguments.keys.query() + &label.unwrap_or_default();
+            pages(&api, &query, |page| Ok(listing.page(&page.items)?))?;
             listing.finish()?;
         }
         Command::History(arguments) => history::history(&arguments)?,
@@ -324,6 +332,7 @@ impl ChangeArguments {
             (relay_id, &mut entry.relay_id),
             (&self.address, &mut entry.address),
             (&self.classes, &mut entry.classes),
+            (&self.labels, &mut entry.labels),
         ] {
             // An empty text removes all values.
             if !given.is_empty() {

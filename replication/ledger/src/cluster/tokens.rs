@@ -24,6 +24,8 @@ pub enum TokenRole {
     Read,
     /// Also change leases and hosts, and drain servers.
     Operate,
+    /// Also change subnets, classes and options.
+    Network,
     /// Everything.
     Admin,
 }
@@ -35,6 +37,8 @@ pub struct Token {
     pub name: String,
     /// What its holder may do.
     pub role: TokenRole,
+    /// Its holder may change only the subnets with this label, with their hosts and leases.
+    pub label: Option<String>,
     /// The member at which it was made.
     pub member: MemberId,
     /// True if it comes from that member's file.
@@ -134,8 +138,15 @@ mod tests {
         is_adopted: bool,
     ) -> BTreeMap<SecretHash, Token> {
         let (name, role, member) = (name.to_owned(), TokenRole::Read, MemberId(member));
-        let token =
-            Token { name, role, member, is_adopted, expires_seconds: None, used_seconds: None };
+        let token = Token {
+            name,
+            role,
+            label: None,
+            member,
+            is_adopted,
+            expires_seconds: None,
+            used_seconds: None,
+        };
         [(hash(number), token)].into()
     }
 

@@ -59,6 +59,8 @@ pub struct Host {
     pub is_blocked: bool,
     /// A text for people.
     pub note: Box<str>,
+    /// The groups that it belongs to, for synchronisations.
+    pub labels: Box<[Box<str>]>,
     /// The log index of the newest change.
     pub changed_index: u64,
 }
@@ -80,6 +82,7 @@ impl Host {
             classes: Box::default(),
             is_blocked: false,
             note: Box::default(),
+            labels: Box::default(),
             changed_index: 0,
         }
     }
@@ -87,6 +90,11 @@ impl Host {
     /// The addresses in the VPN of the host.
     pub fn vpn_addresses(&self) -> impl Iterator<Item = VpnAddress> + '_ {
         self.addresses.iter().map(|ip| VpnAddress { vpn: self.vpn, ip: *ip })
+    }
+
+    /// True if it has this label.
+    pub fn has_label(&self, label: &str) -> bool {
+        self.labels.iter().any(|own| **own == *label)
     }
 
     /// True if the host has its address in this subnet.

@@ -3,6 +3,7 @@
 pub(crate) mod classes;
 pub(crate) mod client_rules;
 pub(crate) mod conditionals;
+pub(crate) mod description;
 pub(crate) mod dns;
 pub(crate) mod leasequery;
 pub(crate) mod pools;
@@ -11,8 +12,8 @@ pub(crate) mod revisions;
 
 use crate::{
     Allocation, Boot, Class, ClientRules, Conditional, ConfigChange, ConfigRevision, DnsSettings,
-    Hook, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation, VendorClass,
-    Version, Vpn, VpnAddress, VpnNumber, VpnRange,
+    Hook, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation,
+    SubnetDescription, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -207,6 +208,8 @@ pub struct Subnet {
     /// Settings for some of its clients, with those of its network and of the cluster that it does
     /// not replace. The first one that has a value counts.
     pub conditionals: Vec<Conditional>,
+    /// Its name, note and labels.
+    pub description: SubnetDescription,
 }
 
 /// The network configuration, which is the same on all members.
@@ -403,6 +406,7 @@ impl Subnet {
             clients: ClientRules::default(),
             vpn: Vpn::default(),
             conditionals: Vec::new(),
+            description: SubnetDescription::default(),
         }
     }
 

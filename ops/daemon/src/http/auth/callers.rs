@@ -32,6 +32,8 @@ pub(crate) struct Caller {
     pub(crate) hash: SecretHash,
     pub(crate) name: String,
     pub(crate) role: Permission,
+    /// The caller may change only the subnets with this label, with their hosts and leases.
+    pub(crate) label: Option<String>,
 }
 
 impl Caller {
@@ -103,11 +105,16 @@ impl Callers {
     pub(crate) fn find(&self, hash: SecretHash) -> Option<Caller> {
         // The time of these comparisons depends only on hashes, which reveal nothing about a secret.
         if hash == self.files.in_force().local {
-            return Some(Caller { hash, name: LOCAL.to_owned(), role: Permission::Admin });
+            return Some(Caller {
+                hash,
+                name: LOCAL.to_owned(),
+                role: Permission::Admin,
+                label: None,
+            });
         }
         let (_, token) = self.list(|known, _| *known == hash).into_iter().next()?;
-        let TokenEntry { name, role, state, .. } = token;
-        (state == TokenState::Valid).then_some(Caller { hash, name, role })
+        let TokenEntry { name, role, label, state, .. } = token;
+        (state == TokenState::Valid).then_some(Caller { hash, name, role, label })
     }
 
     /// Like [`Callers::find`], and counts a use of the token.
@@ -190,5 +197,6 @@ pub(super) fn entry(token: &Token) -> TokenEntry {
         member: Some(token.member.0),
         expires: token.expires_seconds,
         last_used: token.used_seconds,
+        label: token.label.clone(),
     }
 }

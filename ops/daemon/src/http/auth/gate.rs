@@ -27,6 +27,8 @@ pub(crate) struct Gate {
     pub(crate) callers: Arc<Callers>,
     pub(crate) refusals: Arc<Mutex<RefusedCalls>>,
     pub(crate) permission: Permission,
+    /// Callers that are limited to a label may call, too.
+    pub(crate) admits_limited: bool,
 }
 
 /// Forwards a call if its token permits it. The body is read only after that.
@@ -40,6 +42,13 @@ pub(crate) async fn admit(
         true => gate.callers.admit(request.headers(), gate.permission),
         false => sign_in::admit(&gate.callers, &request, gate.permission),
     };
+    let admitted = admitted.and_then(|caller| match &caller.label {
+        Some(label) if !gate.admits_limited => Err(ApiError::OutsideLabel {
+            label: label.clone(),
+            reason: "this call can change others".to_owned(),
+        }),
+        _ => Ok(caller),
+    });
     let has_valid_token =
         !matches!(admitted, Err(ApiError::Unauthorized | ApiError::Expired { .. }));
     connection.has_valid_token.store(has_valid_token, Ordering::Relaxed);

@@ -112,12 +112,13 @@ pub(super) fn reader(api: &Api, session: Option<(Caller, u64)>) -> SignedInUser 
     let me = status.members.into_iter().find(|member| member.id == status.me);
     let member = me.map_or_else(|| format!("member {}", status.me), |me| me.name);
     let serves = status.mode.serves();
+    let label = session.as_ref().and_then(|(caller, _)| caller.label.clone());
     let (name, role, until) = match session {
         Some((Caller { name, role, .. }, until)) => (Some(name), Some(role), Some(until)),
         None => (None, None, None),
     };
     let single_sign_on = api.callers.single_sign_on.as_ref().map(|it| it.redirect_uri().to_owned());
-    SignedInUser { member, serves, name, role, single_sign_on, until }
+    SignedInUser { member, serves, name, role, label, single_sign_on, until }
 }
 
 pub(super) type SignedIn = ([(HeaderName, String); 1], Json<SignedInUser>);

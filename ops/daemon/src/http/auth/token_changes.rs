@@ -33,12 +33,22 @@ const ADD_ATTEMPTS: usize = 8;
 impl Callers {
     /// Makes a token and returns its secret, which is not stored.
     pub(crate) async fn make(&self, new: NewToken) -> Result<TokenSecret, ApiError> {
-        let NewToken { name, role, lifetime_seconds } = new;
+        let NewToken { name, role, lifetime_seconds, label } = new;
         let bad_request = |reason| ApiError::BadRequest { reason };
         tokens::check_name(&name).map_err(bad_request)?;
         if lifetime_seconds == Some(0) {
             return Err(bad_request("a lifetime must be at least one second".to_owned()));
         }
+        if let Some(label) = &label {
+            ops_config::labels::check(label).map_err(bad_request)?;
+            if !matches!(role, Permission::Operate | Permission::Network) {
+                let reason = "a label limits only changes, of the roles operate and network";
+                return Err(bad_request(reason.to_owned()));
+            }
+        }
+        // Files must stay readable for older releases.
+        let fits_file =
+            lifetime_seconds.is_none() && label.is_none() && role != Permission::Network;
         let member = self.member.member.member_id();
         let namesakes = self.list(|_, known| known == name);
         if namesakes.iter().any(|(_, known)| known.member == Some(member.0)) {
@@ -51,6 +61,7 @@ impl Callers {
         let token = Token {
             name: name.clone(),
             role: role.into(),
+            label,
             member,
             is_adopted: false,
             expires_seconds: lifetime_seconds.map(|seconds| now().seconds() + u64::from(seconds)),
@@ -75,9 +86,7 @@ impl Callers {
                 Err(bad_request(tokens::name_taken(&name)))
             }
             Err(error) => {
-                // A file has no place for an expiry.
-                let Some(reason) = why_not_now(&error).filter(|_| lifetime_seconds.is_none())
-                else {
+                let Some(reason) = why_not_now(&error).filter(|_| fits_file) else {
                     return Err(error);
                 };
                 let secret = blocking(move || files.make(name, role)).await?;

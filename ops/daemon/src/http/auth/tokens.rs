@@ -46,6 +46,7 @@ impl Token {
         replication_ledger::Token {
             name: self.name.clone(),
             role: self.role.into(),
+            label: None,
             member,
             is_adopted: true,
             expires_seconds: None,
@@ -227,7 +228,7 @@ mod tests {
             "a",
             "king",
             &good,
-            "t.toml:3: unknown variant `king`, expected one of `read`, `operate`, `admin`",
+            "t.toml:3: unknown variant `king`, expected one of `read`, `operate`, `network`, `admin`",
         );
         check(
             "a",

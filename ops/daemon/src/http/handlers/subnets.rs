@@ -31,6 +31,10 @@ async fn list(State(api): State<Api>) -> Json<SubnetPage> {
         let shown = subnets.map(|subnet| Subnet {
             vpn: vpn_text(&subnet.vpn),
             prefix: subnet.prefix.to_string(),
+            name: subnet.description.name.clone(),
+            note: subnet.description.note.clone(),
+            vlan: subnet.description.vlan,
+            labels: subnet.description.labels.clone(),
             network: subnet.network.clone(),
             reservations: subnet.reservations.len() as u64,
             pools: pools

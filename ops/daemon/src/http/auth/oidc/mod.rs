@@ -85,7 +85,10 @@ impl SingleSignOn {
         let group = groups::strongest(&self.provider.config().groups, &[session.group])?;
         // No token has such a name, so nobody can pose as one in the log.
         let name = format!("{} (SSO)", session.name);
-        Some((Caller { hash: tokens::hash(value), name, role: group.role.into() }, until))
+        Some((
+            Caller { hash: tokens::hash(value), name, role: group.role.into(), label: None },
+            until,
+        ))
     }
 
     /// Calls the provider on a thread of its own. The files are read each time, so that a new secret

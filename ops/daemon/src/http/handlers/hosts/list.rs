@@ -48,6 +48,8 @@ struct HostQuery {
     /// Only hosts with this text in their name, keys, addresses, host name, boot file, classes or
     /// note, in upper or lower case.
     search: String,
+    /// Only hosts with this label.
+    label: Option<String>,
     /// Only hosts of this kind.
     #[param(inline)]
     kind: Option<HostKind>,
@@ -119,7 +121,9 @@ fn find(
 ) -> Vec<Arc<Host>> {
     let texts = spellings(&query.search);
     let is_wanted = |host: &Arc<Host>| {
-        query.kind.is_none_or(|kind| kind.has(host)) && (texts.is_empty() || has_text(host, &texts))
+        query.kind.is_none_or(|kind| kind.has(host))
+            && query.label.as_ref().is_none_or(|label| host.has_label(label))
+            && (texts.is_empty() || has_text(host, &texts))
     };
     let mut after = query.after.clone();
     let mut found = Vec::new();
