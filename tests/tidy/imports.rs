@@ -102,6 +102,7 @@ const FOREIGN: &[(&str, &[&str])] = &[
     ("hyper", &["ops-daemon"]),
     ("hyper-util", &["ops-daemon"]),
     ("clap", &["ops", "ops-api", "server-relay", "tests"]),
+    ("toml_edit", &["ops-config"]),
     ("toml", &["ops-daemon", "ops-config", "ops-config-file", "ops-import"]),
     ("metrics-exporter-prometheus", &["ops-daemon", "server-relay"]),
     ("dhcproto", &["server-wire", "tests"]),

@@ -30,6 +30,20 @@ pub fn join_files<'a>(files: impl ExactSizeIterator<Item = (&'a str, &'a str)>) 
     joined
 }
 
+/// Returns the files of a joined text, each with the line before it. There is always at least one.
+pub fn split_files(text: &str) -> Vec<(&str, &str)> {
+    let mut files = Vec::new();
+    let mut end = text.len();
+    for part in parts(text).iter().rev() {
+        let line = text[..part.start].trim_end_matches('\n');
+        let start = line.rfind('\n').map_or(0, |at| at + 1);
+        files.push((&text[start..part.start], &text[part.start..end]));
+        end = start;
+    }
+    files.reverse();
+    files
+}
+
 /// A file in a joined text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FilePart<'a> {

@@ -15,7 +15,7 @@ mod section;
 mod suggestion;
 pub mod value;
 
-pub use files::join_files;
+pub use files::{join_files, split_files};
 pub use problem::{InvalidFile, Problem, Problems};
 pub use section::{ConfigValue, Section, parse};
 pub use suggestion::suggestion;

@@ -7,6 +7,7 @@
 //! meaning of the keys. No database and no async runtime is used here.
 
 mod ca_names;
+pub mod edit;
 mod expression;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
