@@ -19,6 +19,7 @@ pub mod health;
 pub mod history;
 pub mod hosts;
 pub mod leases;
+pub mod network;
 pub mod old_names;
 mod open_enum;
 pub mod openapi;

@@ -1,5 +1,6 @@
 //! The JSON shapes of `/v1/subnets`.
 
+use ops_config::edit::SubnetEntry;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -37,6 +38,9 @@ pub struct Subnet {
     pub reservations: u64,
     /// Its pools.
     pub pools: Vec<Pool>,
+    /// Its table in network.toml, if the call asks for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<SubnetEntry>,
 }
 
 /// One pool.

@@ -147,6 +147,7 @@ pub async fn serve(
         records: records.clone(),
         pools: PoolGauges::default(),
         members: MemberGauges::default(),
+        network: Arc::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
         console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),

@@ -83,6 +83,31 @@ pub(crate) enum ApiError {
     /// The configuration has problems. Nothing was changed.
     #[error("the configuration is refused, and the present one stays in force: {0}")]
     Invalid(InvalidFile),
+    /// A change of an object would make the configuration invalid. Nothing was changed.
+    #[error("{}", explained.join("\n"))]
+    InvalidObject {
+        /// The problems of the text that the change would make.
+        file: InvalidFile,
+        /// The same, with names of objects in place of lines.
+        explained: Vec<String>,
+    },
+    /// An object does not have the version that the caller has read.
+    #[error("{what} was changed or removed meanwhile; read it again, and repeat your change")]
+    ObjectChanged {
+        /// The object.
+        what: String,
+    },
+    /// A change would end more leases than its caller permits. Nothing was changed.
+    #[error(
+        "refused: {count} leases would end, and at most {max} may; look at the change with a dry \
+         run, and raise max_leases_ended if it is right"
+    )]
+    TooManyLeases {
+        /// The leases that would end or not be renewed.
+        count: u64,
+        /// The limit of the caller.
+        max: u64,
+    },
     /// The caller does not name the revision of the configuration that it replaces.
     #[error(
         "the call must name the revision that this change replaces: send the ETag of GET \
@@ -171,7 +196,9 @@ impl ApiError {
             ApiError::Unauthorized | ApiError::Expired { .. } => {
                 (StatusCode::UNAUTHORIZED, "unauthorized")
             }
-            ApiError::Forbidden { .. } | ApiError::OutsideLabel { .. } => (StatusCode::FORBIDDEN, "forbidden"),
+            ApiError::Forbidden { .. } | ApiError::OutsideLabel { .. } => {
+                (StatusCode::FORBIDDEN, "forbidden")
+            }
             ApiError::ForeignPage => (StatusCode::FORBIDDEN, "foreign-page"),
             ApiError::ProviderUnusable { .. } => {
                 (StatusCode::SERVICE_UNAVAILABLE, "provider-unusable")
@@ -180,9 +207,14 @@ impl ApiError {
             ApiError::BadRequest { .. } => (StatusCode::BAD_REQUEST, "bad-request"),
             ApiError::NotFound { .. } => (StatusCode::NOT_FOUND, "not-found"),
             ApiError::NoMethod { .. } => (StatusCode::METHOD_NOT_ALLOWED, "no-method"),
-            ApiError::Invalid(_) => (StatusCode::UNPROCESSABLE_ENTITY, "invalid-configuration"),
+            ApiError::Invalid(_) | ApiError::InvalidObject { .. } => {
+                (StatusCode::UNPROCESSABLE_ENTITY, "invalid-configuration")
+            }
+            ApiError::TooManyLeases { .. } => (StatusCode::CONFLICT, "too-many-leases"),
             ApiError::NoBase { .. } => (StatusCode::PRECONDITION_REQUIRED, "no-base"),
-            ApiError::OtherBase { .. } => (StatusCode::PRECONDITION_FAILED, "changed-meanwhile"),
+            ApiError::OtherBase { .. } | ApiError::ObjectChanged { .. } => {
+                (StatusCode::PRECONDITION_FAILED, "changed-meanwhile")
+            }
             ApiError::TokensNotWritten { .. } => (StatusCode::CONFLICT, "tokens-not-written"),
             ApiError::Refused(Refusal::HostChanged | Refusal::HostExists)
             | ApiError::HostRefused {
@@ -233,7 +265,7 @@ impl ApiError {
             _ => None,
         };
         let problems = match self {
-            ApiError::Invalid(file) => file
+            ApiError::Invalid(file) | ApiError::InvalidObject { file, .. } => file
                 .problems
                 .iter()
                 .map(|problem| ProblemLine {

@@ -118,6 +118,12 @@ impl Operation {
         self.needs_body(JSON, content)
     }
 
+    /// Adds a body with a JSON list.
+    pub(super) fn body_list<T: ToSchema>(mut self) -> Operation {
+        let list = ArrayBuilder::new().items(self.schema::<T>());
+        self.needs_body(JSON, Content::new(Some(list)))
+    }
+
     /// Adds a body with hosts or leases: a JSON list, or a file.
     pub(super) fn body_records<T: ToSchema>(mut self) -> Operation {
         let list = ArrayBuilder::new().items(self.schema::<T>());

@@ -2,6 +2,7 @@
 
 use super::auth::callers::Callers;
 use super::error::ApiError;
+use super::handlers::network::NetworkState;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
@@ -27,6 +28,8 @@ pub(crate) struct Api {
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
     pub(crate) members: MemberGauges,
+    /// The objects of network.toml.
+    pub(crate) network: Arc<NetworkState>,
     /// Everybody who may call.
     pub(crate) callers: Arc<Callers>,
     /// The certificates of this member.

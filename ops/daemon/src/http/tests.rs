@@ -34,8 +34,10 @@ mod cluster;
 mod config;
 mod history;
 mod hosts;
+mod labels;
 mod leases;
 mod member;
+mod network;
 mod openapi;
 mod sign_in;
 mod tokens;
@@ -70,6 +72,7 @@ impl Called {
             records: member.records.clone(),
             pools: PoolGauges::default(),
             members: MemberGauges::default(),
+            network: Arc::default(),
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
             console_url: None,

@@ -10,6 +10,7 @@ mod health;
 mod history;
 mod hosts;
 mod leases;
+pub(crate) mod network;
 mod problems;
 mod subnets;
 mod tokens;
@@ -31,6 +32,7 @@ pub(super) fn routes() -> Vec<Route> {
         history::routes(),
         hosts::routes(),
         leases::routes(),
+        network::routes(),
         problems::routes(),
         subnets::routes(),
         tokens::routes(),

@@ -1,51 +1,81 @@
 //! `/v1/subnets`: the use of every pool.
 
+use super::network::objects;
+use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
+use crate::http::request::Query;
 use crate::http::routes::Route;
-use crate::http::state::Api;
+use crate::http::state::{Api, blocking};
 use crate::usage::{PoolUsage, usage};
 use axum::Json;
 use axum::extract::State;
 use ops_api::subnets::{Pool, SUBNETS_PATH, Subnet, SubnetPage};
 use ops_api::tokens::Permission::Read;
+use ops_config::edit::SubnetName;
 use ops_config::vpn_text;
 use replication_ledger::{BindingState, LedgerView};
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use utoipa::IntoParams;
+
+/// The parameters of a listing. Released programs may send others, which are ignored.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct SubnetQuery {
+    /// Only subnets with this label.
+    label: Option<String>,
+    /// Includes the table of each subnet in network.toml.
+    settings: bool,
+}
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(SUBNETS_PATH, "Lists the subnets, and how much of each pool is used")
+            .query::<SubnetQuery>()
             .returns::<SubnetPage>()
             .route(Read, list),
     ]
 }
 
-async fn list(State(api): State<Api>) -> Json<SubnetPage> {
+async fn list(
+    State(api): State<Api>,
+    Query(query): Query<SubnetQuery>,
+) -> Result<Json<SubnetPage>, ApiError> {
     let backend = api.backend.clone();
-    let counted = tokio::task::spawn_blocking(move || usage(&backend)).await;
-    let pools = match counted {
-        Ok(pools) => pools,
-        Err(panic) => std::panic::resume_unwind(panic.into_panic()),
+    let pools = blocking(move || usage(&backend)).await;
+    let pools: BTreeMap<_, _> = pools.iter().map(|it| (it.pool.first_address(), it)).collect();
+    let is_wanted = |subnet: &&replication_ledger::Subnet| {
+        query.label.as_ref().is_none_or(|label| subnet.description.has_label(label))
     };
-    let items = api.backend.read(|view| {
-        let subnets = view.globals().settings.subnets.iter();
-        let shown = subnets.map(|subnet| Subnet {
-            vpn: vpn_text(&subnet.vpn),
-            prefix: subnet.prefix.to_string(),
-            name: subnet.description.name.clone(),
-            note: subnet.description.note.clone(),
-            vlan: subnet.description.vlan,
-            labels: subnet.description.labels.clone(),
-            network: subnet.network.clone(),
-            reservations: subnet.reservations.len() as u64,
-            pools: pools
-                .iter()
-                .filter(|pool| subnet.range().contains(pool.pool.first_address()))
-                .map(show)
-                .collect(),
+    let mut items: Vec<Subnet> = api.backend.read(|view| {
+        let subnets = view.globals().settings.subnets.iter().filter(is_wanted);
+        let shown = subnets.map(|subnet| {
+            let own = pools.range(subnet.first_address()..=subnet.range().last_address());
+            Subnet {
+                vpn: vpn_text(&subnet.vpn),
+                prefix: subnet.prefix.to_string(),
+                name: subnet.description.name.clone(),
+                note: subnet.description.note.clone(),
+                vlan: subnet.description.vlan,
+                labels: subnet.description.labels.clone(),
+                network: subnet.network.clone(),
+                reservations: subnet.reservations.len() as u64,
+                pools: own.map(|(_, pool)| show(pool)).collect(),
+                settings: None,
+            }
         });
         shown.collect()
     });
-    Json(SubnetPage { items, next: None })
+    if query.settings {
+        let objects = objects(&api).await?;
+        let by_key: BTreeMap<_, _> =
+            objects.subnets.iter().map(|it| (objects.key(it), it)).collect();
+        for item in &mut items {
+            let key = SubnetName::new(&item.prefix, item.vpn.as_deref());
+            item.settings = by_key.get(&key).map(|entry| (*entry).clone());
+        }
+    }
+    Ok(Json(SubnetPage { items, next: None }))
 }
 
 fn show(usage: &PoolUsage) -> Pool {

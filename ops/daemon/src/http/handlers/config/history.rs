@@ -1,6 +1,6 @@
 //! `/v1/config/history` and `/v1/config/rollback`: earlier revisions of the configuration.
 
-use super::{NewConfig, Tagged, change, earlier, if_match, readable_text};
+use super::{Brake, NewConfig, Tagged, change, earlier, if_match, readable_text};
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
@@ -94,5 +94,6 @@ async fn rollback(
     };
     let (replaces, caller) = (if_match(&headers), caller.0);
     let (dry_run, what) = (query.dry_run, "config rollback");
-    change(&api, NewConfig { text, replaces, dry_run, message, caller, what }).await
+    let new = NewConfig { text, replaces, dry_run, brake: Brake(None), message, caller, what };
+    Ok(change(&api, new).await?.response())
 }

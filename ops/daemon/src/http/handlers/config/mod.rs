@@ -3,6 +3,7 @@
 //! A change names the revision that it replaces. So no change is lost: if another caller was
 //! faster, the second one gets an error.
 
+pub(crate) mod brake;
 pub(crate) mod clashes;
 mod effect;
 mod history;
@@ -19,10 +20,12 @@ use axum::extract::State;
 use axum::extract::rejection::StringRejection;
 use axum::http::{HeaderMap, header};
 use axum::{Extension, Json};
+use brake::Brake;
 use clashes::check_reservations;
 use effect::effect;
 use ops_api::config::{CONFIG_PATH, Config, ConfigEffect, ConfigOutcome, ConfigRevisionEntry};
 use ops_api::tokens::Permission::{self, Admin, Read};
+use ops_config::Problem;
 use replication_ledger::{
     Command, ConfigChange, ConfigRevision, LedgerView, Octets, Outcome, Refusal,
 };
@@ -32,7 +35,7 @@ use utoipa::IntoParams;
 /// The file name in problem texts. The API gets the text only, not the name of the caller's file.
 pub(crate) const FILE: &str = "network.toml";
 /// The longest configuration in bytes. It has room for several hundred thousand reservations.
-const CONFIG_LEN_MAX: usize = 32 << 20;
+pub(crate) const CONFIG_LEN_MAX: usize = 32 << 20;
 /// The longest message, in characters.
 const MESSAGE_LEN_MAX: usize = 1000;
 
@@ -44,6 +47,9 @@ struct PutQuery {
     dry_run: bool,
     /// The reason for the change, for the history.
     message: String,
+    /// Refuses the change if more leases would end or not be renewed. There is no limit if absent.
+    #[serde(alias = "max-leases-ended")]
+    max_leases_ended: Option<u64>,
 }
 
 /// The parameters of a request for the configuration.
@@ -63,10 +69,25 @@ pub(crate) struct NewConfig {
     pub(crate) replaces: Option<String>,
     /// Only check it.
     pub(crate) dry_run: bool,
+    pub(crate) brake: Brake,
     pub(crate) message: String,
     pub(crate) caller: String,
     /// The kind of the change, for the log.
     pub(crate) what: &'static str,
+}
+
+/// What has come of a new configuration.
+pub(crate) struct Changed {
+    /// The tag of the revision in force.
+    pub(crate) tag: String,
+    pub(crate) outcome: ConfigOutcome,
+    pub(crate) warnings: Vec<Problem>,
+}
+
+impl Changed {
+    pub(crate) fn response(self) -> Tagged<ConfigOutcome> {
+        tagged(&self.tag, self.outcome)
+    }
 }
 
 /// A response with the tag of a revision as `ETag`.
@@ -133,24 +154,23 @@ async fn put(
         return Err(ApiError::BadRequest { reason });
     }
     let text = body.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
-    let PutQuery { dry_run, message } = query;
+    let PutQuery { dry_run, message, max_leases_ended } = query;
     let (replaces, caller) = (if_match(&headers), caller.0);
-    let new = NewConfig { text, replaces, dry_run, message, caller, what: "config apply" };
-    change(&api, new).await
+    let (brake, what) = (Brake(max_leases_ended), "config apply");
+    let new = NewConfig { text, replaces, dry_run, brake, message, caller, what };
+    Ok(change(&api, new).await?.response())
 }
 
 /// Checks a configuration and puts it in force, unless it is only to be checked.
-pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOutcome>, ApiError> {
-    if new.message.chars().count() > MESSAGE_LEN_MAX || new.message.contains(char::is_control) {
-        let reason = format!("message: must be one line of at most {MESSAGE_LEN_MAX} characters");
-        return Err(ApiError::BadRequest { reason });
-    }
+pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiError> {
+    check_message(&new.message)?;
     let before = in_force(api);
     let text = match new.text.contains('…') {
         true => ops_config::restore_hidden(&new.text, &readable_text(api, &before.source)?),
         false => new.text,
     };
-    let mut settings = ops_config::network(FILE, &text).map_err(ApiError::Invalid)?;
+    let (read, text) = blocking(|| (ops_config::network_with_warnings(FILE, &text), text)).await;
+    let (mut settings, warnings) = read.map_err(ApiError::Invalid)?;
     settings.fit_defaults_to(version_in_force(api).await);
     check_reservations(api, &text, &settings)?;
     let tag = ops_config::revision_tag(&before);
@@ -159,7 +179,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOut
         let backend = api.backend.clone();
         let effect = blocking(move || effect(&backend, &settings)).await;
         let outcome = ConfigOutcome { revision: before.number, applied: false, effect };
-        return Ok(tagged(&tag, outcome));
+        return Ok(Changed { tag, outcome, warnings });
     }
     // The first line names the revision, and does not belong to the text.
     let (_, text) = ops_config::split_heading(&text);
@@ -174,7 +194,8 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOut
     });
     if is_in_force {
         let (revision, effect) = (settings.revision, ConfigEffect::default());
-        return Ok(tagged(&tag, ConfigOutcome { revision, applied: true, effect }));
+        let outcome = ConfigOutcome { revision, applied: true, effect };
+        return Ok(Changed { tag, outcome, warnings });
     }
     check_base(&before, &tag, new.replaces.as_deref())?;
     let backend = api.backend.clone();
@@ -183,6 +204,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOut
         (settings, effect)
     })
     .await;
+    new.brake.check(effect.leases_ended + effect.leases_not_renewed)?;
     let (caller, at_seconds) = (new.caller, api.now().seconds());
     settings.change = ConfigChange { caller: caller.clone(), at_seconds, message: new.message };
     let after = ConfigRevision { number: before.number + 1, ..settings.as_revision() };
@@ -196,7 +218,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOut
                 return Err(other_base(&now));
             }
             let outcome = ConfigOutcome { revision: now.number, applied: true, effect };
-            Ok(tagged(&ops_config::revision_tag(&now), outcome))
+            Ok(Changed { tag: ops_config::revision_tag(&now), outcome, warnings })
         }
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
@@ -204,10 +226,19 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Tagged<ConfigOut
             tracing::info!(
                 target: targets::API_CONFIG, event = events::ADMIN_CHANGE, caller, what, revision
             );
-            let tag = ops_config::revision_tag(&after);
-            Ok(tagged(&tag, ConfigOutcome { revision, applied: true, effect }))
+            let outcome = ConfigOutcome { revision, applied: true, effect };
+            Ok(Changed { tag: ops_config::revision_tag(&after), outcome, warnings })
         }
     }
+}
+
+/// Checks the reason for a change, which the history will show.
+pub(crate) fn check_message(message: &str) -> Result<(), ApiError> {
+    if message.chars().count() > MESSAGE_LEN_MAX || message.contains(char::is_control) {
+        let reason = format!("message: must be one line of at most {MESSAGE_LEN_MAX} characters");
+        return Err(ApiError::BadRequest { reason });
+    }
+    Ok(())
 }
 
 /// Refuses a change unless `replaces`, a value of `If-Match`, names the revision in force. Without
@@ -247,7 +278,7 @@ pub(crate) fn if_match(headers: &HeaderMap) -> Option<String> {
     headers.get(header::IF_MATCH).and_then(|value| value.to_str().ok()).map(str::to_owned)
 }
 
-fn in_force(api: &Api) -> ConfigRevision {
+pub(crate) fn in_force(api: &Api) -> ConfigRevision {
     api.backend.read(|view| view.globals().settings.as_revision())
 }
 
@@ -260,7 +291,7 @@ pub(crate) async fn earlier(api: &Api, number: u64) -> Result<ConfigRevision, Ap
 }
 
 /// Returns the text of a revision with encrypted secrets.
-fn stored_text(source: &Octets) -> Result<String, ApiError> {
+pub(crate) fn stored_text(source: &Octets) -> Result<String, ApiError> {
     ops_config::stored_text(source).ok_or_else(|| {
         let reason = "the text of this revision is damaged; apply network.toml again".to_owned();
         ApiError::BadRequest { reason }

@@ -6,7 +6,7 @@ use crate::http::error::ApiError;
 use crate::http::state::Api;
 use crate::running_member::RunningMember;
 use replication_ledger::{
-    Binding, BindingState, ClientKey, Command, Host, HostKey, LedgerView, VpnAddress,
+    Binding, BindingState, ClientKey, Command, Host, HostKey, HostTable, LedgerView, VpnAddress,
 };
 use replication_raft::limits::ENTRY_COMMANDS_MAX;
 use server_rules::{NetworkIndex, host_of_lease};
@@ -24,7 +24,7 @@ pub(super) async fn end_leases(api: &Api, hosts: Vec<Host>) -> Result<(), ApiErr
         return Ok(());
     }
     let backend = api.backend.clone();
-    let found = tokio::task::spawn_blocking(move || leases_of(&backend, &hosts)).await;
+    let found = tokio::task::spawn_blocking(move || leases_of(&backend, hosts.iter(), None)).await;
     let addresses = found.unwrap_or_else(|panic| std::panic::resume_unwind(panic.into_panic()));
     for part in Vec::from_iter(addresses).chunks(ENTRY_COMMANDS_MAX) {
         let ends = part.iter().map(|address| Command::Reset { address: *address });
@@ -35,11 +35,17 @@ pub(super) async fn end_leases(api: &Api, hosts: Vec<Host>) -> Result<(), ApiErr
     Ok(())
 }
 
-fn leases_of(backend: &RunningMember, blocked: &[Host]) -> BTreeSet<VpnAddress> {
+/// Returns the leases of blocked hosts. `planned` has them if the ledger does not yet.
+pub(super) fn leases_of<'a>(
+    backend: &RunningMember,
+    blocked: impl Iterator<Item = &'a Host>,
+    planned: Option<&HostTable>,
+) -> BTreeSet<VpnAddress> {
     let settings = backend.read(|view| view.globals().settings.clone());
     let index = NetworkIndex::new(&settings);
     let mut addresses = BTreeSet::new();
-    let mut check = |binding: &Binding, hosts: &_| {
+    let mut check = |binding: &Binding, hosts: &HostTable| {
+        let hosts = planned.unwrap_or(hosts);
         // Another host may name the same client by a more important key.
         if binding.state == BindingState::Active
             && host_of_lease(binding, hosts, &settings, &index).is_some_and(|host| host.is_blocked)
@@ -49,7 +55,7 @@ fn leases_of(backend: &RunningMember, blocked: &[Host]) -> BTreeSet<VpnAddress> 
     };
     // The ledger has no index for the other keys, so all bindings are read for them.
     let mut unread = None;
-    for key in blocked.iter().flat_map(|host| &host.keys).filter_map(HostKey::of) {
+    for key in blocked.flat_map(|host| &host.keys).filter_map(HostKey::of) {
         backend.read(|view| {
             let check = |binding: &Binding| check(binding, view.hosts());
             match key {

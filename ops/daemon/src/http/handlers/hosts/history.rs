@@ -1,6 +1,7 @@
 //! `/v1/hosts/{name}/history` and `/v1/hosts/{name}/rollback`: earlier revisions of a host.
 
 use super::{change, origin};
+use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
@@ -121,6 +122,7 @@ pub(crate) async fn earlier(api: &Api, name: &str, revision: u64) -> Result<Host
 async fn rollback(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
     name: Result<Path<String>, PathRejection>,
     body: Result<Json<HostRollback>, JsonRejection>,
 ) -> Result<Json<HostOutcome>, ApiError> {
@@ -128,7 +130,7 @@ async fn rollback(
     let Json(body) = body.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
     let revision = body.revision;
     let entry = earlier(&api, &name, revision).await?;
-    let origin = origin(&api, &caller, &format!("as in revision {revision}"));
+    let origin = origin(&api, &caller, label, &format!("as in revision {revision}"));
     let outcome = change(&api, origin, vec![entry], true).await?;
     let (caller, what) = (caller.0, "host rollback");
     tracing::info!(

@@ -2,9 +2,13 @@
 
 mod blocked;
 mod history;
+mod label_limit;
 mod list;
+mod obstacle;
+mod sync;
+mod sync_order;
 
-use super::config::clashes::place_of_reservation;
+use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
@@ -22,12 +26,9 @@ use ops_api::hosts::{
 use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::HostEntry;
 use replication_ledger::{
-    Command, ConfigChange, Host, HostChange, HostTable, LedgerView, Outcome, Refusal, ReplacedHost,
-    VpnAddress, rival_of_hosts,
+    Command, ConfigChange, HostChange, LedgerView, Outcome, Refusal, ReplacedHost,
 };
 use serde::Deserialize;
-use std::collections::BTreeSet;
-use std::sync::Arc;
 use utoipa::IntoParams;
 
 /// The parameters of a change of several hosts.
@@ -88,7 +89,9 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(CHANGE)
             .route(Operate, remove),
     ];
-    [list::routes(), own, history::routes()].into_iter().flatten().collect()
+    let all = [list::routes(), own, history::routes(), sync::routes()].into_iter().flatten();
+    // All changes pass `commit_changes`.
+    all.map(Route::checking_label).collect()
 }
 
 fn bad_request(reason: impl ToString) -> ApiError {
@@ -114,6 +117,7 @@ async fn show(
 async fn put(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
     name: Result<Path<String>, PathRejection>,
     entry: Result<Json<HostEntry>, JsonRejection>,
 ) -> Result<Json<HostOutcome>, ApiError> {
@@ -128,7 +132,7 @@ async fn put(
             entry.name
         )));
     }
-    let outcome = change(&api, origin(&api, &caller, ""), vec![entry], true).await?;
+    let outcome = change(&api, origin(&api, &caller, label, ""), vec![entry], true).await?;
     tracing::info!(
         target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "host set", name
@@ -139,12 +143,13 @@ async fn put(
 async fn post(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
     query: Result<Query<PostQuery>, QueryRejection>,
     Records(entries): Records<HostEntry>,
 ) -> Result<Json<HostOutcome>, ApiError> {
     let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
     let count = entries.len();
-    let origin = origin(&api, &caller, "");
+    let origin = origin(&api, &caller, label, "");
     let (outcome, what) = match query.remove {
         true => (remove_all(&api, origin, &entries).await?, "hosts remove"),
         false => (change(&api, origin, entries, query.replace).await?, "host import"),
@@ -158,6 +163,7 @@ async fn post(
 async fn remove(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
     name: Result<Path<String>, PathRejection>,
     query: Result<Query<RemoveQuery>, QueryRejection>,
 ) -> Result<Json<HostOutcome>, ApiError> {
@@ -170,7 +176,7 @@ async fn remove(
     }
     let replaces = replaced(query.version.as_deref(), epoch).unwrap_or(Ok(ReplacedHost::Any))?;
     let removal = HostChange { name: name.as_str().into(), replaces, host: None };
-    let outcome = commit_changes(&api, origin(&api, &caller, ""), vec![removal]).await?;
+    let outcome = commit_changes(&api, origin(&api, &caller, label, ""), vec![removal]).await?;
     tracing::info!(
         target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "host remove", name
@@ -178,16 +184,32 @@ async fn remove(
     Ok(outcome)
 }
 
+/// Who makes a change, when and why.
+#[derive(Clone)]
+pub(crate) struct Origin {
+    change: Box<ConfigChange>,
+    /// The label to which the caller is limited.
+    label: Option<String>,
+}
+
 /// Returns the origin of a change that starts now.
-pub(crate) fn origin(api: &Api, caller: &CallerName, message: &str) -> Box<ConfigChange> {
+pub(crate) fn origin(
+    api: &Api,
+    caller: &CallerName,
+    label: Option<String>,
+    message: &str,
+) -> Origin {
     let (caller, at_seconds) = (caller.0.clone(), api.now().seconds());
-    Box::new(ConfigChange { caller, at_seconds, message: message.to_owned() })
+    Origin {
+        change: Box::new(ConfigChange { caller, at_seconds, message: message.to_owned() }),
+        label,
+    }
 }
 
 /// Makes either all of these changes or none.
 pub(crate) async fn change(
     api: &Api,
-    origin: Box<ConfigChange>,
+    origin: Origin,
     entries: Vec<HostEntry>,
     replace: bool,
 ) -> Result<Json<HostOutcome>, ApiError> {
@@ -217,7 +239,7 @@ pub(crate) async fn change(
 /// Removes either all of these hosts or none. Those that are gone already do not count.
 async fn remove_all(
     api: &Api,
-    origin: Box<ConfigChange>,
+    origin: Origin,
     entries: &[HostEntry],
 ) -> Result<Json<HostOutcome>, ApiError> {
     check_count(entries)?;
@@ -257,12 +279,15 @@ fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, Ap
 
 async fn commit_changes(
     api: &Api,
-    change: Box<ConfigChange>,
-    hosts: Vec<HostChange>,
+    Origin { change, label }: Origin,
+    mut hosts: Vec<HostChange>,
 ) -> Result<Json<HostOutcome>, ApiError> {
+    if let Some(label) = label {
+        api.backend.read(|view| label_limit::confine(&mut hosts, &label, view))?;
+    }
     let asked = hosts.clone();
     match commit(api, Command::ChangeHosts { change, hosts }).await? {
-        Outcome::Refused(refusal) => Err(explained(api, &asked, refusal)),
+        Outcome::Refused(refusal) => Err(obstacle::explained(api, &asked, refusal)),
         Outcome::Done { count } => {
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
@@ -270,140 +295,5 @@ async fn commit_changes(
         }
         // Changes of hosts have no other outcome.
         Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome { changed: 0 })),
-    }
-}
-
-/// The conflict that prevents a change.
-#[derive(Debug, PartialEq, Eq)]
-enum Obstacle {
-    /// A text for the operator.
-    Said(String),
-    /// The reservation for an address. The text has more about it.
-    Reservation(VpnAddress, String),
-}
-
-fn explained(api: &Api, asked: &[HostChange], refusal: Refusal) -> ApiError {
-    let found = api.backend.read(|view| explain(asked, refusal, view));
-    let Some((host, obstacle)) = found else { return ApiError::Refused(refusal) };
-    let reason = match obstacle {
-        Obstacle::Said(reason) => reason,
-        Obstacle::Reservation(address, reason) => {
-            let source = api.backend.read(|view| view.globals().settings.source.clone());
-            let place = place_of_reservation(&source, address);
-            format!("{reason}; remove that reservation first: {place}")
-        }
-    };
-    ApiError::HostRefused { host: host.to_owned(), refusal, reason }
-}
-
-/// Returns the first change that is refused for this reason, and its conflict. `None` if the hosts
-/// have changed meanwhile.
-fn explain<'a>(
-    asked: &'a [HostChange],
-    refusal: Refusal,
-    view: &impl LedgerView,
-) -> Option<(&'a str, Obstacle)> {
-    let names: BTreeSet<&str> = asked.iter().map(|change| &*change.name).collect();
-    // Two hosts of one request may be in conflict.
-    let mut earlier = HostTable::default();
-    asked.iter().find_map(|change| {
-        let reason = reason(change, refusal, &earlier, &names, view);
-        earlier.set(&change.name, change.host.clone().map(Arc::from));
-        Some((&*change.name, reason?))
-    })
-}
-
-/// Returns the conflict of a change, if it is refused for this reason. `earlier` has the hosts
-/// before it in the same request, and `names` those that the request changes.
-fn reason(
-    change: &HostChange,
-    refusal: Refusal,
-    earlier: &HostTable,
-    names: &BTreeSet<&str>,
-    view: &impl LedgerView,
-) -> Option<Obstacle> {
-    let (hosts, settings) = (view.hosts(), &view.globals().settings);
-    let said = |text: &str| Some(Obstacle::Said(text.to_owned()));
-    let stays = |host: &&Arc<Host>| !names.contains(&*host.name);
-    match refusal {
-        Refusal::HostKeyTaken => {
-            let host = change.host.as_deref()?;
-            if let Some(rival) = earlier.rival(host).or_else(|| hosts.rival(host).filter(stays)) {
-                return said(&format!(
-                    "host {} has one of its keys; change that one first",
-                    rival.name
-                ));
-            }
-            let mut alone = HostTable::default();
-            alone.set(&host.name, Some(Arc::new(host.clone())));
-            let (address, reservation) = rival_of_hosts(settings, &alone)?;
-            let reason = format!("network.toml reserves {address} for its {}", reservation.key);
-            Some(Obstacle::Reservation(address, reason))
-        }
-        Refusal::HostAddressTaken => change.host.as_deref()?.vpn_addresses().find_map(|address| {
-            let other = earlier.with_address(address);
-            let other = other.or_else(|| hosts.with_address(address).filter(stays));
-            if let Some(other) = other.filter(|other| other.name != change.name) {
-                return said(&format!("{address} is reserved for host {}", other.name));
-            }
-            let key = &settings.reservation_of(address)?.key;
-            let reason = format!("network.toml reserves {address} for {key}");
-            Some(Obstacle::Reservation(address, reason))
-        }),
-        Refusal::HostExists if change.replaces == ReplacedHost::None => {
-            let is_other = |known: &Host| {
-                let version = known.changed_index;
-                let asked = change.host.as_deref().cloned();
-                asked.is_some_and(|asked| Host { changed_index: version, ..asked } != *known)
-            };
-            if earlier.get(&change.name).is_some_and(|known| is_other(known)) {
-                return said("the request has it twice with different contents; remove one");
-            }
-            hosts.get(&change.name).filter(|known| is_other(known))?;
-            said(
-                "there is one with this name already; `host set` changes it, and `host import \
-                  --replace` replaces it",
-            )
-        }
-        Refusal::HostChanged => {
-            let ReplacedHost::Version(version) = change.replaces else { return None };
-            let is_same = hosts.get(&change.name).is_some_and(|h| h.changed_index == version);
-            let reason = "another administrator has changed or removed it meanwhile; read it again";
-            said(reason).filter(|_| !is_same)
-        }
-        _ => None,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use replication_ledger::{HardwareAddress, ReferenceTable, ReservationKey};
-
-    #[test]
-    fn what_is_in_the_way_is_named_also_within_one_request() {
-        let host = |name: &str, card: u8, address: u8| {
-            let key = ReservationKey::Hardware(HardwareAddress::new(1, &[2, 0, 0, 0, 0, card]));
-            let addresses = Box::new([[10, 0, 0, address].into()]);
-            let host = Some(Box::new(Host { addresses, ..Host::new(name, [key]) }));
-            HostChange { name: name.into(), replaces: ReplacedHost::None, host }
-        };
-        let check = |second: HostChange, refusal, expected: &str| {
-            let asked = [host("a", 1, 1), second];
-            let explained = explain(&asked, refusal, &ReferenceTable::default());
-            let expected = Obstacle::Said(expected.to_owned());
-            assert_eq!(explained, Some((&*asked[1].name, expected)));
-        };
-        check(
-            host("b", 1, 2),
-            Refusal::HostKeyTaken,
-            "host a has one of its keys; change that one first",
-        );
-        check(host("b", 2, 1), Refusal::HostAddressTaken, "10.0.0.1 is reserved for host a");
-        check(
-            host("a", 2, 2),
-            Refusal::HostExists,
-            "the request has it twice with different contents; remove one",
-        );
     }
 }

@@ -1,6 +1,7 @@
 //! Ends a lease or a quarantine for an operator.
 
 use super::{VpnQuery, meant, no_lease};
+use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
@@ -25,24 +26,28 @@ pub(super) fn routes() -> Vec<Route> {
             .returns_nothing()
             .refuses(&[404])
             .refuses(CHANGE)
-            .route(Operate, release),
+            .route(Operate, release)
+            .checking_label(),
         Operation::post(VACATE_PATH, "Frees the address of a device that is gone, without a wait")
             .query::<VpnQuery>()
             .body::<Vacate>()
             .returns_nothing()
             .refuses(&[404])
             .refuses(CHANGE)
-            .route(Operate, vacate),
+            .route(Operate, vacate)
+            .checking_label(),
     ]
 }
 
 async fn release(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
 ) -> Result<StatusCode, ApiError> {
     let address = meant(&api, &ip, query.vpn)?;
+    check_label(&api, address, label)?;
     let is_declined = |binding: &&Binding| binding.state == BindingState::Declined;
     let end = api.backend.read(|view| view.binding(address).filter(is_declined).map(vacating));
     end_lease(&api, end.unwrap_or(Command::Reset { address }), address, caller, "lease release")
@@ -52,11 +57,13 @@ async fn release(
 async fn vacate(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
     Path(ip): Path<String>,
     Query(query): Query<VpnQuery>,
     Body(shown): Body<Vacate>,
 ) -> Result<StatusCode, ApiError> {
     let address = meant(&api, &ip, query.vpn)?;
+    check_label(&api, address, label)?;
     let found = api.backend.read(|view| {
         view.binding(address).map(|it| (Lease::from_binding(it, view, api.now()), vacating(it)))
     });
@@ -68,6 +75,23 @@ async fn vacate(
         return Err(is_in_use(&lease.mac));
     }
     end_lease(&api, command, address, caller, "lease release --now").await
+}
+
+/// Refuses an address outside the subnets to which the caller is limited.
+fn check_label(api: &Api, address: VpnAddress, label: Option<String>) -> Result<(), ApiError> {
+    let Some(label) = label else { return Ok(()) };
+    let is_own = api.backend.read(|view| {
+        view.globals()
+            .settings
+            .subnet_of(address)
+            .is_some_and(|it| it.description.has_label(&label))
+    });
+    match is_own {
+        true => Ok(()),
+        false => {
+            Err(ApiError::OutsideLabel { label, reason: format!("{address} is in none of them") })
+        }
+    }
 }
 
 fn vacating(binding: &Binding) -> Command {

@@ -1,0 +1,87 @@
+//! Keeps the hosts of a caller within the subnets that have its label.
+
+use crate::http::error::ApiError;
+use replication_ledger::{
+    Host, HostChange, LedgerView, ReplacedHost, Settings, Subnet, VpnAddress, label_hash,
+};
+use std::collections::BTreeSet;
+
+/// A version that no host has. A change with it passes only if it is made already.
+const NO_VERSION: ReplacedHost = ReplacedHost::Version(0);
+
+/// Refuses changes by which a client of a subnet without the label could get another answer.
+///
+/// A host without a subnet counts everywhere, so a new one gets the subnet of its address. Each
+/// change is bound to the version that was checked here, because another may be committed first.
+pub(super) fn confine(
+    changes: &mut [HostChange],
+    label: &str,
+    view: &impl LedgerView,
+) -> Result<(), ApiError> {
+    let (hosts, settings) = (view.hosts(), &view.globals().settings);
+    let foreign = settings.subnets.iter().filter(|subnet| !subnet.description.has_label(label));
+    let limit = Limit {
+        label,
+        settings,
+        foreign_links: foreign.filter_map(|it| it.network.as_deref()).collect(),
+    };
+    let refuse = |reason| Err(ApiError::OutsideLabel { label: label.to_owned(), reason });
+    for change in changes {
+        let known = hosts.get(&change.name);
+        if let Some(reason) = known.and_then(|known| limit.outside(known)) {
+            return refuse(reason);
+        }
+        let checked =
+            known.map_or(ReplacedHost::None, |it| ReplacedHost::Version(it.changed_index));
+        change.replaces = match change.replaces {
+            ReplacedHost::Any => checked,
+            named @ ReplacedHost::Version(_) if named != checked => NO_VERSION,
+            named => named,
+        };
+        let Some(host) = &mut change.host else { continue };
+        if let (None, &[ip]) = (host.subnet, &*host.addresses) {
+            host.subnet = settings.subnet_of(VpnAddress { vpn: host.vpn, ip }).map(|it| it.prefix);
+        }
+        if let Some(reason) = limit.outside(host) {
+            return refuse(reason);
+        }
+        let is_new = known.is_none_or(|known| known.host_name != host.host_name);
+        let Some(name) = host.host_name.as_ref().filter(|_| is_new) else { continue };
+        if name.contains('.') {
+            return refuse(format!(
+                "the host name {name} has dots, so it reaches into any DNS zone"
+            ));
+        }
+        let mut namesakes = hosts.with_label(label_hash(name.as_bytes()));
+        if let Some(other) = namesakes.find(|other| limit.outside(other).is_some()) {
+            return refuse(format!("host {} of another subnet has the name {name}", other.name));
+        }
+    }
+    Ok(())
+}
+
+struct Limit<'a> {
+    label: &'a str,
+    settings: &'a Settings,
+    /// The links with a subnet that does not have the label. A host counts on its whole link.
+    foreign_links: BTreeSet<&'a str>,
+}
+
+impl Limit<'_> {
+    /// Returns why a host does not belong to the caller.
+    fn outside(&self, host: &Host) -> Option<String> {
+        let name = &host.name;
+        let Some(prefix) = host.subnet else {
+            return Some(format!("host {name} names no `subnet`, so it counts in all of them"));
+        };
+        let subnet =
+            self.settings.subnet_of(VpnAddress { vpn: host.vpn, ip: prefix.range().first });
+        let is_own =
+            |subnet: &&Subnet| subnet.prefix == prefix && subnet.description.has_label(self.label);
+        let Some(subnet) = subnet.filter(is_own) else {
+            return Some(format!("host {name} is in {prefix}, which does not have it"));
+        };
+        let link = subnet.network.as_deref().filter(|link| self.foreign_links.contains(link))?;
+        Some(format!("host {name} counts on the link {link}, whose subnets do not all have it"))
+    }
+}

@@ -1,0 +1,213 @@
+//! Makes a revision of the configuration from the change of an object.
+//!
+//! A change is made to the text in force. If a caller at another member was faster, it is made again
+//! to the new text. So callers who change different objects never conflict.
+
+use crate::http::auth::callers::Caller;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::handlers::config::brake::Brake;
+use crate::http::handlers::config::{self, Changed, NewConfig, check_message};
+use crate::http::request::Query;
+use crate::http::state::{Api, blocking};
+use axum::Json;
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use ops_api::network::NetworkOutcome;
+use ops_config::edit::{Edit, EditError, Edited};
+use replication_ledger::{LedgerView, VpnAddress};
+use serde::Deserialize;
+use std::sync::Arc;
+use utoipa::IntoParams;
+
+/// How often a change is made, if others are faster each time.
+const ATTEMPTS_MAX: usize = 50;
+/// The most characters of an object's name in the history.
+const NAME_LEN_MAX: usize = 200;
+
+/// The parameters of every change.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+pub(crate) struct ChangeQuery {
+    /// Only check the change, and return its effect.
+    #[serde(alias = "dry-run")]
+    dry_run: bool,
+    /// The reason for the change, for the history. The default says what was changed.
+    message: String,
+    /// Refuses the change if more leases would end or not be renewed. If absent, a synchronisation
+    /// ends none, and other changes have no limit.
+    #[serde(alias = "max-leases-ended")]
+    max_leases_ended: Option<u64>,
+}
+
+/// A caller who asks for a change, with the parameters of the call. `T` has those of its own route.
+pub(crate) struct Changer<T = NoQuery> {
+    pub(crate) api: Api,
+    pub(crate) caller: CallerName,
+    /// The label to which the caller is limited.
+    pub(crate) label: Option<String>,
+    pub(crate) dry_run: bool,
+    pub(crate) message: String,
+    pub(crate) brake: Brake,
+    pub(super) query: T,
+}
+
+/// A route without parameters of its own.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct NoQuery {}
+
+impl<T: serde::de::DeserializeOwned + Send> FromRequestParts<Api> for Changer<T> {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Changer<T>, ApiError> {
+        let Query(common) = Query::<ChangeQuery>::from_request_parts(parts, api).await?;
+        let ChangeQuery { dry_run, message, max_leases_ended } = common;
+        check_message(&message)?;
+        let query = own_query(parts.uri.query().unwrap_or_default())?;
+        let (caller, name) = (parts.extensions.get::<Caller>(), parts.extensions.get());
+        let (Caller { label, .. }, caller) =
+            caller.cloned().zip(name.cloned()).ok_or(ApiError::Unauthorized)?;
+        let (api, brake) = (api.clone(), Brake(max_leases_ended));
+        Ok(Changer { api, caller, label, dry_run, message, brake, query })
+    }
+}
+
+/// Reads the parameters that not every change has. An unknown one is refused: it may be a misspelt
+/// `dry_run`.
+fn own_query<T: serde::de::DeserializeOwned>(query: &str) -> Result<T, ApiError> {
+    const COMMON: [&str; 3] = ["dry_run", "message", "max_leases_ended"];
+    let is_own = |pair: &&str| {
+        let key = pair.split('=').next().unwrap_or_default();
+        !COMMON.contains(&key.replace('-', "_").as_str())
+    };
+    let own: Vec<&str> = query.split('&').filter(is_own).collect();
+    let bad_request = |reason: String| ApiError::BadRequest { reason };
+    let uri = format!("/?{}", own.join("&")).parse();
+    let uri = uri.map_err(|_| bad_request("the query is malformed".to_owned()))?;
+    let query = axum::extract::Query::try_from_uri(&uri).map(|query| query.0);
+    query.map_err(|error| {
+        bad_request(format!("{}; changes also take {}", error.body_text(), COMMON.join(", ")))
+    })
+}
+
+impl<T> Changer<T> {
+    /// Makes a call without a limit end no lease. A program that gets an empty list from its source
+    /// would otherwise remove everything.
+    pub(crate) fn braked(self) -> Changer<T> {
+        Changer { brake: Brake(self.brake.0.or(Some(0))), ..self }
+    }
+
+    /// Makes a change, or checks it. `what` is its kind, for the log.
+    pub(super) async fn make(
+        &self,
+        edit: Edit,
+        what: &'static str,
+    ) -> Result<Json<NetworkOutcome>, ApiError> {
+        let edit = Arc::new(edit);
+        let _turn = self.api.network.turn.lock().await;
+        for _ in 1..ATTEMPTS_MAX {
+            match self.attempt(&edit, what).await {
+                Err(ApiError::OtherBase { .. }) => {}
+                done => return done.map(Json),
+            }
+        }
+        self.attempt(&edit, what).await.map(Json)
+    }
+
+    async fn attempt(
+        &self,
+        edit: &Arc<Edit>,
+        what: &'static str,
+    ) -> Result<NetworkOutcome, ApiError> {
+        let before = config::in_force(&self.api);
+        let (api, source) = (self.api.clone(), before.source.clone());
+        let (edit, label) = (edit.clone(), self.label.clone());
+        let mut edited = blocking(move || {
+            let text = config::readable_text(&api, &source)?;
+            edit.apply(&text, label.as_deref()).map_err(|error| refusal(error, label))
+        })
+        .await?;
+        if edited.is_empty() {
+            let (revision, applied) = (before.number, !self.dry_run);
+            return Ok(NetworkOutcome { revision, applied, ..NetworkOutcome::default() });
+        }
+        let orphans = self.orphans(&edited.removed);
+        let new = NewConfig {
+            text: std::mem::take(&mut edited.text),
+            replaces: Some(ops_config::revision_tag(&before)),
+            dry_run: self.dry_run,
+            brake: self.brake,
+            message: if self.message.is_empty() { summary(&edited) } else { self.message.clone() },
+            caller: self.caller.0.clone(),
+            what,
+        };
+        let Changed { outcome, warnings, .. } = match config::change(&self.api, new).await {
+            Err(ApiError::Invalid(file)) => {
+                let explained = file.problems.iter().map(|it| edited.explain(it)).collect();
+                return Err(ApiError::InvalidObject { file, explained });
+            }
+            changed => changed?,
+        };
+        let (effect, own) = (outcome.effect, warnings.iter().filter(|it| edited.concerns(it)));
+        let brake = self.brake.warning(effect.leases_ended + effect.leases_not_renewed);
+        let warnings = own.map(|it| edited.explain(it)).chain(orphans).chain(brake).collect();
+        let Edited { added, changed, removed, .. } = edited;
+        let (revision, applied) = (outcome.revision, outcome.applied);
+        Ok(NetworkOutcome { revision, applied, effect, added, changed, removed, warnings })
+    }
+
+    /// Returns warnings about the hosts with addresses in these subnets, which will be removed.
+    fn orphans(&self, removed: &[String]) -> Vec<String> {
+        if removed.is_empty() {
+            return Vec::new();
+        }
+        let removed: std::collections::BTreeSet<&String> = removed.iter().collect();
+        self.api.backend.read(|view| {
+            let subnets = view.globals().settings.subnets.iter();
+            let warnings = subnets.filter_map(|subnet| {
+                let (_, host): (VpnAddress, _) = view.hosts().within(subnet.range()).next()?;
+                let vpn = ops_config::vpn_text(&subnet.vpn);
+                let name =
+                    ops_config::edit::SubnetName::new(&subnet.prefix.to_string(), vpn.as_deref());
+                removed.contains(&name.to_string()).then(|| {
+                    format!(
+                        "hosts with addresses in {name} stay, such as {}; these addresses count \
+                         again when a subnet has them",
+                        host.name
+                    )
+                })
+            });
+            warnings.collect()
+        })
+    }
+}
+
+/// Says in one line what a change does.
+fn summary(edited: &Edited) -> String {
+    let lists =
+        [("added", &edited.added), ("changed", &edited.changed), ("removed", &edited.removed)];
+    let parts = lists.into_iter().filter_map(|(verb, names)| match &names[..] {
+        [] => None,
+        [name] => {
+            let name: String =
+                name.chars().filter(|c| !c.is_control()).take(NAME_LEN_MAX).collect();
+            Some(format!("{verb} {} {name}", edited.kind))
+        }
+        _ => Some(format!("{verb} {} {}s", names.len(), edited.kind)),
+    });
+    parts.collect::<Vec<_>>().join(", ")
+}
+
+/// Returns the answer for a change that does not fit. `label` is that of the caller.
+pub(super) fn refusal(error: EditError, label: Option<String>) -> ApiError {
+    match error {
+        EditError::NotFound(what) => ApiError::NotFound { what },
+        EditError::Wrong(reason) => ApiError::BadRequest { reason },
+        EditError::Taken(reason) => ApiError::NotNow { reason },
+        EditError::Changed(what) => ApiError::ObjectChanged { what },
+        EditError::OutsideLabel(reason) => {
+            ApiError::OutsideLabel { label: label.unwrap_or_default(), reason }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! `/v1/classes`: the classes of clients.
+
+use super::change::{Changer, refusal};
+use super::{changing, objects};
+use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::request::{Body, Path};
+use crate::http::routes::Route;
+use crate::http::state::Api;
+use axum::Json;
+use axum::extract::State;
+use ops_api::network::{CLASS_PATH, CLASSES_PATH, ClassPage, NetworkOutcome};
+use ops_api::tokens::Permission::{Network, Read};
+use ops_config::edit::{ClassEntry, Edit};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+/// The parameters of a new or replaced class.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+struct PlaceQuery {
+    /// Puts it before this class. Otherwise it keeps its place, and a new one comes last.
+    before: Option<String>,
+    /// Replaces only this version.
+    version: Option<String>,
+}
+
+/// The parameters of a removal.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+struct RemoveQuery {
+    /// Removes only this version.
+    version: Option<String>,
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(CLASSES_PATH, "Lists the classes").returns::<ClassPage>().route(Read, list),
+        Operation::get(CLASS_PATH, "Shows a class")
+            .returns::<ClassEntry>()
+            .refuses(&[404])
+            .route(Read, show),
+        changing(Operation::post(CLASSES_PATH, "Adds a class"))
+            .query::<PlaceQuery>()
+            .body::<ClassEntry>()
+            .route(Network, add),
+        changing(Operation::put(CLASS_PATH, "Adds or replaces a class"))
+            .query::<PlaceQuery>()
+            .body::<ClassEntry>()
+            .route(Network, put),
+        changing(Operation::delete(CLASS_PATH, "Removes a class"))
+            .query::<RemoveQuery>()
+            .route(Network, remove),
+    ]
+}
+
+async fn list(State(api): State<Api>) -> Result<Json<ClassPage>, ApiError> {
+    Ok(Json(ClassPage { items: objects(&api).await?.classes.clone(), next: None }))
+}
+
+async fn show(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+) -> Result<Json<ClassEntry>, ApiError> {
+    let objects = objects(&api).await?;
+    let position = objects.find_class(&name).map_err(|error| refusal(error, None))?;
+    Ok(Json(objects.classes[position].clone()))
+}
+
+async fn add(
+    changer: Changer<PlaceQuery>,
+    Body(entry): Body<ClassEntry>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    changer.make(Edit::AddClass(entry, changer.query.before.clone()), "class add").await
+}
+
+async fn put(
+    changer: Changer<PlaceQuery>,
+    Path(name): Path<String>,
+    Body(mut entry): Body<ClassEntry>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    if entry.name != name {
+        let reason = format!(
+            "the URL names {name}, and the class is {}; a class keeps its name",
+            entry.name
+        );
+        return Err(ApiError::BadRequest { reason });
+    }
+    let PlaceQuery { before, version } = &changer.query;
+    entry.version = version.clone().or(entry.version);
+    changer.make(Edit::PutClass(entry, before.clone()), "class set").await
+}
+
+async fn remove(
+    changer: Changer<RemoveQuery>,
+    Path(name): Path<String>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    changer.make(Edit::RemoveClass(name, changer.query.version.clone()), "class remove").await
+}

@@ -1,0 +1,66 @@
+//! `/v1/options`: the options for all subnets.
+
+use super::change::Changer;
+use super::{changing, objects};
+use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::request::{Body, Path};
+use crate::http::routes::Route;
+use crate::http::state::Api;
+use axum::Json;
+use axum::extract::State;
+use ops_api::network::{GlobalOption, NetworkOutcome, OPTION_PATH, OPTIONS_PATH, OptionPage};
+use ops_api::tokens::Permission::{Network, Read};
+use ops_config::edit::Edit;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(OPTIONS_PATH, "Lists the options for all subnets")
+            .returns::<OptionPage>()
+            .route(Read, list),
+        Operation::get(OPTION_PATH, "Shows an option for all subnets")
+            .returns::<GlobalOption>()
+            .refuses(&[404])
+            .route(Read, show),
+        changing(Operation::put(OPTION_PATH, "Sets an option for all subnets"))
+            .body::<GlobalOption>()
+            .route(Network, put),
+        changing(Operation::delete(OPTION_PATH, "Removes an option for all subnets"))
+            .route(Network, remove),
+    ]
+}
+
+async fn list(State(api): State<Api>) -> Result<Json<OptionPage>, ApiError> {
+    let options = objects(&api).await?.options.clone().into_iter();
+    let items = options.map(|(name, value)| GlobalOption { name, value }).collect();
+    Ok(Json(OptionPage { items, next: None }))
+}
+
+async fn show(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+) -> Result<Json<GlobalOption>, ApiError> {
+    match objects(&api).await?.options.get(&name).cloned() {
+        Some(value) => Ok(Json(GlobalOption { name, value })),
+        None => Err(ApiError::NotFound { what: format!("global option {name}") }),
+    }
+}
+
+async fn put(
+    changer: Changer,
+    Path(name): Path<String>,
+    Body(option): Body<GlobalOption>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    if !option.name.is_empty() && option.name != name {
+        let reason = format!("the URL names {name}, and the option is {}", option.name);
+        return Err(ApiError::BadRequest { reason });
+    }
+    changer.make(Edit::SetOption(name, Some(option.value)), "option set").await
+}
+
+async fn remove(
+    changer: Changer,
+    Path(name): Path<String>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    changer.make(Edit::SetOption(name, None), "option remove").await
+}
