@@ -282,6 +282,11 @@ impl AdminClient {
         self.call(Method::DELETE, path, "text/plain", String::new()).map(drop)
     }
 
+    /// Sends a DELETE request, and returns the JSON of the response.
+    pub(crate) fn delete_for<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
+        self.decode(self.call(Method::DELETE, path, "text/plain", String::new())?)
+    }
+
     /// Sends a DELETE request, and returns a header of the response.
     pub(crate) fn delete_with_header(&self, path: &str, name: &str) -> Result<Option<String>> {
         let response = self.call(Method::DELETE, path, "text/plain", String::new())?;

@@ -12,6 +12,7 @@ mod host;
 mod import;
 mod lease;
 mod leasequery;
+mod network;
 mod old_names;
 mod record_file;
 mod serve;
@@ -58,6 +59,18 @@ enum Command {
     /// Check, compare, apply and show network.toml
     #[command(subcommand)]
     Config(config::Command),
+    /// Show and change subnets
+    #[command(subcommand)]
+    Subnet(Box<network::subnet::Command>),
+    /// Show and change the pools of a subnet
+    #[command(subcommand)]
+    Pool(Box<network::pool::Command>),
+    /// Show and change classes of clients
+    #[command(subcommand)]
+    Class(Box<network::class::Command>),
+    /// Show and change the options for all subnets
+    #[command(subcommand)]
+    Option(network::option::Command),
     /// Show and change the clients that you know
     #[command(subcommand)]
     Host(Box<host::Command>),
@@ -122,6 +135,10 @@ pub fn run() -> ExitCode {
         }
         Command::Status(arguments) => status::run(&arguments),
         Command::Config(command) => config::run(command),
+        Command::Subnet(command) => network::subnet::run(*command),
+        Command::Pool(command) => network::pool::run(*command),
+        Command::Class(command) => network::class::run(*command),
+        Command::Option(command) => network::option::run(command),
         Command::Host(command) => host::run(*command),
         Command::Lease(command) => lease::run(command),
         Command::Why(arguments) => why::run(&arguments),

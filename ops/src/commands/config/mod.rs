@@ -267,7 +267,7 @@ fn confirm_replacement(arguments: &ApplyArguments, text: &str, running: &Config)
 }
 
 /// Asks for confirmation if leases end.
-fn confirm_effect(effect: &ConfigEffect, yes: bool) -> Result<()> {
+pub(super) fn confirm_effect(effect: &ConfigEffect, yes: bool) -> Result<()> {
     match effect.leases_ended + effect.leases_not_renewed {
         0 => Ok(()),
         _ => confirm(yes, &describe_effect(effect)),
@@ -275,7 +275,7 @@ fn confirm_effect(effect: &ConfigEffect, yes: bool) -> Result<()> {
 }
 
 /// Returns the effect of a change on clients, as a text for the operator.
-fn describe_effect(effect: &ConfigEffect) -> String {
+pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
     let ConfigEffect { leases_ended, leases_not_renewed, addresses_freed, pools } = effect;
     let mut text = match leases_ended + leases_not_renewed {
         0 => "No active lease ends.".to_owned(),

@@ -3,16 +3,16 @@
 mod history;
 mod old_device;
 
+use super::network::values::{set_list, set_options, set_text};
 use super::record_file::{FileFormat, InputFile, OutputFile};
 use crate::client::{AdminClient, AdminTarget, escape, fill};
 use crate::terminal::output::{Listing, Output, Row};
 use crate::terminal::progress::CommandProgress;
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use history::{HistoryArguments, RollbackArguments};
 use ops_api::hosts::{CHANGES_LEN_MAX, HOST_PATH, HOSTS_PATH, HostOutcome, HostPage};
 use ops_config::HostEntry;
-use serde_json::Value;
 use std::io::{self, BufWriter};
 
 /// Hosts requested with one call.
@@ -334,10 +334,7 @@ impl ChangeArguments {
             (&self.classes, &mut entry.classes),
             (&self.labels, &mut entry.labels),
         ] {
-            // An empty text removes all values.
-            if !given.is_empty() {
-                *list = given.iter().filter(|text| !text.is_empty()).cloned().collect();
-            }
+            set_list(list, given);
         }
         for (given, text) in [
             (&self.vpn, &mut entry.vpn),
@@ -349,25 +346,9 @@ impl ChangeArguments {
             (&self.next_server, &mut entry.boot.next_server),
             (&self.note, &mut entry.note),
         ] {
-            // An empty text removes the value.
-            if let Some(given) = given {
-                *text = Some(given.clone()).filter(|given| !given.is_empty());
-            }
+            set_text(text, given.as_deref());
         }
-        for option in &self.options {
-            let Some((name, value)) = option.split_once('=') else {
-                bail!(
-                    "--option: `{option}` has no value; write for example domain-name=example.net"
-                );
-            };
-            if value.is_empty() {
-                entry.options.remove(name);
-                continue;
-            }
-            // A list, a number or a boolean is JSON. Anything else is text.
-            let value = serde_json::from_str(value).unwrap_or_else(|_| Value::from(value));
-            entry.options.insert(name.to_owned(), value);
-        }
+        set_options(&mut entry.options, &self.options)?;
         entry.blocked = self.blocked.unwrap_or(entry.blocked);
         Ok(())
     }

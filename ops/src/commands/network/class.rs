@@ -1,0 +1,131 @@
+//! `leasehold class`: the classes of network.toml.
+
+use super::change::{ChangeArguments, parameter};
+use super::values::{ReplyArguments, set_number, set_text};
+use crate::client::{AdminClient, AdminTarget, fill};
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use ops_api::network::{CLASS_PATH, CLASSES_PATH, ClassPage};
+use ops_config::edit::ClassEntry;
+use std::io;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Add a class
+    Add(ValueArguments),
+    /// Change a class. Other values stay, and `""` removes a value
+    Set(ValueArguments),
+    /// Show a class as JSON
+    Show(ShowArguments),
+    /// List classes in the order in which they count
+    List(ListArguments),
+    /// Remove a class
+    Remove(RemoveArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ValueArguments {
+    /// The name of the class
+    name: String,
+    /// The expression of network.toml that selects its clients
+    #[arg(long = "match", value_name = "EXPRESSION")]
+    expression: Option<String>,
+    #[command(flatten)]
+    reply: ReplyArguments,
+    /// Whether its clients get no answer
+    #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
+    ignore: Option<bool>,
+    /// The most addresses that its clients have together
+    #[arg(long, value_name = "NUMBER")]
+    addresses: Option<String>,
+    /// Put it before this class. Default: it keeps its place, and a new one comes last
+    #[arg(long, value_name = "NAME")]
+    before: Option<String>,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// The name of the class
+    name: String,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArguments {
+    /// The name of the class
+    name: String,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Add(values) => {
+            let entry = ClassEntry { name: values.name.clone(), ..ClassEntry::default() };
+            let entry = values.changed(entry)?;
+            values
+                .change
+                .make(&entry.name, |api, query| api.post(&values.url(CLASSES_PATH, query), &entry))
+        }
+        Command::Set(values) => {
+            let path = fill(CLASS_PATH, &values.name);
+            let entry = values.changed(AdminClient::new(&values.change.target)?.get(&path)?)?;
+            values.change.make(&entry.name, |api, query| api.put(&values.url(&path, query), &entry))
+        }
+        Command::Show(ShowArguments { name, target }) => {
+            let entry: ClassEntry = AdminClient::new(&target)?.get(&fill(CLASS_PATH, &name))?;
+            println!("{}", serde_json::to_string_pretty(&entry)?);
+            Ok(())
+        }
+        Command::List(ListArguments { output, target }) => {
+            let page: ClassPage = AdminClient::new(&target)?.get(CLASSES_PATH)?;
+            let mut listing = Listing::new(io::stdout().lock(), output.output);
+            listing.page(&page.items)?;
+            Ok(listing.finish()?)
+        }
+        Command::Remove(RemoveArguments { name, change }) => {
+            change.make(&name, |api, query| api.delete_for(&(fill(CLASS_PATH, &name) + query)))
+        }
+    }
+}
+
+impl ValueArguments {
+    fn changed(&self, mut entry: ClassEntry) -> Result<ClassEntry> {
+        set_text(&mut entry.expression, self.expression.as_deref());
+        set_number(&mut entry.addresses, self.addresses.as_deref(), "--addresses")?;
+        entry.ignore = self.ignore.or(entry.ignore);
+        self.reply.change(&mut entry.options, &mut entry.lease, &mut entry.boot)?;
+        Ok(entry)
+    }
+
+    fn url(&self, path: &str, query: &str) -> String {
+        format!("{path}{query}{}", parameter("before", self.before.as_deref()))
+    }
+}
+
+impl Row for ClassEntry {
+    const COLUMNS: &'static [&'static str] = &["name", "match", "ignore", "addresses", "options"];
+    const RARE: &'static [&'static str] = &["ignore", "addresses", "options"];
+
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.name.clone(),
+            self.expression.clone().unwrap_or_default(),
+            if self.ignore == Some(true) { "yes" } else { "" }.to_owned(),
+            self.addresses.map(|count| count.to_string()).unwrap_or_default(),
+            self.options.keys().map(String::as_str).collect::<Vec<_>>().join(" "),
+        ]
+    }
+}

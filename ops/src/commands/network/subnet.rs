@@ -1,0 +1,208 @@
+//! `leasehold subnet`: the subnets of network.toml.
+
+use super::change::{ChangeArguments, parameter};
+use super::values::{ReplyArguments, set_list, set_number, set_text};
+use crate::client::{AdminClient, AdminTarget, fill};
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand};
+use ops_api::network::SUBNET_PATH;
+use ops_api::subnets::{Pool, SUBNETS_PATH, Subnet, SubnetPage};
+use ops_config::edit::SubnetEntry;
+use std::io;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Add a subnet
+    Add(AddArguments),
+    /// Change a subnet. Other values stay, and `""` removes a value
+    Set(SetArguments),
+    /// Show a subnet as JSON
+    Show(ShowArguments),
+    /// List subnets, and how full they are
+    List(ListArguments),
+    /// Remove a subnet. Its leases end
+    Remove(RemoveArguments),
+}
+
+/// The arguments that name a subnet.
+#[derive(Debug, Args)]
+pub(super) struct SubnetArguments {
+    /// The prefix or the name of the subnet
+    pub(super) subnet: String,
+    /// The name of its VPN in network.toml
+    #[arg(long)]
+    vpn: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AddArguments {
+    /// Its addresses, such as 10.30.0.0/24
+    prefix: String,
+    /// The name of its VPN
+    #[arg(long)]
+    vpn: Option<String>,
+    #[command(flatten)]
+    values: ValueArguments,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct SetArguments {
+    #[command(flatten)]
+    subnet: SubnetArguments,
+    /// Another prefix, such as a shorter one
+    #[arg(long)]
+    prefix: Option<String>,
+    #[command(flatten)]
+    values: ValueArguments,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+#[derive(Debug, Args)]
+struct ValueArguments {
+    /// Addresses for clients, such as 10.30.0.50-10.30.0.250; several are allowed
+    #[arg(long = "pool", value_name = "RANGE")]
+    pools: Vec<String>,
+    /// Addresses in the pools that nobody gets; several are allowed
+    #[arg(long, value_name = "RANGE")]
+    exclude: Vec<String>,
+    #[command(flatten)]
+    reply: ReplyArguments,
+    /// Its name for people
+    #[arg(long)]
+    name: Option<String>,
+    /// A text for people
+    #[arg(long, value_name = "TEXT")]
+    note: Option<String>,
+    /// The number of its VLAN, for people
+    #[arg(long, value_name = "NUMBER")]
+    vlan: Option<String>,
+    /// A label; several are allowed
+    #[arg(long = "label", value_name = "LABEL")]
+    labels: Vec<String>,
+    /// The link that it shares with other subnets
+    #[arg(long, value_name = "NAME")]
+    network: Option<String>,
+    /// A relay agent outside the prefix that selects it; several are allowed
+    #[arg(long = "relay", value_name = "ADDRESS")]
+    relays: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    #[command(flatten)]
+    subnet: SubnetArguments,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListArguments {
+    /// Only subnets with this label
+    #[arg(long)]
+    label: Option<String>,
+    #[command(flatten)]
+    output: Output,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RemoveArguments {
+    #[command(flatten)]
+    subnet: SubnetArguments,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Add(AddArguments { prefix, vpn, values, change }) => {
+            let mut entry = SubnetEntry { prefix, vpn, ..SubnetEntry::default() };
+            values.change(&mut entry)?;
+            change.make(&entry.prefix, |api, query| {
+                api.post(&format!("{SUBNETS_PATH}{query}"), &entry)
+            })
+        }
+        Command::Set(SetArguments { subnet, prefix, values, change }) => {
+            let api = AdminClient::new(&change.target)?;
+            let mut entry: SubnetEntry = api.get(&subnet.url(SUBNET_PATH, "?"))?;
+            entry.prefix = prefix.unwrap_or(entry.prefix);
+            values.change(&mut entry)?;
+            change
+                .make(&entry.prefix, |api, query| api.put(&subnet.url(SUBNET_PATH, query), &entry))
+        }
+        Command::Show(ShowArguments { subnet, target }) => {
+            let entry: SubnetEntry =
+                AdminClient::new(&target)?.get(&subnet.url(SUBNET_PATH, "?"))?;
+            println!("{}", serde_json::to_string_pretty(&entry)?);
+            Ok(())
+        }
+        Command::List(ListArguments { label, output, target }) => {
+            let path = format!("{SUBNETS_PATH}?{}", parameter("label", label.as_deref()));
+            let page: SubnetPage = AdminClient::new(&target)?.get(&path)?;
+            let mut listing = Listing::new(io::BufWriter::new(io::stdout().lock()), output.output);
+            listing.page(&page.items)?;
+            Ok(listing.finish()?)
+        }
+        Command::Remove(RemoveArguments { subnet, change }) => change
+            .make(&subnet.subnet, |api, query| api.delete_for(&subnet.url(SUBNET_PATH, query))),
+    }
+}
+
+impl SubnetArguments {
+    /// Returns the URL of a path below this subnet. `query` begins with `?`.
+    pub(super) fn url(&self, path: &str, query: &str) -> String {
+        format!("{}{query}{}", fill(path, &self.subnet), parameter("vpn", self.vpn.as_deref()))
+    }
+}
+
+impl ValueArguments {
+    fn change(&self, entry: &mut SubnetEntry) -> Result<()> {
+        // Its rules would be lost, and with them the limit to some classes.
+        if let Some(pool) = entry.pool.first().filter(|_| !self.pools.is_empty()) {
+            bail!(
+                "--pool replaces all pools, but {} has a table of its own; change them one by one \
+                 with `leasehold pool`",
+                pool.range
+            );
+        }
+        set_list(&mut entry.pools, &self.pools);
+        set_list(&mut entry.exclude, &self.exclude);
+        set_list(&mut entry.labels, &self.labels);
+        set_list(&mut entry.relays, &self.relays);
+        set_text(&mut entry.name, self.name.as_deref());
+        set_text(&mut entry.note, self.note.as_deref());
+        set_text(&mut entry.network, self.network.as_deref());
+        set_number(&mut entry.vlan, self.vlan.as_deref(), "--vlan")?;
+        self.reply.change(&mut entry.options, &mut entry.lease, &mut entry.boot)
+    }
+}
+
+impl Row for Subnet {
+    const COLUMNS: &'static [&'static str] = &[
+        "prefix", "vpn", "name", "vlan", "pools", "size", "leases", "free", "network", "labels",
+        "note",
+    ];
+    const RARE: &'static [&'static str] = &["vpn", "name", "vlan", "network", "labels", "note"];
+
+    fn cells(&self) -> Vec<String> {
+        let sum = |count: fn(&Pool) -> u64| self.pools.iter().map(count).sum::<u64>().to_string();
+        vec![
+            self.prefix.clone(),
+            self.vpn.clone().unwrap_or_default(),
+            self.name.clone().unwrap_or_default(),
+            self.vlan.map(|number| number.to_string()).unwrap_or_default(),
+            self.pools.iter().map(|pool| &*pool.range).collect::<Vec<_>>().join(" "),
+            sum(|pool| pool.size),
+            sum(|pool| pool.states.get("active").copied().unwrap_or_default()),
+            sum(|pool| pool.free.values().sum()),
+            self.network.clone().unwrap_or_default(),
+            self.labels.join(" "),
+            self.note.clone().unwrap_or_default(),
+        ]
+    }
+}

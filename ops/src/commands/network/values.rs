@@ -1,0 +1,108 @@
+//! Arguments that set values. One that is not given changes nothing, and `""` removes its value.
+
+use anyhow::{Result, bail};
+use clap::Args;
+use ops_config::edit::Keys;
+use serde_json::Value;
+use std::str::FromStr;
+
+/// What subnets, pools and classes tell their clients.
+#[derive(Debug, Args)]
+pub(super) struct ReplyArguments {
+    /// A router; several are allowed
+    #[arg(long = "router", value_name = "ADDRESS", value_delimiter = ',')]
+    routers: Vec<String>,
+    /// A name server; several are allowed
+    #[arg(long = "dns", value_name = "ADDRESS", value_delimiter = ',')]
+    name_servers: Vec<String>,
+    /// An option with the name and value of network.toml, such as domain-name=example.net or
+    /// ntp-servers=["10.0.0.1"]; several are allowed
+    #[arg(long = "option", value_name = "NAME=VALUE")]
+    options: Vec<String>,
+    /// The lease time, such as 12h
+    #[arg(long, value_name = "TIME")]
+    lease: Option<String>,
+    /// The boot file
+    #[arg(long, value_name = "FILE")]
+    boot_file: Option<String>,
+    /// The address of the boot server
+    #[arg(long, value_name = "ADDRESS")]
+    next_server: Option<String>,
+}
+
+impl ReplyArguments {
+    pub(super) fn change(
+        &self,
+        options: &mut Keys,
+        lease: &mut Keys,
+        boot: &mut Keys,
+    ) -> Result<()> {
+        for (name, given) in
+            [("routers", &self.routers), ("domain-name-servers", &self.name_servers)]
+        {
+            let mut list = Vec::new();
+            set_list(&mut list, given);
+            if !given.is_empty() {
+                set_key(options, name, (!list.is_empty()).then(|| list.into()));
+            }
+        }
+        let set = |keys: &mut Keys, key, given: &Option<String>| {
+            if let Some(given) = given {
+                set_key(keys, key, (!given.is_empty()).then(|| given.as_str().into()));
+            }
+        };
+        set(lease, "default", &self.lease);
+        set(boot, "file", &self.boot_file);
+        set(boot, "next_server", &self.next_server);
+        set_options(options, &self.options)
+    }
+}
+
+fn set_key(keys: &mut Keys, key: &str, value: Option<Value>) {
+    match value {
+        Some(value) => keys.insert(key.to_owned(), value),
+        None => keys.remove(key),
+    };
+}
+
+pub(crate) fn set_list(list: &mut Vec<String>, given: &[String]) {
+    if !given.is_empty() {
+        *list = given.iter().filter(|text| !text.is_empty()).cloned().collect();
+    }
+}
+
+pub(crate) fn set_text(text: &mut Option<String>, given: Option<&str>) {
+    if let Some(given) = given {
+        *text = (!given.is_empty()).then(|| given.to_owned());
+    }
+}
+
+pub(super) fn set_number<T: FromStr>(
+    number: &mut Option<T>,
+    given: Option<&str>,
+    flag: &str,
+) -> Result<()> {
+    match given.map(|given| (given, given.parse())) {
+        None => {}
+        Some(("", _)) => *number = None,
+        Some((_, Ok(given))) => *number = Some(given),
+        Some((given, Err(_))) => bail!("{flag}: `{given}` is not a number, or too large"),
+    }
+    Ok(())
+}
+
+/// Sets the options of `--option`.
+pub(crate) fn set_options(options: &mut Keys, given: &[String]) -> Result<()> {
+    for option in given {
+        let Some((name, value)) = option.split_once('=') else {
+            bail!("--option: `{option}` has no value; write for example domain-name=example.net");
+        };
+        set_key(options, name, (!value.is_empty()).then(|| option_value(value)));
+    }
+    Ok(())
+}
+
+/// A list, a number or a boolean is JSON. Anything else is text.
+pub(super) fn option_value(text: &str) -> Value {
+    serde_json::from_str(text).unwrap_or_else(|_| Value::from(text))
+}
