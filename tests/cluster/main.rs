@@ -38,6 +38,7 @@ mod restart_alone;
 mod resume;
 mod routed_site;
 mod secrets;
+mod subnets;
 mod takeover;
 mod tokens;
 mod truth;

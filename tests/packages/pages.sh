@@ -202,6 +202,13 @@ page docs/operate/configuration.md "Several files"
 page docs/operate/configuration.md "Files from git, and scripts" "8=$(revision)"
 on a sh -c 'cp /root/site/20-north.toml /root/north.toml; echo "[history]" >/root/common.toml'
 
+for each in "Add and change a subnet" "Pools for some clients" "Options for all subnets" "A token for some subnets" \
+  "Remove a subnet"; do
+  page docs/operate/subnets.md "$each"
+done
+page docs/operate/netbox.md "The two calls"
+shows '"added":\["10.60.0.0/24"\]'
+
 page docs/operate/hosts.md "A boot file for one modem"
 page docs/operate/hosts.md "An address for one client"
 page docs/operate/hosts.md "A lease time and a boot script for one machine"
