@@ -22,6 +22,7 @@ mod relaying;
 mod report;
 mod scale;
 mod slow_disk;
+mod subnet_change;
 mod turns;
 
 use std::fs;
@@ -83,7 +84,7 @@ struct Options {
     #[arg(long, value_delimiter = ',')]
     attack: Vec<String>,
 
-    /// Part `large-config`: how many subnets, with 40 reservations each
+    /// How many subnets a large site has. In the part `large-config` each has 40 reservations
     #[arg(long, default_value_t = 5_000)]
     subnets: u32,
 

@@ -46,6 +46,8 @@ pub(crate) enum Part {
     LargeConfig,
     /// leasehold-relay beside ISC dhcrelay
     RelayAgents,
+    /// One subnet of thousands is changed
+    SubnetChange,
     /// The service that other clients get during an attack
     Attacks,
 }
@@ -62,6 +64,7 @@ impl Part {
             Part::Join => &[WITNESS],
             Part::SlowDisk | Part::Overload => &[PAIR],
             Part::RelayAgents => &[NULL_SERVER],
+            Part::SubnetChange => &[SINGLE],
             Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
         }
     }
@@ -143,6 +146,9 @@ impl<'a> Bench<'a> {
             Part::SlowDisk => {
                 let delay = |case: &Case| slow_disk::measure(lab, case, duration, rounds);
                 slow_disk::table(out, &self.each(&cases, delay));
+            }
+            Part::SubnetChange => {
+                out.extend(self.each(&cases, |_| crate::subnet_change::measure(subnets)));
             }
             Part::Overload => {
                 let offer = |case: &Case| overload::measure(lab, case, duration, rounds);
