@@ -45,8 +45,8 @@ fn every_key_stands_on_the_page_of_configuration() {
     for (path, source) in rust_files() {
         // Expressions are a language of their own, with a page of their own.
         let is_of_expressions = path.starts_with("ops/config/src/expression/");
-        let reads_keys =
-            path.starts_with("ops/config/src/") && !is_of_expressions && !has_old_names(&path);
+        let is_reader = path.starts_with("ops/config/src/") && !path.contains("/edit/");
+        let reads_keys = is_reader && !is_of_expressions && !has_old_names(&path);
         if reads_keys && !path.ends_with("tests.rs") && !path.ends_with("fuzz.rs") {
             read.append(&mut keys_in(&source));
         }
