@@ -119,8 +119,9 @@ fn role_of(text: &str) -> Result<TokenRole, String> {
     match text {
         "read" => Ok(TokenRole::Read),
         "operate" => Ok(TokenRole::Operate),
+        "network" => Ok(TokenRole::Network),
         "admin" => Ok(TokenRole::Admin),
-        _ => Err(format!("`{text}` is not a role; write read, operate or admin")),
+        _ => Err(format!("`{text}` is not a role; write read, operate, network or admin")),
     }
 }
 
