@@ -73,6 +73,8 @@ pub struct PoolTrend {
     pub vpn: Option<String>,
     /// The prefix of its subnet.
     pub subnet: String,
+    /// The name of its subnet; null if it has none.
+    pub name: Option<String>,
     /// The link that the subnet shares with others; null if it has one of its own.
     pub network: Option<String>,
     /// First and last address.

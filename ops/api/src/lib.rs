@@ -26,6 +26,7 @@ pub mod openapi;
 pub mod partner_down;
 pub mod problem;
 pub mod rejoin;
+pub mod search;
 pub mod sign_in;
 pub mod subnets;
 mod text;

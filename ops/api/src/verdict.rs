@@ -29,6 +29,12 @@ pub struct ServiceProblem {
     pub severity: Severity,
     /// The member that it concerns, if there is one.
     pub member: Option<u64>,
+    /// The prefix of the subnet that it concerns; absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subnet: Option<String>,
+    /// The VPN of that subnet; absent for the global one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub vpn: Option<String>,
     /// The label of `leasehold why`, or the reason why the member is silent, if there is one.
     pub reason: Option<String>,
     /// The problem in one line.

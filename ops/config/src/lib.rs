@@ -31,6 +31,7 @@ pub use member::{
     TlsFiles, member,
 };
 pub use network::hooks::event_kind;
+pub use network::option_names::{OptionName, option_names};
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
 pub use network::{network, network_with_warnings, reservation_problems};
 pub use oidc::{OidcConfig, OidcGroup, is_protected_url};

@@ -6,13 +6,19 @@
 //! [`session`] makes and checks the cookie of a signed-in browser, [`links`] replace the token at
 //! the sign-in, and [`origin`] recognizes calls of foreign pages. [`replies`] counts the replies to
 //! clients, [`day`] keeps these counts for a day, and [`pools`] does the same with free addresses.
+//! Lists are searched with [`terms`] and [`makers`], and sorted by [`ranking`]. [`address_map`] counts
+//! the addresses of a subnet.
 //!
 //! The admin API serves the files and passes the time. So this crate uses no sockets and no clocks.
 
+pub mod address_map;
 pub mod day;
 pub mod files;
 pub mod links;
+pub mod makers;
 pub mod origin;
 pub mod pools;
+pub mod ranking;
 pub mod replies;
 pub mod session;
+pub mod terms;

@@ -15,6 +15,7 @@ pub mod error;
 mod feed;
 mod history;
 pub mod http;
+mod makers;
 mod measurements;
 pub mod metrics;
 pub mod process;

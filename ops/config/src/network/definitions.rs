@@ -62,6 +62,11 @@ impl Definitions {
         definitions
     }
 
+    /// Returns the definitions that are not of sub-options.
+    pub(crate) fn options(&self) -> impl Iterator<Item = &Definition> {
+        self.0.iter().filter(|known| known.space == Space::Options)
+    }
+
     pub(crate) fn by_name(&self, space: Space, name: &str) -> Option<&Definition> {
         self.0.iter().find(|known| known.space == space && known.name == name)
     }

@@ -15,6 +15,7 @@ mod lease;
 mod leasequery;
 mod mistakes;
 mod names;
+pub(crate) mod option_names;
 pub(crate) mod options;
 mod pools;
 mod validate;

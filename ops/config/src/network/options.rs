@@ -235,17 +235,22 @@ fn encode_as(format: Format, name: &str, item: &ConfigValue<'_>) -> Option<Vec<u
     }
 }
 
+/// Returns what to do instead, if the server or the client writes this option.
+pub(super) fn instead_of(code: OptionCode) -> Option<&'static str> {
+    match code.0 {
+        51 | 58 | 59 => Some("use the section lease"),
+        54 => Some("it is server_id of member.toml"),
+        12 => Some("use the key hostname of a reservation"),
+        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
+            Some("it is written by the protocol itself; remove it")
+        }
+        _ => None,
+    }
+}
+
 /// Refuses options that the server or the client writes.
 fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> {
-    let instead = match code.0 {
-        51 | 58 | 59 => "use the section lease",
-        54 => "it is server_id of member.toml",
-        12 => "use the key hostname of a reservation",
-        50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
-            "it is written by the protocol itself; remove it"
-        }
-        _ => return Some(()),
-    };
+    let Some(instead) = instead_of(code) else { return Some(()) };
     item.fail(format!("option {code} cannot be configured; {instead}"));
     None
 }

@@ -39,6 +39,7 @@ mod leases;
 mod member;
 mod network;
 mod openapi;
+mod search;
 mod sign_in;
 mod tokens;
 mod vpns;

@@ -8,6 +8,9 @@ use ops_api::verdict::{ProblemKind, ServiceProblem};
 use ops_api::waits::{Wait, WaitKind};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// A pool with less free addresses is a problem, as in the alert `LeaseholdPoolNearlyFull`.
+const NEARLY_FULL_PERCENT: u64 = 5;
+
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     let mut all: Vec<ServiceProblem> = evidence.cluster.waits.iter().filter_map(wait).collect();
     // After a restore no pool has free addresses, and a larger one would not help.
@@ -42,19 +45,27 @@ fn wait(wait: &Wait) -> Option<ServiceProblem> {
 
 fn pool(pool: &PoolTrend, evidence: &Evidence) -> Option<ServiceProblem> {
     let PoolTrend { free, range, .. } = pool;
-    let name = pool.network.as_ref().unwrap_or(&pool.subnet);
+    let name = pool.name.as_ref().or(pool.network.as_ref()).unwrap_or(&pool.subnet);
+    let place = |found| ServiceProblem {
+        subnet: Some(pool.subnet.clone()),
+        vpn: pool.vpn.clone(),
+        ..found
+    };
     let advice = "Give it more addresses, or shorten its leases if many of its clients are gone. \
                   `leasehold wait list` shows addresses that are kept back.";
     if *free == 0 {
         let title = format!("{name} has no free address in {range}");
         let detail = "New clients get no address from this pool. Clients that have one keep it.";
-        return Some(problem(ProblemKind::PoolFull, Critical, title, detail, advice));
+        return Some(place(problem(ProblemKind::PoolFull, Critical, title, detail, advice)));
     }
-    let deadline = pool.full_at.filter(|at| *at < evidence.now + SOON_SECONDS)?;
+    let deadline = pool.full_at.filter(|at| *at < evidence.now + SOON_SECONDS);
+    if deadline.is_none() && free * 100 >= pool.size * NEARLY_FULL_PERCENT {
+        return None;
+    }
     let title = format!("{name} runs out of addresses");
     let detail = format!("Of {range}, {free} are left.");
     let found = problem(ProblemKind::PoolFilling, Warning, title, detail, advice);
-    Some(ServiceProblem { deadline: Some(deadline), ..found })
+    Some(ServiceProblem { deadline, ..place(found) })
 }
 
 /// Returns one problem for each reason. A client that several servers have heard counts once.

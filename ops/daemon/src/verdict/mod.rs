@@ -83,7 +83,20 @@ fn problem(
 ) -> ServiceProblem {
     let (detail, advice) = (detail.into(), advice.into());
     let (member, reason, deadline, until) = (None, None, None, None);
-    ServiceProblem { kind, severity, member, reason, title, detail, advice, deadline, until }
+    let (subnet, vpn) = (None, None);
+    ServiceProblem {
+        kind,
+        severity,
+        member,
+        subnet,
+        vpn,
+        reason,
+        title,
+        detail,
+        advice,
+        deadline,
+        until,
+    }
 }
 
 #[cfg(test)]

@@ -136,3 +136,15 @@ fn after_a_restore_the_one_problem_is_the_wait() {
         (false, Some(NOW + 9), "If s: `c`.")
     );
 }
+
+#[test]
+fn a_nearly_full_pool_is_a_problem_before_its_growth_is_known() {
+    let problems = |free| {
+        let pool = PoolTrend { size: 140, full_at: None, ..pool(free, 0) };
+        judge(&Evidence { pools: vec![pool], ..healthy() }).items
+    };
+    assert_eq!(problems(7), []);
+    let [problem] = &problems(5)[..] else { panic!("one problem") };
+    assert_eq!(problem.title, "10.0.0.0/24 runs out of addresses");
+    assert_eq!(problem.subnet.as_deref(), Some("10.0.0.0/24"));
+}

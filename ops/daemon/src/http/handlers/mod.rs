@@ -12,6 +12,7 @@ mod hosts;
 mod leases;
 pub(crate) mod network;
 mod problems;
+mod search;
 mod subnets;
 mod tokens;
 mod waits;
@@ -34,6 +35,7 @@ pub(super) fn routes() -> Vec<Route> {
         leases::routes(),
         network::routes(),
         problems::routes(),
+        search::routes(),
         subnets::routes(),
         tokens::routes(),
         waits::routes(),

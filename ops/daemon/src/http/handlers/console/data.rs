@@ -28,7 +28,7 @@ const POOLS_MAX: usize = 10_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PoolQuery {
-    /// Only pools with this text in their addresses, subnet, network or VPN.
+    /// Only pools with this text in their addresses, subnet, name, network or VPN.
     search: String,
     /// The most pools in the answer: 100 if absent, at most 10 000.
     limit: Option<usize>,
@@ -110,6 +110,7 @@ fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
             Some(PoolTrend {
                 vpn: vpn_text(&subnet.vpn),
                 subnet: subnet.prefix.to_string(),
+                name: subnet.description.name.clone(),
                 network: subnet.network.clone(),
                 range: pool.addresses().to_string(),
                 size: pool.size(),
@@ -134,7 +135,7 @@ fn find(api: &Api, query: &PoolQuery) -> PoolTrendPage {
 
 fn has_text(pool: &PoolTrend, search: &str) -> bool {
     let texts = [Some(&pool.range), Some(&pool.subnet), pool.network.as_ref(), pool.vpn.as_ref()];
-    texts.into_iter().flatten().any(|text| text.to_lowercase().contains(search))
+    texts.into_iter().flatten().chain(&pool.name).any(|text| text.to_lowercase().contains(search))
 }
 
 fn reply_interval(interval: Interval) -> ReplyInterval {

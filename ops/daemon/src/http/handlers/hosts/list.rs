@@ -58,7 +58,7 @@ struct HostQuery {
 /// A kind of hosts.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
-enum HostKind {
+pub(crate) enum HostKind {
     /// An address is reserved for it.
     Address,
     /// It has a boot file of its own.
@@ -158,7 +158,7 @@ fn named(backend: &RunningMember, start: &str, after: Option<&str>) -> Vec<Arc<H
 }
 
 impl HostKind {
-    fn has(self, host: &Host) -> bool {
+    pub(crate) fn has(self, host: &Host) -> bool {
         match self {
             HostKind::Address => !host.addresses.is_empty(),
             HostKind::BootFile => !host.boot.file.is_empty(),

@@ -8,6 +8,8 @@ mod obstacle;
 mod sync;
 mod sync_order;
 
+pub(super) use list::HostKind;
+
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;

@@ -1,0 +1,110 @@
+//! `GET /v1/address-map`: the addresses of a subnet by their use.
+
+use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::request::Query;
+use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
+use crate::usage::SCAN_LEN;
+use axum::Json;
+use axum::extract::State;
+use ops_api::search::{ADDRESS_MAP_PATH, AddressCell, AddressCellPage};
+use ops_api::tokens::Permission::Read;
+use ops_config::value;
+use ops_console::address_map::{AddressMap, AddressUse};
+use replication_ledger::{
+    AddressRange, BindingState, LedgerView, VpnNumber, VpnRange, reserved_in,
+};
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
+use std::ops::RangeInclusive;
+use utoipa::IntoParams;
+
+/// The query of the URL.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+struct MapQuery {
+    /// The prefix of a subnet, or of a part of it.
+    prefix: String,
+    /// The VPN of the subnet. The default is the global one.
+    vpn: Option<String>,
+}
+
+pub(super) fn route() -> Route {
+    Operation::get(ADDRESS_MAP_PATH, "Counts the addresses of a subnet by their use, in cells")
+        .query::<MapQuery>()
+        .returns::<AddressCellPage>()
+        .refuses(&[404])
+        .route(Read, async |State(api): State<Api>, Query(query): Query<MapQuery>| {
+            blocking(move || count(&api, &query)).await.map(Json)
+        })
+}
+
+fn bits(range: AddressRange) -> RangeInclusive<u32> {
+    range.first.to_bits()..=range.last.to_bits()
+}
+
+fn count(api: &Api, query: &MapQuery) -> Result<AddressCellPage, ApiError> {
+    let prefix = value::prefix(&query.prefix);
+    let prefix = prefix.map_err(|reason| super::bad_parameter("prefix", &reason))?;
+    let vpn = super::vpn(api, query.vpn.as_deref())?.unwrap_or(VpnNumber::GLOBAL);
+    let range = prefix.range().within(vpn);
+    let pools: Option<Vec<_>> = api.backend.read(|view| {
+        let subnet = view.globals().settings.subnet_of(range.first_address());
+        let subnet = subnet.filter(|subnet| subnet.prefix.len <= prefix.len)?;
+        Some(subnet.pools.iter().copied().map(bits).collect())
+    });
+    let pools =
+        pools.ok_or_else(|| ApiError::NotFound { what: format!("subnet with {prefix}") })?;
+    let mut map = AddressMap::new(bits(prefix.range()), &pools);
+    for first in bits(prefix.range()).step_by(SCAN_LEN) {
+        let last = Ipv4Addr::from(first.saturating_add(SCAN_LEN as u32 - 1)).min(range.last);
+        api.backend.read(|view| mark(&mut map, view, range.part(first.into(), last), &pools));
+    }
+    let items = map.cells().map(|(first, counts)| {
+        let of = |used: AddressUse| counts[used as usize];
+        AddressCell {
+            first: first.into(),
+            leased: of(AddressUse::Leased),
+            reserved_leased: of(AddressUse::ReservedLeased),
+            reserved: of(AddressUse::Reserved),
+            declined: of(AddressUse::Declined),
+            ended: of(AddressUse::Ended),
+            unused: of(AddressUse::Unused),
+            outside: of(AddressUse::Outside),
+        }
+    });
+    Ok(AddressCellPage { items: items.collect(), next: None, cell_size: map.cell_size() })
+}
+
+/// Marks the used addresses of a range. `pools` are ascending.
+fn mark(
+    map: &mut AddressMap,
+    view: &impl LedgerView,
+    range: VpnRange,
+    pools: &[RangeInclusive<u32>],
+) {
+    let mut mark = |address: Ipv4Addr, used| {
+        let address = address.to_bits();
+        let pool = pools.get(pools.partition_point(|pool| *pool.end() < address));
+        map.mark(address, pool.is_some_and(|pool| pool.contains(&address)), used);
+    };
+    let mut reserved: BTreeSet<_> =
+        reserved_in(&view.globals().settings, view.hosts(), range).collect();
+    let bindings = view.bindings_from(range.first_address());
+    for binding in bindings.take_while(|binding| range.contains(binding.address)) {
+        let used = match (binding.state, reserved.remove(&binding.address)) {
+            (BindingState::Active, true) => AddressUse::ReservedLeased,
+            (BindingState::Active, false) => AddressUse::Leased,
+            (BindingState::Declined, _) => AddressUse::Declined,
+            (_, true) => AddressUse::Reserved,
+            (BindingState::Free, false) => continue,
+            (_, false) => AddressUse::Ended,
+        };
+        mark(binding.address.ip, used);
+    }
+    for address in reserved {
+        mark(address.ip, AddressUse::Reserved);
+    }
+}

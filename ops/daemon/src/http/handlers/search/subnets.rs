@@ -1,0 +1,107 @@
+//! `GET /v1/search/subnets`: subnets with some words, and their free addresses.
+
+use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::request::Query;
+use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
+use axum::Json;
+use axum::extract::State;
+use ops_api::search::{FoundSubnet, FoundSubnetPage, SEARCH_SUBNETS_PATH};
+use ops_api::tokens::Permission::Read;
+use ops_config::{value, vpn_text};
+use ops_console::makers::Makers;
+use ops_console::terms::Term;
+use replication_ledger::{LedgerView, Subnet, VpnAddress};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+/// The most subnets that are read under one lock.
+const PORTION_LEN: usize = 256;
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+struct SubnetSearch {
+    /// Words, each of which must be in the prefix, name, note, VLAN, labels, network or VPN.
+    text: String,
+    /// Only subnets that have an address of this prefix.
+    prefix: Option<String>,
+    /// Only subnets of this VPN; empty for the global one. The default is all VPNs.
+    vpn: Option<String>,
+}
+
+pub(super) fn route() -> Route {
+    Operation::get(SEARCH_SUBNETS_PATH, "Searches the subnets for words, and sums up their pools")
+        .query::<SubnetSearch>()
+        .returns::<FoundSubnetPage>()
+        .refuses(&[404])
+        .route(Read, async |State(api): State<Api>, Query(query): Query<SubnetSearch>| {
+            blocking(move || search(&api, &query)).await.map(Json)
+        })
+}
+
+fn search(api: &Api, query: &SubnetSearch) -> Result<FoundSubnetPage, ApiError> {
+    let terms = super::words(&query.text, &Makers::default())?;
+    let range = super::prefix("prefix", query.prefix.as_deref())?.map(|prefix| prefix.range());
+    let vpn = super::vpn(api, query.vpn.as_deref())?;
+    let is_wanted = |subnet: &&Subnet| {
+        vpn.is_none_or(|vpn| vpn == subnet.vpn.number())
+            && range.is_none_or(|range| range.intersection(&subnet.prefix.range()).is_some())
+            && terms.iter().all(|term| has(subnet, term))
+    };
+    let (mut items, mut next) = (Vec::new(), Some(VpnAddress::FIRST));
+    while let Some(from) = next {
+        next = api.backend.read(|view| {
+            let all = &view.globals().settings.subnets;
+            let rest = &all[all.partition_point(|subnet| subnet.first_address() < from)..];
+            let wanted = rest.iter().take(PORTION_LEN).filter(is_wanted);
+            items.extend(wanted.map(|subnet| found(api, view, subnet, range.is_some())));
+            rest.get(PORTION_LEN).map(Subnet::first_address)
+        });
+    }
+    Ok(FoundSubnetPage { items, next: None })
+}
+
+fn has(subnet: &Subnet, term: &Term) -> bool {
+    let about = &subnet.description;
+    let vlan = about.vlan.map(|vlan| format!("vlan{vlan}"));
+    let texts = [&about.name, &about.note, &subnet.network, &vlan, &vpn_text(&subnet.vpn)];
+    term.is_in_address(subnet.prefix.address)
+        || texts.into_iter().flatten().chain(&about.labels).any(|text| term.is_in_text(text))
+}
+
+fn found(api: &Api, view: &impl LedgerView, subnet: &Subnet, with_day: bool) -> FoundSubnet {
+    let about = &subnet.description;
+    let mut found = FoundSubnet {
+        prefix: subnet.prefix.to_string(),
+        vpn: vpn_text(&subnet.vpn),
+        name: about.name.clone(),
+        note: about.note.clone(),
+        vlan: about.vlan,
+        labels: about.labels.clone(),
+        network: subnet.network.clone(),
+        lease: value::display_lease_time(subnet.lease.default_seconds),
+        size: 0,
+        free: 0,
+        growth: Some(0),
+        day: Vec::new(),
+    };
+    let mut days = Vec::new();
+    for pool in subnet.pool_ranges() {
+        let servers = view.globals().servers().filter(|(_, member)| !member.removed);
+        let free = servers.map(|(id, _)| view.free_count(id, pool)).sum();
+        let trend = api.records.trend(&pool, free);
+        found.size += pool.size();
+        found.free += free;
+        found.growth = found.growth.zip(trend.growth).map(|(sum, growth)| sum + growth);
+        days.push(trend.free);
+    }
+    if with_day {
+        // A sum exists only for the hours in which all pools were there.
+        let hours = days.iter().map(Vec::len).min().unwrap_or_default();
+        let sum = |ago| days.iter().map(|day| u64::from(day[day.len() - ago])).sum();
+        found.day = (1..=hours).rev().map(sum).collect();
+    }
+    found
+}
