@@ -52,6 +52,8 @@ class Browser:
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
         self.driver = webdriver.Chrome(options=options, service=Service("/usr/bin/chromedriver"))
         self.folder = folder
+        # Clicks and fields so far.
+        self.steps = 0
         self.look()
 
     def look(self, width=1280, height=900, scheme="light", scale=1):
@@ -86,8 +88,9 @@ class Browser:
     def find(self, name, tags=("button", "a", "summary")):
         """Waits for a control with this name that can be used."""
         def found():
-            for one in self.driver.find_elements(By.CSS_SELECTOR, ",".join(tags)):
-                if one.is_displayed() and one.is_enabled() and name in (one.text.strip(), one.accessible_name):
+            # Asking each of the hundreds of cells of a map for its name would take seconds.
+            for one in self.driver.find_elements(By.CSS_SELECTOR, f":is({','.join(tags)}):not(.map a)"):
+                if (name == one.accessible_name or name == one.text.strip()) and one.is_displayed() and one.is_enabled():
                     return one
         return self.until(f"control {name}", found)
 
@@ -97,6 +100,7 @@ class Browser:
             self.find(name).click()
             return True
         self.until(f"to press {name}", pressed)
+        self.steps += 1
 
     def change(self, *names, result):
         """Presses these buttons one after the other, and waits for the result. A busy machine may lose its
@@ -117,6 +121,7 @@ class Browser:
         field = self.find(name, ("input", "textarea"))
         field.clear()
         field.send_keys(text)
+        self.steps += 1
         return field
 
     def tick(self, part):
@@ -125,6 +130,7 @@ class Browser:
         box = self.until(part, labels)[0].find_element(By.TAG_NAME, "input")
         if not box.is_selected():
             box.click()
+            self.steps += 1
 
     def open(self, screen):
         """Goes to a screen by its address."""
@@ -146,6 +152,7 @@ class Browser:
                     assert node.get("name", {}).get("value"), f"{place}: a {role} has no name"
             if self.folder:
                 size = "" if width > 600 else "-phone"
+                self.look(width, min(self.driver.execute_script("return document.documentElement.scrollHeight"), 2400), scheme)
                 self.driver.save_screenshot(f"{self.folder}/{name}{size}{'-dark' if scheme == 'dark' else ''}.png")
         self.look()
 

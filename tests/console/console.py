@@ -13,6 +13,7 @@ from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
+import subnets
 from browser import Browser
 from ordinary_day import ORDINARY_DAY
 
@@ -120,6 +121,8 @@ def find_a_client(browser):
     browser.press("Make it a host")
     browser.heading("Add a host")
     browser.fill("Name", "kiosk")
+    assert browser.find("Address", ("input",)).get_attribute("value").startswith("10.77.")
+    browser.fill("Address", "")
     browser.fill("Boot file", "kiosk.img")
     browser.check("host")
     browser.change("Save", result="kiosk is saved")
@@ -151,6 +154,7 @@ def change_several_hosts(browser):
         browser.open("import")
         browser.find("File", ("input",)).send_keys(file.name)
         browser.see("line 3: mac:")
+        browser.check_log(["400"])
     with tempfile.NamedTemporaryFile("w", suffix=".txt", encoding="utf-16") as file:
         file.write(modems.replace(",", "\t").replace("true", "TRUE"))
         file.flush()
@@ -185,7 +189,7 @@ def change_several_hosts(browser):
     browser.press("Choose all")
     browser.see("60 hosts chosen")
     browser.press("Choose none")
-    browser.fill("Show only hosts with this text", "NORTH" + Keys.ENTER)
+    browser.fill("Filter: Hosts", "NORTH")
     browser.until("10 hosts", lambda: len(browser.driver.find_elements(By.CSS_SELECTOR, "#view tbody tr")) == 10)
     box("all on this page").click()
     browser.see("10 hosts chosen")
@@ -248,7 +252,7 @@ def change_the_network(browser):
     browser.tick("That is meant.")
     browser.check("network")
     browser.picture("network")
-    browser.change("Apply", result="is in force at all members since")
+    browser.change("Apply", result="is active at all members since")
     browser.press("History")
     browser.see("Fewer addresses")
     browser.see("What revision 2 changed")
@@ -275,7 +279,7 @@ def two_people_change_the_network(browser, cluster):
     browser.press("Add mine to it")
     browser.see("Your changes are now based on revision")
     browser.fill("What is it for?", "Longer leases")
-    browser.change("Apply", result="is in force at all members since")
+    browser.change("Apply", result="is active at all members since")
     value = browser.find("network.toml", ("textarea",)).get_attribute("value")
     assert 'default = "2h"' in value and "10.77.0.3" in value, value
 
@@ -418,7 +422,8 @@ def main(program, folder=None):
         browser = Browser(folder)
         for step, arguments in (
             (sign_in, [cluster]), (sign_in_by_link, [cluster]), (look_at_now, []), (compute, []), (use_the_keyboard, []), (find_a_client, []), (change_several_hosts, []), (change_the_network, []),
-            (two_people_change_the_network, [cluster]), (take_a_server_out_and_back, []), (lose_the_leader, [cluster]),
+            (two_people_change_the_network, [cluster]), (subnets.add_and_change_a_subnet, []), (subnets.look_through_lists, []),
+            (subnets.reserve_and_replace, []), (subnets.remove_a_subnet, []), (take_a_server_out_and_back, []), (lose_the_leader, [cluster]),
             (stop_the_member, [cluster]), (sign_out, []),
         ):
             print(step.__name__.replace("_", " "), flush=True)

@@ -16,10 +16,10 @@ export class Unreachable extends Error {}
 const TIMEOUT = 15_000;
 
 /** Roles, each with the permissions of those before it. */
-const ROLES = ["read", "operate", "admin"];
+const ROLES = ["read", "operate", "network", "admin"];
 
 /** The reader: the name of the token, its role, and when the sign-in ends. */
-export const reader = { name: null, role: null, until: 0 };
+export const reader = { name: null, role: null, label: null, until: 0 };
 
 /** True if the reader's role includes this one. */
 export const may = role => ROLES.indexOf(reader.role) >= ROLES.indexOf(role);

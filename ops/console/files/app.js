@@ -15,6 +15,12 @@ const SCREENS = {
   find: ["find", async view => (await import("./find.js")).find(view)],
   unserved: ["find", async view => (await import("./find.js")).unserved(view)],
   lease: ["find", async view => (await import("./find.js")).lease(view)],
+  subnets: ["subnets", async view => (await import("./subnets.js")).subnets(view)],
+  subnet: ["subnets", async view => (await import("./subnets.js")).subnet(view)],
+  pools: ["subnets", async view => (await import("./subnets.js")).pools(view)],
+  leases: ["subnets", async view => (await import("./subnets.js")).leases(view)],
+  "add-subnet": ["subnets", async view => (await import("./subnets.js")).addSubnet(view)],
+  device: ["hosts", async view => (await import("./reserve.js")).device(view)],
   hosts: ["hosts", async view => (await import("./hosts.js")).hosts(view)],
   host: ["hosts", async view => (await import("./hosts.js")).host(view)],
   import: ["hosts", async view => (await import("./hosts.js")).bulk(view)],
@@ -190,9 +196,9 @@ async function begin() {
   if (!session.name) return signIn(session);
   show(byId("member"), session.member);
   show(byId("signed-in"), "Signed in as ", h("b", {}, session.name), `, role ${session.role}, until ${time(session.until)}. This page comes from ${session.member}.`);
-  const limits = { read: "you can look at everything and change nothing", operate: "you can change hosts, leases and which server serves, but neither the network nor the members" };
+  const limits = { read: "you can look at everything and change nothing", operate: "you can change hosts, leases and which server serves, but neither the network nor the members", network: "you can change subnets, hosts and leases, but neither the rest of network.toml nor the members" };
   byId("role").hidden = may("admin");
-  show(byId("role"), "You have the role ", h("b", {}, session.role), `: ${limits[session.role]}.`);
+  show(byId("role"), "You have the role ", h("b", {}, session.role), `: ${limits[session.role]}.`, session.label && ` You can change only subnets with the label ${session.label}.`);
   await open();
   readConsoles();
 }

@@ -3,6 +3,7 @@
 import { call, get, may, path } from "./api.js";
 import { attempt, drain, lead, problemList, remove, undrain } from "./deeds.js";
 import { code, done, facts, h, rich, show } from "./dom.js";
+import { listOf, timeColumn } from "./list.js";
 import { problemsOf } from "./problems.js";
 import { SILENT, activity, count, day, duration, exactTime, list, now, number, serves, time } from "./words.js";
 
@@ -41,7 +42,8 @@ function page({ cluster, verdict, events }) {
     h("div", { class: "head" }, h("div", {}, h("h1", {}, headline), h("p", {}, risk)), may("admin") && !isAlone && h("a", { class: "button", href: "#replace" }, "Add a member")),
     h("div", {}, members.map(member => memberPart(member, cluster, isAlone))),
     cluster.removed.length > 0 && h("p", { class: "soft" }, cluster.removed.map(member => `The free addresses of ${member.name} rest until ${time(member.waits_until)}, in case it gave some of them out unseen. `)),
-    events && h("div", {}, h("h2", {}, "What happened"), events.length ? h("ol", { class: "events" }, events.map(event => h("li", {}, h("time", {}, exactTime(event.at)), h("span", {}, story(event, members))))) : h("p", { class: "soft" }, "Nothing since this member started.")),
+    events && listOf({ label: "Events", heading: "What happened", empty: "Nothing since this member started.",
+      columns: [timeColumn("When", event => event.at, { cell: event => exactTime(event.at) }), { head: "Event", classes: "any", cell: event => story(event, members) }] }, events),
   ];
 }
 
@@ -70,10 +72,10 @@ function memberPart(member, cluster, isAlone) {
   const text = !member.contact ? (!isServer ? "It votes, and serves nobody." : isAlone ? "It may be serving its side." : otherServes ? "The other server answers its clients." : "Nobody answers its clients.") : silence ? silence[1] : !isServer ? "It votes, so that one server can go on in full when the other fails." : leads ? "It puts changes in order for all members." : "";
   return h("article", { class: "member", "data-key": member.id },
     h("div", {}, h("h2", {}, member.name), h("p", { class: member.contact ? null : "warn" }, activity(member, cluster.config_revision > 0), leads && ", leads"), text && h("p", { class: "soft" }, rich(text)), member.drain && progress(member.drain)),
-    facts(["Address", code(member.address)], ["Number", member.id],
+    facts(["Address", code(member.address)], ["Member ID", member.id],
       ["Free for new clients", isServer && number(member.free_addresses)],
-      ["Clock", member.contact && skew != null && `${short(Math.abs(skew))} apart`],
-      ["Knows", member.contact && (member.lag_entries > LAG_MIN ? `all but ${count(member.lag_entries, "change")}` : "everything")],
+      ["Clock skew", member.contact && skew != null && `${short(Math.abs(skew))} apart`],
+      ["Replication lag", member.contact && (member.lag_entries > LAG_MIN ? count(member.lag_entries, "change") : "none")],
       ["Round trip", member.contact && member.round_trip_seconds != null && short(member.round_trip_seconds)],
       ["Certificate", certificate && h("span", { class: certificate.end - now() < 14 * 86_400 && "warn" }, `until ${day(certificate.end)}`)]),
     h("div", { class: "act" },

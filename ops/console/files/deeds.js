@@ -18,6 +18,14 @@ export async function attempt(deed, ...success) {
   }
 }
 
+/** Opens a screen, and says there what was done.
+ * @param {string} screen
+ * @param {...any} message */
+export function goTo(screen, ...message) {
+  addEventListener("hashchange", () => done(...message), { once: true });
+  location.hash = screen;
+}
+
 const post = (path, json = {}) => call("POST", path, { json });
 
 /** Starts what a button of a problem names. */
@@ -44,7 +52,7 @@ export async function drain(member, cluster) {
   const isYes = await ask({
     question: `Take ${member.name} out of service?`,
     text: [
-      h("p", {}, `Its clients${member.leader ? ", its free addresses and the lead" : " and its free addresses"} go to ${list(others.map(other => other.name)) || "nobody: there is no other server"}. Nobody loses an address. Then you can stop it, to upgrade or repair it.`),
+      h("p", {}, `Its clients${member.leader ? ", its free addresses and the leadership" : " and its free addresses"} go to ${list(others.map(other => other.name)) || "nobody: there is no other server"}. Nobody loses an address. Then you can stop it, to upgrade or repair it.`),
       others.length < 2 && h("p", {}, "Until you bring it back there is no second server."),
     ],
     deed: "Take it out of service",

@@ -1,13 +1,19 @@
 /* Find: who is this client, who had this address, and why does a client get none? */
 
+import { prefixOf } from "./addresses.js";
 import { call, get, may, path } from "./api.js";
+import { HOSTS, HOST_FILE, LEASES, SUBNETS, figure, filled, hostHref, hostList, leaseHref, leaseList, plain, subnetHref } from "./columns.js";
 import { attempt, vacate } from "./deeds.js";
 import { ask, code, facts, h, rich, show, table } from "./dom.js";
+import { listOf, timeColumn } from "./list.js";
+import { reserve } from "./reserve.js";
 import { count, duration, exactTime, now, number, sentence, time } from "./words.js";
 
 const ADDRESS = /^\d{1,3}(\.\d{1,3}){3}$/;
 /** The most leases on one page. */
 const LIMIT = 100;
+/** The most leases that are read for one key. */
+const KEY_LIMIT = 10_000;
 /** Holders of an address that are read, the oldest first, and how many of the newest are shown. */
 const HISTORY = 10_000, HISTORY_SHOWN = 30;
 /** Where the last searches are kept, and how many. */
@@ -21,7 +27,6 @@ function remember(text, result) {
 }
 
 const searchHref = text => `#${path("find", { q: text })}`;
-const leaseHref = lease => `#${path("lease", { ip: lease.ip, vpn: lease.vpn })}`;
 
 /** The field for everything by which a client can be found. */
 function searchForm(text) {
@@ -33,7 +38,7 @@ function searchForm(text) {
   return h("form", { class: "search", role: "search", onsubmit: submit, "data-key": "search" },
     h(text ? "b" : "h1", { class: "small" }, h("label", { for: "field-q" }, "Find a client")),
     h("div", { class: "row" }, h("input", { id: "field-q", name: "q", type: "search", autocomplete: "off", spellcheck: "false", value: text, "aria-describedby": "spelling" }), h("button", { class: "primary" }, "Find")),
-    h("small", { id: "spelling" }, "Address, MAC, host name, modem or circuit, in any spelling. ", h("span", { class: "wide" }, "Ctrl K brings you here from every screen.")));
+    h("small", { id: "spelling" }, "An address, prefix, subnet, vendor, Remote ID or Circuit ID, or part of a MAC or host name. ", h("span", { class: "wide" }, "Ctrl K brings you here from every screen.")));
 }
 
 export async function find(view) {
@@ -47,13 +52,31 @@ export async function find(view) {
   }
   if (ADDRESS.test(text)) return showLease(view, text, null, text);
   show(view.region, searchForm(text), h("p", { class: "soft" }, "Searching…"));
-  const { leases, hosts } = await search(text, view);
+  const prefix = prefixOf(text)?.text, scope = prefix ? { subnet: prefix } : { text };
+  const [{ items: subnets }, exact] = await Promise.all([get(path("v1/search/subnets", prefix ? { prefix } : { text }), view), prefix ? { leases: [], hosts: [] } : search(text, view)]);
+  const isExact = exact.leases.length + exact.hosts.length > 0;
+  const openSubnet = () => {
+    remember(text, `subnet ${subnets[0].prefix}`);
+    location.replace(subnetHref(subnets[0].prefix, subnets[0].vpn));
+  };
+  if (subnets.length === 1 && subnets[0].prefix === prefix) return openSubnet();
+  // A whole key is in an index. Parts need a scan.
+  const lists = isExact ? [] : [leaseList(view, scope, { heading: "Leases" }), hostList(view, scope, { heading: "Hosts" })];
+  await Promise.all(lists.map(list => list.refresh()));
+  const [leases, hosts] = isExact ? [exact.leases, exact.hosts] : lists.map(list => list.page.items);
+  const totals = [subnets.length, ...isExact ? [leases.length, hosts.length] : lists.map(list => list.page.total)], isFiltered = lists.some(list => list.query.text);
   // A host of this one client is linked there.
-  if (leases.length === 1 && hosts.every(host => host.mac?.includes(leases[0].mac))) return showLease(view, leases[0].ip, leases[0].vpn, text);
-  if (leases.length || hosts.length) {
-    remember(text, [leases.length && count(leases.length, "lease"), hosts.length && count(hosts.length, "host")].filter(Boolean).join(", "));
-    return show(view.region, searchForm(text), results(text, leases, hosts));
+  if (!isFiltered && !prefix && !subnets.length && totals[1] === 1 && hosts.every(host => host.mac?.includes(leases[0].mac))) return showLease(view, leases[0].ip, leases[0].vpn, text);
+  if (!isFiltered && !prefix && subnets.length === 1 && !leases.length && !hosts.length) return openSubnet();
+  if (isFiltered || totals.some(Boolean)) {
+    const found = ["subnet", "lease", "host"].map((noun, at) => totals[at] && count(totals[at], noun)).filter(Boolean).join(", ") || "Nothing";
+    remember(text, found);
+    return show(view.region, searchForm(text), h("h1", {}, `${found} for “${text}”`),
+      subnets.length > 0 && listOf({ label: "Subnets", heading: "Subnets", key: "subnets", columns: filled(SUBNETS, subnets), size: 10 }, subnets),
+      isExact ? [leases.length > 0 && leaseTable("Leases", leases), hosts.length > 0 && listOf({ label: "Hosts", heading: "Hosts", key: "hosts", columns: HOSTS, file: HOST_FILE }, hosts)]
+        : lists.map(list => (list.page.total > 0 || list.query.text) && list.node()));
   }
+  if (prefix) return show(view.region, searchForm(text), h("h1", {}, `No subnet has an address of ${prefix}`), h("p", {}, h("a", { href: "#subnets" }, "All subnets")));
   await showUnknown(view, text);
 }
 
@@ -68,48 +91,37 @@ function keys(text) {
 }
 
 async function search(text, view) {
-  const asked = keys(text);
-  const pages = await Promise.all(asked.map(key => get(path("v1/leases", { ...key, limit: LIMIT }), view)));
+  const asked = keys(text).filter(key => !key.hostname);
+  const pages = await Promise.all(asked.map(key => get(path("v1/leases", { ...key, limit: KEY_LIMIT }), view)));
   const leases = new Map();
   for (const lease of pages.flatMap(page => page.items)) leases.set(`${lease.vpn} ${lease.ip}`, lease);
-  const hostKeys = asked.filter(key => !key.hostname && !key.client_id).map(key => Object.fromEntries(Object.entries(key).map(([name, value]) => [name.replace("_", "-"), value])));
-  const found = await Promise.all([get(path("v1/hosts", { name: text, limit: LIMIT }), view), ...hostKeys.map(key => get(path("v1/hosts", key), view))]);
+  const hostKeys = asked.filter(key => !key.client_id).map(key => Object.fromEntries(Object.entries(key).map(([name, value]) => [name.replace("_", "-"), value])));
+  const found = await Promise.all(hostKeys.map(key => get(path("v1/hosts", key), view)));
   const hosts = new Map(found.flatMap(page => page.items).map(host => [host.name, host]));
   return { leases: [...leases.values()].sort((one, other) => (other.state === "active") - (one.state === "active")), hosts: [...hosts.values()] };
 }
 
-const ends = lease => lease.state === "active" ? lease.expires ? time(lease.expires) : "never" : h("span", { class: "soft" }, lease.state);
-
-function leaseTable(label, leases, current) {
-  const row = lease => [lease.ip === current ? h("b", { class: "id" }, lease.ip) : h("a", { class: "id", href: leaseHref(lease) }, lease.ip),
-    lease.hostname_text ?? "", code(lease.mac), lease.subnet ?? "", ends(lease)];
-  return table(label, [["Address"], ["Name"], ["MAC", "wide"], ["Network", "wide"], ["Lease ends", "n"]], leases.map(row));
-}
-
-function results(text, leases, hosts) {
-  const isCut = leases.length >= LIMIT;
-  return [
-    h("h1", {}, leases.length ? `${isCut ? `More than ${LIMIT} leases` : count(leases.length, "lease")} for “${text}”` : `${count(hosts.length, "host")} for “${text}”`),
-    leases.length > 0 && leaseTable("Leases", leases),
-    hosts.length > 0 && h("div", {}, leases.length > 0 && h("h2", {}, "Hosts"), table("Hosts", [["Name"], ["Address"], ["Note", "wide"]], hosts.map(host =>
-      [h("a", { href: `#${path("host", { name: host.name })}` }, host.name), code((host.address ?? []).join(", ") || "any"), host.note ?? ""]))),
-  ];
-}
+const leaseTable = (label, leases, size) => listOf({ label, heading: label, key: "leases", columns: filled(LEASES, leases), size }, leases);
 
 export const lease = view => showLease(view, view.parameters.get("ip"), view.parameters.get("vpn"), view.parameters.get("ip"));
 
 async function showLease(view, ip, vpn, typed) {
-  const known = await get(path("v1/leases", { ip, vpn: vpn ?? "" }), view);
+  const known = await get(path("v1/search/leases", { subnet: `${ip}/32`, vpn: vpn ?? "" }), view);
   const lease = known.items[0];
   view.title(ip);
   const moment = view.parameters.get("at");
-  const [history, neighbours, hosts, why] = await Promise.all([
+  const [history, neighbours, hosts, why, owners, subnets] = await Promise.all([
     get(path("v1/history", { ip, vpn, limit: HISTORY }), view),
-    lease?.remote_id ? get(path("v1/leases", { remote_id: lease.remote_id, limit: LIMIT }), view) : null,
-    lease ? get(path("v1/hosts", { mac: lease.mac }), view) : null,
+    lease?.remote_id ? get(path("v1/leases", { remote_id: lease.remote_id, limit: KEY_LIMIT }), view) : null,
+    lease?.mac ? get(path("v1/hosts", { mac: lease.mac }), view) : null,
     get(path("v1/why", lease ? { mac: lease.mac } : { ip }), view),
+    get(path("v1/search/hosts", { subnet: `${ip}/32`, vpn: vpn ?? "" }), view),
+    get(path("v1/search/subnets", { prefix: `${ip}/32`, vpn: vpn ?? "" }), view),
   ]);
-  const host = hosts?.items[0], isActive = lease?.state === "active";
+  const [owner] = owners.items, [subnet] = subnets.items, isActive = lease?.state === "active";
+  const own = (hosts?.items ?? []).filter(one => (one.vpn ?? null) === lease.vpn), host = own.find(one => one.subnet === lease.subnet) ?? own.find(one => !one.subnet);
+  const subnetLink = subnet ? h("a", { href: subnetHref(subnet.prefix, vpn) }, subnet.name ? `${subnet.name}, ${subnet.prefix}` : subnet.prefix) : "none";
+  const ownerFact = ["Reserved for", owner ? h("a", { href: hostHref(owner.name) }, owner.name) : lease?.reserved && "a client in network.toml"];
   const name = lease?.hostname_text ?? lease?.mac;
   remember(typed, isActive ? `${name} has ${ip}` : "in use by nobody");
   const release = async () => {
@@ -120,24 +132,27 @@ async function showLease(view, ip, vpn, typed) {
   show(view.region, searchForm(typed),
     h("div", { class: "head" },
       h("div", {}, h("h1", {}, ip), h("p", {}, isActive ? `In use by ${name} ${lease.expires ? `until ${time(lease.expires)}, for ${duration(lease.remaining)} more` : "for ever"}.` : lease ? `In use by nobody. ${sentence(name)} had it last; the lease was ${lease.state} ${time(lease.starts)}.` : "In use by nobody.")),
+      may("operate") && !isActive && !owner && !lease?.reserved && subnet && h("a", { class: "button", href: `#${path("host", { address: ip, vpn })}` }, "Reserve for a device"),
+      may("operate") && owner?.mac && h("a", { class: "button", href: `#${path("device", { host: owner.name, mac: lease?.mac })}` }, "Replace the device"),
       may("operate") && lease && h("div", { class: "row" },
+        isActive && !lease.reserved && subnet && h("button", { onclick: async () => await reserve(lease, host) && showLease(view, ip, vpn, typed) }, "Reserve…"),
         h("a", { class: "button", href: host ? `#${path("host", { name: host.name })}` : newHost(lease) }, host ? "Change its host" : "Make it a host"),
         isActive && h("button", { onclick: release }, "Release…"),
         (isActive || ["ended_lease", "quarantine"].includes(lease.wait?.kind)) && h("button", { onclick: async () => await vacate(lease) && showLease(view, ip, vpn, typed) }, "Free it now…"),
         !host && h("a", { class: "button", href: newHost(lease, true) }, "Block"))),
     lease?.wait && waitNote(lease.wait),
+    !lease && facts(["Subnet", subnetLink], ownerFact),
     lease && h("div", { class: "two" },
-      facts(["MAC", code(lease.mac)], ["Name", lease.hostname_text], ["Client identifier", lease.client_id && code(lease.client_id)], [isActive ? "Has it since" : "Since", time(lease.starts)], ["Last message", time(lease.cltt)], ["Host", host ? h("a", { href: `#${path("host", { name: host.name })}` }, host.name) : "none: an ordinary client of the pool"]),
-      facts(["Network", lease.subnet ?? "in no subnet any more"], ["VPN", lease.vpn], ["Came through", lease.giaddr ? [code(lease.giaddr), h("span", { class: "soft" }, " relay agent")] : "its own link"],
-        ["Modem", lease.remote_id && [h("a", { class: "id", href: searchHref(lease.remote_id) }, lease.remote_id), h("span", { class: "soft" }, " remote-id")]],
-        ["Circuit", lease.circuit_id && [code(lease.circuit_id), h("span", { class: "soft" }, " circuit-id")]],
-        ["Subscriber", lease.subscriber_id && [code(lease.subscriber_id), h("span", { class: "soft" }, " subscriber-id")]])),
-    others.length > 1 && h("div", {}, h("h2", {}, "Behind the same modem"), leaseTable("Behind the same modem", others, ip)),
+      facts(["MAC", code(lease.mac)], ["Maker", lease.maker], ["Vendor class", lease.vendor_class], ["Host name", lease.hostname_text], ["Client identifier", lease.client_id && code(lease.client_id)], [isActive ? "Has it since" : "Since", time(lease.starts)], ["Last message", time(lease.cltt)], ["Host", host ? h("a", { href: `#${path("host", { name: host.name })}` }, host.name) : "none: an ordinary client of the pool"]),
+      facts(["Subnet", subnetLink], ownerFact, ["VPN (VRF)", lease.vpn], ["Relay agent", lease.giaddr ? code(lease.giaddr) : "none: on a link of the server"],
+        ["Remote ID", lease.remote_id && h("a", { class: "id", href: searchHref(lease.remote_id) }, lease.remote_id)],
+        ["Circuit ID", lease.circuit_id && code(lease.circuit_id)], ["Subscriber ID", lease.subscriber_id && code(lease.subscriber_id)])),
     past(view, ip, vpn, history, moment),
-    exchanges(why));
+    exchanges(why),
+    others.length > 1 && leaseTable("With the same Remote ID", others, 10));
 }
 
-const newHost = (lease, blocked) => `#${path("host", { mac: lease.mac, vpn: lease.vpn, hostname: lease.hostname_text, blocked: blocked && "yes" })}`;
+const newHost = (lease, blocked) => `#${path("host", { mac: lease.mac, vpn: lease.vpn, hostname: lease.hostname_text, address: !blocked && lease.state === "active" && !lease.reserved && lease.ip, blocked: blocked && "yes" })}`;
 
 /** Who had an address. `moment` marks who had it then. */
 function past(view, ip, vpn, history, moment) {
@@ -154,8 +169,9 @@ function past(view, ip, vpn, history, moment) {
     h("div", { class: "head close" }, h("div", {}, h("h2", {}, `Who had ${ip}?`), history.complete_since > 0 && h("small", {}, `Complete since ${time(history.complete_since)}`)),
       h("form", { class: "row", onsubmit: submit }, h("label", { for: "at" }, "At"), h("input", { id: "at", name: "at", type: "datetime-local", required: true, value: moment }), h("button", {}, "Show"))),
     at && h("p", {}, hit ? [h("b", {}, hit.hostname_text ?? hit.mac), ` had it at ${time(at)}.`] : `Nobody had it at ${time(at)}${at < history.complete_since ? ", as far as is known: the history begins later" : ""}.`),
-    items.length ? table(`Who had ${ip}`, [["From"], ["To"], ["Client"], ["Modem", "wide"]], items.filter((item, position) => position < HISTORY_SHOWN || item === hit).map(item =>
-      [cell(item, time(item.begin)), item.end ? time(item.end) : "now", [item.hostname_text && `${item.hostname_text} `, h("a", { class: "id", href: searchHref(item.mac) }, item.mac)], item.remote_id ? code(item.remote_id) : ""])) : h("p", { class: "soft" }, "Nobody, as far as is known."));
+    listOf({ label: `Who had ${ip}`, key: "past", size: HISTORY_SHOWN, empty: "Nobody, as far as is known.", columns: [
+      timeColumn("From", item => item.begin, { classes: "", cell: item => cell(item, time(item.begin)) }), timeColumn("To", item => item.end, { classes: "", cell: item => item.end ? time(item.end) : "now" }),
+      plain("MAC", "mac", { cell: item => h("a", { class: "id", href: searchHref(item.mac) }, item.mac) }), plain("Host name", "hostname_text", { classes: "wide any" }), plain("Remote ID", "remote_id", { classes: "wide any" })] }, items));
 }
 
 /** What clients send, and what they get, in words. Both have the words of the standard as keys. */
@@ -163,7 +179,7 @@ function past(view, ip, vpn, history, moment) {
 const waitNote = wait => h("p", { class: "note" }, rich(`Kept back${wait.until ? ` until ${time(wait.until)}` : ""}: ${wait.scope}. If ${wait.statement}: \`${wait.command}\`.`));
 
 const MESSAGES = { discover: "asks for an address", request: "takes or renews an address", inform: "asks for settings only", release: "gives its address back", decline: "says that somebody else uses its address", bootp: "asks for an address by BOOTP", unreadable: "cannot be read" };
-const REPLIES = { offer: "offered", ack: "given", bootp: "given", nak: "told to ask for another address" };
+const REPLIES = { offer: "DHCPOFFER", ack: "DHCPACK", bootp: "BOOTREPLY", nak: "DHCPNAK" };
 
 /** Reasons of a server that leaves the client to another one. */
 const LEFT = ["not_my_bucket", "other_server"];
@@ -176,9 +192,9 @@ function exchanges(why, isOpen) {
   const servers = Object.fromEntries((why?.servers ?? []).map(server => [server.member, server.name]));
   const deaf = (why?.servers ?? []).filter(server => server.problem);
   if (!shown.length && !deaf.length) return null;
-  return h("div", {}, h("h2", {}, "What came from it lately"),
-    table("What came from it lately", [["When"], ["Message"], ["Reply"], ["By", "wide"]], shown.map(item => [
-      h("span", { class: "t" }, exactTime(now() - item.seconds_ago)), [MESSAGES[item.message] ?? item.message, item.count > 1 && `, ${number(item.count)} times`, h("span", { class: "soft wide" }, ` ${item.message}`)],
+  return h("div", {}, h("h2", {}, "Recent messages"),
+    table("Recent messages", [["When"], ["Message"], ["Reply"], ["By", "wide"]], shown.map(item => [
+      h("span", { class: "t" }, exactTime(now() - item.seconds_ago)), [["bootp", "unreadable"].includes(item.message) ? item.message : `DHCP${item.message.toUpperCase()}`, item.count > 1 && `, ${number(item.count)} times`, h("span", { class: "soft wide" }, ` ${MESSAGES[item.message] ?? ""}`)],
       [item.reply ? [item.address && item.reply !== "nak" && [code(item.address), " "], REPLIES[item.reply] ?? item.reply] : h("span", { class: LEFT.includes(item.reason) ? "soft" : "warn" }, "none"), item.advice && h("p", { class: "soft" }, rich(item.advice)), item.wait && waitNote(item.wait)], h("span", { class: "t" }, servers[item.member] ?? item.member)])),
     deaf.length > 0 && h("p", { class: "soft after" }, `Not asked: ${deaf.map(server => server.name).join(", ")}, which does not answer.`));
 }
@@ -195,9 +211,9 @@ async function showUnknown(view, text) {
     h("div", { class: "head" }, h("div", {}, h("h1", {}, last ? `${text} gets no address` : `Nothing is known of “${text}”`),
       last ? checks : h("p", {}, "No lease, no host and no message of the last time has it. If it is a client that asks for an address now, its messages do not reach the servers: look at its cable, its VLAN and the relay agent.")),
       last && last.mac && may("operate") && h("a", { class: "button", href: newHost({ mac: last.mac }) }, "Make it a host")),
-    last && facts(["MAC", last.mac && code(last.mac)], ["Relay agent", last.relay && code(last.relay)], ["Network", last.subnet ?? "none"], ["Classes", last.classes?.join(", ")], ["Modem", last.remote_id && code(last.remote_id)], ["Circuit", last.circuit_id && code(last.circuit_id)]),
+    last && facts(["MAC", last.mac && code(last.mac)], ["Relay agent", last.relay && code(last.relay)], ["Subnet", last.subnet ?? "none"], ["Classes", last.classes?.join(", ")], ["Remote ID", last.remote_id && code(last.remote_id)], ["Circuit ID", last.circuit_id && code(last.circuit_id)]),
     exchanges(why, true),
-    past?.items.length > 0 && h("div", {}, h("h2", {}, "What it had"), table("What it had", [["Address"], ["From"], ["To"]], past.items.toReversed().map(item => [h("a", { class: "id", href: leaseHref(item) }, item.ip), time(item.begin), time(item.end)]))));
+    past?.items.length > 0 && listOf({ label: "Earlier leases", heading: "Earlier leases", columns: [plain("Address", "ip", { cell: item => h("a", { class: "id", href: leaseHref(item) }, item.ip) }), timeColumn("From", item => item.begin), timeColumn("To", item => item.end)] }, past.items.toReversed()));
 }
 
 /** Clients are listed for this time after their last message, in seconds. */
@@ -216,11 +232,11 @@ export async function unserved(view) {
     }
     const refused = [...clients].filter(([, item]) => !item.reply);
     const isCut = servers.some(server => items.filter(item => item.member === server.member).length >= LIMIT);
-    const row = ([key, item]) => [h("a", { class: "id", href: searchHref(key) }, key), item.advice ? rich(item.advice.split(/(?<=\.) /)[0]) : item.reason,
-      item.subnet ?? "none", number(item.count), exactTime(now() - item.seconds_ago)];
+    const columns = [plain("Client", "key", { cell: ({ key }) => h("a", { class: "id", href: searchHref(key) }, key) }), { head: "Why", cell: item => item.advice ? rich(item.advice.split(/(?<=\.) /)[0]) : item.reason },
+      plain("Relay agent", "relay", { classes: "wide" }), plain("Subnet", "subnet", { classes: "wide" }), figure("Messages", "count", "n wide"), timeColumn("Last", item => now() - item.seconds_ago, { classes: "n" })];
     show(view.region, h("div", { class: "head" }, h("div", {}, h("a", { href: "#find" }, "Find"),
       h("h1", {}, refused.length ? `${isCut ? "More than " : ""}${count(refused.length, "client")} ${refused.length === 1 ? "gets" : "get"} no address` : "Every client that asked got an address"),
       h("p", {}, refused.length ? "They asked in the last hour. Choose one to see what to do." : "That is so for the last hour."))),
-      refused.length > 0 && table("Clients that get no address", [["Client"], ["Why"], ["Network", "wide"], ["Asked", "n wide"], ["Last", "n"]], refused.map(row)));
+      refused.length > 0 && listOf({ label: "Clients that get no address", columns }, refused.map(([key, item]) => ({ ...item, key }))));
   });
 }

@@ -2,12 +2,12 @@
 
 import { call, get, may, path } from "./api.js";
 import { diff, showDiff } from "./diff.js";
-import { ask, done, h, show, table } from "./dom.js";
+import { ask, done, h, show } from "./dom.js";
+import { listOf, timeColumn } from "./list.js";
 import { effectText, tabs } from "./network.js";
-import { time } from "./words.js";
 
-/** Revisions on one page. */
-const PAGE = 30;
+/** Revisions that are read in one call. */
+const PAGE = 10_000;
 
 const source = async (revision, view) => revision ? (await get(path("v1/config", { revision }), view)).source : "";
 
@@ -17,14 +17,13 @@ export async function history(view) {
   const [page, inForce] = await Promise.all([get(path("v1/config/history", { limit: PAGE, after }), view), get("v1/config", { ...view, withTag: true })]);
   const chosen = Number(view.parameters.get("revision")) || page.items[0]?.revision;
   const newest = inForce.answer.revision;
-  const row = item => {
-    const link = h("a", { href: `#${path("history", { revision: item.revision, after })}`, "aria-current": item.revision === chosen && "true" }, item.revision);
-    return [item.revision === chosen ? h("b", { class: "hit" }, link) : link, item.message || h("span", { class: "soft" }, "no reason given"), item.caller.replace(/ at .*/, ""), time(item.changed)];
-  };
+  const link = item => h("a", { href: `#${path("history", { ...Object.fromEntries(new URLSearchParams(location.hash.split("?")[1])), revision: item.revision })}`, "aria-current": item.revision === chosen && "true" }, item.revision);
+  const columns = [{ head: "Revision", value: item => item.revision, cell: item => item.revision === chosen ? h("b", { class: "hit" }, link(item)) : link(item) },
+    { head: "Message", classes: "any", value: item => item.message }, { head: "Who", classes: "wide", value: item => item.caller.replace(/ at .*/, "") }, timeColumn("When", item => item.changed, { classes: "n" })];
   const details = h("div", { class: "note" });
   show(view.region, h("div", { class: "head" }, h("div", {}, h("h1", {}, "Network"), h("p", {}, "Revisions are kept for a year. Going back makes a new revision, and shows first what it does to clients."))),
     tabs("history"),
-    page.items.length ? h("div", { class: "two" }, h("div", {}, table("Revisions", [["Revision"], ["What for"], ["Who", "wide"], ["When", "n"]], page.items.map(row)),
+    page.items.length ? h("div", { class: "two" }, h("div", {}, listOf({ label: "Revisions", key: "revisions", columns, size: 30 }, page.items),
       page.next && h("p", { class: "after" }, h("a", { class: "button", href: `#${path("history", { after: page.next })}` }, "Earlier ones"))), details)
       : h("p", { class: "soft" }, "There is no revision yet."));
   if (chosen) await showRevision(details, chosen, newest, inForce.tag, view);
@@ -42,7 +41,7 @@ async function showRevision(details, revision, newest, tag, view) {
       if (!isYes) return;
       const outcome = await rollback(null);
       location.hash = "network";
-      addEventListener("hashchange", () => done(`Revision ${outcome.revision} is in force: it has the text of ${revision}.`), { once: true });
+      addEventListener("hashchange", () => done(`Revision ${outcome.revision} is active: it has the text of ${revision}.`), { once: true });
     } catch (error) {
       done(h("b", { class: "bad" }, "Not done. "), error.message);
     }

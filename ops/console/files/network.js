@@ -90,7 +90,7 @@ export async function network(view) {
       const outcome = await call("PUT", path("v1/config", { message }), { text: area.value, type: TOML, match: base.tag });
       forget();
       await network(view);
-      done(`Revision ${outcome.revision} is in force at all members since ${time(Date.now() / 1000)}. `, h("a", { href: "#history" }, "History"));
+      done(`Revision ${outcome.revision} is active at all members since ${time(Date.now() / 1000)}. `, h("a", { href: "#history" }, "History"));
     } catch (error) {
       if (error.status !== 412) return done(h("b", { class: "bad" }, "Not applied. "), error.message);
       done();
@@ -114,7 +114,7 @@ export async function network(view) {
     lines();
     const changes = diff(base.text, area.value), isChanged = changes.length > 0, { problems, effect, isRunning } = checked;
     const ending = effect ? effect.leases_ended + effect.leases_not_renewed : 0;
-    const hint = problems ? "Mend the problems first." : rival ? "Look at the other change first." : isRunning ? "Checking…" : !isChanged ? "Nothing is changed." : "";
+    const hint = problems ? "Fix the problems first." : rival ? "Look at the other change first." : isRunning ? "Checking…" : !isChanged ? "Nothing is changed." : "";
     show(side,
       h("div", { id: "problems", role: "status" }, problems?.slice(0, 20).map(problem => h("p", {},
         problem.line > 0 && [h("button", { class: "link", type: "button", onclick: () => goTo(problem.line) }, `Line ${problem.line}`), ": "], problem.key && [h("code", {}, problem.key), ": "], problem.reason))),
@@ -128,9 +128,11 @@ export async function network(view) {
 
   const top = h("div", { hidden: false });
   show(view.region, h("div", { class: "head" }, h("div", {}, h("h1", {}, "Network"),
-    h("p", {}, isFirst ? "No configuration is in force yet. Clients are served as soon as you apply one." : `Revision ${inForce.revision} is in force at all members, by ${inForce.caller.replace(/ at .*/, "")}, ${time(inForce.changed)}.`))), tabs("network"));
+    h("p", {}, isFirst ? "No configuration is active yet. Clients are served as soon as you apply one." : `Revision ${inForce.revision} is active at all members, by ${inForce.caller.replace(/ at .*/, "")}, ${time(inForce.changed)}.`))), tabs("network"));
   view.region.append(top, h("div", { class: "two" }, editor, side));
   draw();
+  const prefix = view.parameters.get("prefix"), line = prefix ? area.value.split("\n").findIndex(text => text.includes("prefix") && text.includes(prefix)) : -1;
+  if (line >= 0) goTo(line + 1);
   if (area.value !== base.text) await check();
 }
 
@@ -148,7 +150,7 @@ export function effectText(effect) {
 
 function conflict(rival, base, rebase) {
   return h("div", { class: "note soon" }, h("h2", {}, `Not applied: ${rival.caller.replace(/ at .*/, "")} changed it first`),
-    h("p", {}, `Revision ${rival.revision} is in force since ${time(rival.changed)}, and you were editing ${base.revision}. Your text is still here, and nothing is lost. This is the other change:`),
+    h("p", {}, `Revision ${rival.revision} is active since ${time(rival.changed)}, and you were editing ${base.revision}. Your text is still here, and nothing is lost. This is the other change:`),
     showDiff(diff(base.text, rival.source), "The other change"),
     h("p", { class: "row" }, h("button", { class: "primary", onclick: rebase }, "Add mine to it"), h("a", { class: "button", href: "#history" }, "History")));
 }

@@ -52,7 +52,7 @@ function lead(problems, cluster, hasNetwork) {
 }
 
 const firstSteps = () => h("div", { class: "note" }, h("h2", {}, "Which addresses may be given out?"),
-  h("p", {}, "Fill in four fields. You see the configuration before anything is in force."),
+  h("p", {}, "Fill in four fields. You see the configuration before anything is active."),
   may("admin") && h("a", { class: "button primary", href: "#first" }, "Begin"),
   h("p", { class: "soft" }, "Moving from another server? ", h("code", {}, "leasehold import kea"), " and ", h("code", {}, "leasehold import isc-dhcpd"), " bring configuration, hosts and leases along."));
 
@@ -86,7 +86,7 @@ function answers(series) {
   const since = present() - 3600;
   const intervals = series.flatMap(item => item.intervals ?? []).filter(interval => interval.at >= since);
   const sum = key => intervals.reduce((total, interval) => total + interval[key], 0);
-  const rows = [["Address given or renewed", "served"], ["Address offered", "offered"], ["Told to ask for another address", "refused"], ["No address: your rules refuse it, or none is free", "unserved"]];
+  const rows = [["DHCPACK: address given or renewed", "served"], ["DHCPOFFER", "offered"], ["DHCPNAK", "refused"], ["No address: your rules refuse it, or none is free", "unserved"]];
   return h("div", {}, h("h2", {}, "Replies in the last hour"),
     table("Replies in the last hour", [["Reply"], ["Messages", "n"]], rows.map(([name, key]) => [key === "unserved" ? h("a", { href: "#unserved" }, name) : name, number(sum(key))])));
 }
@@ -107,7 +107,7 @@ function charts(series) {
   const values = key => sorted.map(point => ({ at: point.at, value: point[key] }));
   return h("div", { class: "two even" },
     chart("Clients served a second", values("served"), perSecond),
-    chart("99 of 100 replies within", values("slowest"), value => `${Number((value * 1000).toPrecision(2))} ms`));
+    chart("Reply time, p99", values("slowest"), value => `${Number((value * 1000).toPrecision(2))} ms`));
 }
 
 function poolTable(pools, filter, search) {
@@ -115,21 +115,21 @@ function poolTable(pools, filter, search) {
     const used = pool.size - pool.free, share = pool.size ? used / pool.size : 0;
     const isNear = pool.free === 0 || (pool.full_at && pool.full_at - present() < 14 * 86_400);
     return [
-      h("span", {}, poolName(pool), pool.network && h("span", { class: "soft wide" }, ` ${pool.subnet}`), pool.vpn && h("span", { class: "soft" }, ` in VPN ${pool.vpn}`)),
+      h("span", {}, h("a", { href: `#${path("subnet", { prefix: pool.subnet, vpn: pool.vpn })}` }, poolName(pool)), (pool.name || pool.network) && h("span", { class: "soft wide" }, ` ${pool.subnet}`), pool.vpn && h("span", { class: "soft" }, ` in VPN ${pool.vpn}`)),
       code(pool.range),
       [h("meter", { max: pool.size, value: used, "aria-label": `In use of ${pool.range}` }), `${Math.floor(share * 100)} %`],
       number(pool.free),
       spark(pool.day),
       pool.growth == null ? h("span", { class: "soft" }, "not known yet") : `${pool.growth > 0 ? "+" : ""}${number(pool.growth)}`,
-      pool.free === 0 ? h("span", { class: "bad" }, "full") : pool.full_at ? h("span", { class: isNear && "warn" }, day(pool.full_at)) : h("span", { class: "soft" }, "not in sight"),
+      pool.free === 0 ? h("span", { class: "bad" }, "full") : pool.full_at ? h("span", { class: isNear && "warn" }, day(pool.full_at)) : h("span", { class: "soft" }, pool.growth == null ? "not known yet" : "not in sight"),
     ];
   };
-  const columns = [["For"], ["Addresses", "wide"], ["In use", "wide"], ["Free", "n"], ["Free, last day", "wide"], ["Growth a day", "n wide"], ["Runs out", "n"]];
+  const columns = [["Subnet"], ["Pool", "wide"], ["In use", "wide"], ["Free", "n"], ["Free, last day", "wide"], ["Growth a day", "n wide"], ["Runs out", "n"]];
   const more = pools.total - pools.items.length;
   return h("div", {}, h("div", { class: "head close" }, h("h2", {}, "Free addresses"),
-    (pools.total > POOLS || filter) && h("input", { type: "search", "aria-label": "Show only pools with this text", placeholder: "network or address", oninput: event => search(event.target.value) })),
+    (pools.total > POOLS || filter) && h("input", { type: "search", "aria-label": "Show only pools with this text", placeholder: "name or address", oninput: event => search(event.target.value) })),
     table("Free addresses", columns, pools.items.map(row)),
-    more > 0 && h("p", { class: "soft after" }, `These run out first. ${count(more, "more pool")}.`),
+    h("p", { class: "soft after" }, more > 0 && `These run out first. ${count(more, "more pool")}. `, h("a", { href: "#pools" }, "All pools")),
     !pools.items.length && h("p", { class: "soft" }, filter ? "No pool has this text." : "There is no pool."));
 }
 
@@ -147,10 +147,10 @@ export async function first(view) {
   };
   show(view.region, h("div", { class: "head" }, h("div", {}, h("a", { href: "#now" }, "Now"), h("h1", {}, "Which addresses may be given out?"))),
     h("form", { class: "form", onsubmit: next },
-      field("Network", { name: "prefix", required: true, placeholder: "10.20.0.0/16" }, "The addresses of one link, as a prefix."),
+      field("Subnet", { name: "prefix", required: true, placeholder: "10.20.0.0/16" }, "The addresses of one link, as a prefix."),
       field("First and last address", { name: "pools", required: true, placeholder: "10.20.1.0-10.20.255.250" }),
       field("Router that clients use", { name: "router", required: true, placeholder: "10.20.0.1" }),
       field("DNS servers", { name: "dns", required: true, placeholder: "192.0.2.53, 192.0.2.54" }),
       h("p", { class: "row" }, h("button", { class: "primary" }, "Show the configuration"), h("a", { class: "button", href: "#now" }, "Cancel")),
-      h("p", { class: "soft" }, "Nothing is in force before you have seen and applied it.")));
+      h("p", { class: "soft" }, "Nothing is active before you have seen and applied it.")));
 }

@@ -1,12 +1,13 @@
 /* The problems of `/v1/problems`, with their deadlines in words and the buttons that belong to them. */
 
+import { path } from "./api.js";
 import { day, duration, now, sentence, time } from "./words.js";
 
 const DAY = 86_400;
 const BY = { critical: "Now", warning: "Today", notice: "This week" };
 const PARTNER_DOWN = { deed: "partner-down", text: "The others are switched off…", role: "admin" };
 const RESUME = { deed: "resume", text: "End the wait…", role: "admin" };
-const ADD_ADDRESSES = { href: "#network", text: "Add addresses", role: "admin" };
+const addAddresses = ({ subnet, vpn }) => [{ href: `#${path("subnet", { prefix: subnet, vpn })}`, text: "Add addresses", role: "network" }];
 const UNSERVED = { href: "#unserved", text: "Show the clients" };
 
 /** The buttons of each kind of problem. */
@@ -21,8 +22,8 @@ const ACTIONS = {
   drained: ({ member }) => [{ deed: "undrain", member, text: "Bring it back", role: "operate" }],
   unseen_leases: () => [RESUME],
   wait: () => [RESUME],
-  pool_full: () => [ADD_ADDRESSES],
-  pool_filling: () => [ADD_ADDRESSES],
+  pool_full: addAddresses,
+  pool_filling: addAddresses,
   default_limit: () => [UNSERVED],
   unserved: ({ reason }) => reason === "send_failed" ? [] : [UNSERVED],
 };
@@ -41,5 +42,5 @@ export const problemsOf = verdict => verdict.items.map(problem => ({
 /** @param {number} deadline in seconds since 1970 */
 const before = deadline => deadline - now() < DAY ? `Within ${duration(deadline - now())}` : `Before ${day(deadline)}`;
 
-/** How a pool is called: its network, or its subnet. */
-export const poolName = pool => pool.network ? `${sentence(pool.network)}` : pool.subnet;
+/** How a pool is called: the name of its subnet, its network, or its prefix. */
+export const poolName = pool => pool.name ?? (pool.network ? sentence(pool.network) : pool.subnet);

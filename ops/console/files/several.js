@@ -13,7 +13,7 @@ const words = text => text.split(/[\s,]+/).filter(Boolean);
 /** The changes to choose from. `read` returns the present value of a host as text, `write` what is changed,
  * and `effect` says what follows for clients. Those with `value` need no typed text. */
 const CHANGES = {
-  file: { name: "Boot file", empty: "as its network says", read: host => host.boot?.file ?? "", write: (host, text) => ({ boot: { ...host.boot, file: text || undefined } }), effect: "Clients get it with their next message. Modems load it when they restart." },
+  file: { name: "Boot file", empty: "as its network says", read: host => host.boot?.file ?? "", write: (host, text) => ({ boot: { ...host.boot, file: text || undefined } }), effect: "Clients get it with their next message. Devices load it when they restart." },
   classes: { name: "Classes", empty: "none", read: host => (host.classes ?? []).join(" "), write: (host, text) => ({ classes: words(text) }), effect: "The settings of the classes count from the next message of each client." },
   note: { name: "Note", empty: "none", read: host => host.note ?? "", write: (host, text) => ({ note: text || undefined }), effect: "Clients notice nothing." },
   block: { name: "Block them", value: "blocked", read: host => host.blocked ? "blocked" : "served", write: () => ({ blocked: true }), effect: "The next renewal of each client is refused. Then it gets no address." },

@@ -35,6 +35,8 @@ const TEXTS: &[(&str, &str)] = texts![
     "index.html" "style.css" "api.js" "app.js" "chart.js" "cluster.js" "deeds.js" "diff.js" "dom.js"
     "find.js" "history.js" "hosts.js" "network.js" "now.js" "problems.js" "several.js" "words.js"
     "single-sign-on.js"
+    "addresses.js" "columns.js" "csv.js" "list.js" "map.js" "options.js" "reserve.js"
+    "subnet_form.js" "subnets.js" "types.js"
 ];
 
 static FILES: LazyLock<BTreeMap<&'static str, File>> =
