@@ -216,7 +216,7 @@ pub(crate) struct Lab {
     name: String,
     scripts: PathBuf,
     state: PathBuf,
-    leasehold: PathBuf,
+    pub(crate) leasehold: PathBuf,
     load: PathBuf,
     relay: PathBuf,
     baseline: Option<PathBuf>,

@@ -10,6 +10,7 @@ mod attacks;
 mod baseline;
 mod bindings;
 mod case;
+mod console;
 mod failover;
 mod history;
 mod leasequery;

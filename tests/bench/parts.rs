@@ -13,8 +13,8 @@ use crate::measure::{self, Measure};
 use crate::overview::{self, Overview};
 use crate::turns::{self, Compared};
 use crate::{
-    Options, attacks, baseline, bindings, history, leasequery, new_member, overload, relaying,
-    report, scale, slow_disk,
+    Options, attacks, baseline, bindings, console, history, leasequery, new_member, overload,
+    relaying, report, scale, slow_disk,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -44,6 +44,8 @@ pub(crate) enum Part {
     Overload,
     /// A network.toml with thousands of subnets
     LargeConfig,
+    /// The console's page of a full /16 in a large site, in Chromium
+    Console,
     /// leasehold-relay beside ISC dhcrelay
     RelayAgents,
     /// One subnet of thousands is changed
@@ -61,6 +63,7 @@ impl Part {
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
             Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
+            Part::Console => &[SINGLE],
             Part::Join => &[WITNESS],
             Part::SlowDisk | Part::Overload => &[PAIR],
             Part::RelayAgents => &[NULL_SERVER],
@@ -159,6 +162,10 @@ impl<'a> Bench<'a> {
                 for scaled in self.each(&cases, apply) {
                     scale::table(out, &scaled);
                 }
+            }
+            Part::Console => {
+                let load = |_: &Case| console::measure(&lab.leasehold, subnets, bindings);
+                out.extend(self.each(&cases, load));
             }
             Part::RelayAgents => {
                 let state = &self.options.state;

@@ -4,6 +4,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 from browser import Browser
@@ -27,7 +28,7 @@ new MutationObserver((changes, observer) => {
 """
 
 
-def write_files(folder):
+def write_files(folder, subnets=SUBNETS, leases_each=LEASES_PER_SUBNET):
     """Writes member.toml, network.toml, and the leases as `leasehold lease export` does."""
     (folder / "member.toml").write_text(f"""[member]
 id = 1
@@ -41,28 +42,31 @@ listen = "{HOST}:6747"
 [admin]
 listen = "{HOST}:6780"
 """)
-    prefixes = [f"10.{number // 250}.{number % 250}" for number in range(SUBNETS)]
+    prefixes = [f"10.{number // 250}.{number % 250}" for number in range(subnets)]
     subnet = '[[subnet]]\nprefix = "{0}.0/24"\npools = ["{0}.10-{0}.250"]\n'
     (folder / "network.toml").write_text("".join(subnet.format(prefix) for prefix in prefixes))
     now = int(time.time())
     with open(folder / "leases.csv", "w") as file:
         file.write("ip,mac,hostname,expires,cltt\n")
         for number, prefix in enumerate(prefixes):
-            for host in range(LEASES_PER_SUBNET):
+            for host in range(leases_each):
                 mac = (number * 256 + host).to_bytes(4, "big").hex(":")
                 file.write(f"{prefix}.{10 + host},02:00:{mac},host-{number}-{host},{now + 43200},{now}\n")
 
 
-def main(program):
+@contextmanager
+def site(program, write):
+    """Runs a member with the files that `write` makes. Yields a signed-in browser, and the number of leases."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
-        write_files(folder)
+        write(folder)
         (folder / "data").mkdir(mode=0o700)
         with open(folder / "log", "w") as log:
             member = subprocess.Popen([program, "serve", "--config", folder / "member.toml"], stdout=log, stderr=log)
         browser = None
         try:
-            measure(program, folder, browser := Browser())
+            load(program, folder, browser := Browser())
+            yield browser, (folder / "leases.csv").read_bytes().count(b"\n") - 1
         except Exception:
             print((folder / "log").read_text()[-3000:])
             raise
@@ -73,7 +77,7 @@ def main(program):
             member.wait()
 
 
-def measure(program, folder, browser):
+def load(program, folder, browser):
     def run(*words):
         return subprocess.run([program, *words, "--data", folder / "data"], capture_output=True, text=True)
 
@@ -86,10 +90,12 @@ def measure(program, folder, browser):
 
     succeeds("cluster", "init")
     succeeds("config", "apply", folder / "network.toml")
-    print(f"{SUBNETS * LEASES_PER_SUBNET:,} leases in {SUBNETS:,} subnets", flush=True)
     succeeds("lease", "import", folder / "leases.csv")
     browser.driver.get(succeeds("console").strip())
-    browser.heading("All clients are served")
+    browser.see("Free addresses")
+
+
+def measure(browser):
     browser.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WATCH})
     times = []
     while len(times) < TRIES and min(times, default=FIRST_VIEW_MAX) >= FIRST_VIEW_MAX:
@@ -99,4 +105,7 @@ def measure(program, folder, browser):
     assert min(times) < FIRST_VIEW_MAX, times
 
 
-main(*sys.argv[1:])
+if __name__ == "__main__":
+    with site(sys.argv[1], write_files) as (browser, leases):
+        print(f"{leases:,} leases in {SUBNETS:,} subnets", flush=True)
+        measure(browser)
