@@ -58,10 +58,13 @@ pub(crate) fn parts(text: &str) -> Vec<FilePart<'_>> {
     let mut parts = vec![FilePart { name: None, start: 0 }];
     for (offset, _) in text.match_indices(NAME_LINE.0) {
         let begins_line = offset == 0 || text.as_bytes()[offset - 1] == b'\n';
+        if !begins_line {
+            continue;
+        }
         let rest = &text[offset + NAME_LINE.0.len()..];
         let line = rest.split('\n').next().unwrap_or_default();
         let name = line.trim_end_matches('\r').strip_suffix(NAME_LINE.1);
-        if let (true, Some(name)) = (begins_line, name) {
+        if let Some(name) = name {
             let end = offset + NAME_LINE.0.len() + line.len();
             parts.push(FilePart { name: Some(name), start: (end + 1).min(text.len()) });
         }

@@ -9,13 +9,16 @@
 //!
 //! A file with a problem is refused completely. A key that the program does not read is a problem.
 
+mod beginning;
 mod files;
+pub mod limits;
 mod problem;
 mod section;
 mod suggestion;
 pub mod value;
 
+pub use beginning::check_beginning;
 pub use files::{join_files, split_files};
-pub use problem::{InvalidFile, Problem, Problems};
+pub use problem::{InvalidFile, Problem, Problems, shortened};
 pub use section::{ConfigValue, Section, parse};
 pub use suggestion::suggestion;

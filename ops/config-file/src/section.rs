@@ -4,8 +4,7 @@
 //! reported and reading continues. Keys that the program never reads are reported as unknown.
 
 use crate::files::{merge, moved, parts};
-use crate::problem::Problems;
-use crate::suggestion::suggestion;
+use crate::problem::{Problems, shortened};
 use std::ops::RangeInclusive;
 use toml::de::{DeTable, DeValue};
 
@@ -19,7 +18,7 @@ pub fn parse<'a>(text: &'a str, problems: &Problems<'_>) -> Option<DeTable<'a>> 
         let (table, errors) = DeTable::parse_recoverable(&text[part.start..end]);
         for error in &errors {
             let offset = part.start + error.span().map_or(0, |span| span.start);
-            problems.add(offset, "", format!("not valid TOML: {}", error.message()));
+            problems.add_certain(offset, "", || format!("not valid TOML: {}", error.message()));
         }
         is_valid &= errors.is_empty();
         let table = moved(table.into_inner(), part.start);
@@ -132,20 +131,23 @@ impl<'a> Section<'a> {
     pub fn finish(self) {
         for (name, _) in self.table {
             let key = name.get_ref();
+            let offset = name.span().start;
             if !self.asked.iter().chain(&self.unlisted).any(|read| read == key) {
-                let mut known = self.asked.clone();
-                known.sort_unstable();
-                let suggestion = suggestion(key, known.iter().copied());
-                let known = known.join(", ");
-                let reason = format!("unknown key; {suggestion}known here: {known}");
-                self.problems.add(name.span().start, &self.path_of(key), reason);
+                self.problems.add_certain(offset, &self.path_of(key), || {
+                    let mut known = self.asked.clone();
+                    known.sort_unstable();
+                    let suggestion = self.problems.suggestion(offset, key, known.iter().copied());
+                    format!("unknown key; {suggestion}known here: {}", known.join(", "))
+                });
             }
         }
     }
 
     fn path_of(&self, key: &str) -> String {
+        // Each item of a list has a copy of the path.
+        let key = shortened(key);
         match self.path.is_empty() {
-            true => key.to_owned(),
+            true => key.into_owned(),
             false => format!("{}.{key}", self.path),
         }
     }
@@ -157,6 +159,15 @@ impl<'a> ConfigValue<'a> {
         self.problems.add(self.offset, &self.path, reason);
     }
 
+    /// Returns "did you mean …? " if a known word is similar to one that is written here.
+    pub fn suggestion<'k>(
+        &self,
+        written: &str,
+        known: impl IntoIterator<Item = &'k str>,
+    ) -> String {
+        self.problems.suggestion(self.offset, written, known)
+    }
+
     /// Reports a warning: the value is valid, but probably a mistake.
     pub fn warn(&self, reason: impl Into<String>) {
         self.problems.warn(self.offset, &self.path, reason);
@@ -165,6 +176,10 @@ impl<'a> ConfigValue<'a> {
     /// Reports a problem at a position in a string, `at` octets after its start. The message has
     /// the column, too.
     pub fn fail_within(&self, at: usize, reason: &str) {
+        // Finding the column reads the whole line.
+        if !self.problems.has_room_at(self.offset) {
+            return;
+        }
         let written = self.problems.text().get(self.place()).unwrap_or_default();
         let offset = self.offset + place_in_string(written, at);
         let column = self.problems.column(offset);

@@ -12,6 +12,8 @@ pub fn suggestion<'k>(written: &str, known: impl IntoIterator<Item = &'k str>) -
     let mistakes_max = (written.len() / LETTERS_PER_MISTAKE).max(1);
     let similar = known
         .into_iter()
+        // The distance takes time and memory in proportion to both lengths.
+        .filter(|word| word.len().abs_diff(written.len()) <= mistakes_max)
         .map(|word| (strsim::damerau_levenshtein(written, word), word))
         .filter(|(mistakes, _)| *mistakes <= mistakes_max && written.len() >= LEN_MIN);
     let nearest = similar.min_by_key(|(mistakes, _)| *mistakes);

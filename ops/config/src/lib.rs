@@ -35,11 +35,14 @@ pub use network::option_names::{OptionName, option_names};
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
 pub use network::{network, network_with_warnings, reservation_problems};
 pub use oidc::{OidcConfig, OidcGroup, is_protected_url};
-pub use ops_config_file::{InvalidFile, Problem};
+pub use ops_config_file::limits::PROBLEMS_LEN_MAX;
+pub use ops_config_file::{InvalidFile, Problem, shortened};
 pub use revision::{
     compress, describe_change, revision_heading, revision_tag, split_heading, stored_text,
 };
 pub use secrets::{WrittenSecret, fill_hidden, replace_secrets, restore_hidden, without_secrets};
 
+#[cfg(test)]
+mod long_file_tests;
 #[cfg(test)]
 mod tests;

@@ -65,7 +65,7 @@ impl<'a> SubnetDraft<'a> {
 /// yet.
 ///
 /// # Errors
-/// All problems of the file.
+/// The first problems of the file.
 pub fn network(file: &str, text: &str) -> Result<Settings, InvalidFile> {
     network_with_warnings(file, text).map(|(settings, _)| settings)
 }
@@ -79,9 +79,10 @@ pub fn network_with_warnings(
     file: &str,
     text: &str,
 ) -> Result<(Settings, Vec<Problem>), InvalidFile> {
+    let none = BTreeMap::new();
+    ops_config_file::check_beginning(file, text, |root| drop(read(root, &none)))?;
     let problems = Problems::new(text);
     let table = parse(text, &problems);
-    let none = BTreeMap::new();
     let settings = table.as_ref().map(|table| read(Section::root(table, &problems), &none));
     drop(table);
     problems.conclude(file, settings)
@@ -97,7 +98,10 @@ pub fn reservation_problems(text: &str, reasons: &BTreeMap<VpnAddress, String>) 
     let invalid = problems.conclude("", read).err();
     let mut found = invalid.map(|invalid| invalid.problems).unwrap_or_default();
     // An encrypted secret is a problem, too.
-    found.retain(|problem| reasons.values().any(|reason| *reason == problem.reason));
+    let is_asked = |problem: &Problem| reasons.values().any(|reason| *reason == problem.reason);
+    let has_asked = found.iter().any(is_asked);
+    // The entry without a key says that more follow.
+    found.retain(|problem| is_asked(problem) || has_asked && problem.key.is_empty());
     found
 }
 

@@ -2,7 +2,7 @@
 
 use super::definitions::{self, Definitions, Space};
 use crate::value;
-use ops_config_file::{ConfigValue, Section, suggestion};
+use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{Octets, OptionValue, Sending};
 use server_wire::options::registry;
 use server_wire::{Format, OptionCode, PART_LEN_MAX, VendorBlocks};
@@ -165,7 +165,7 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
     }
     let Some(code) = OptionCode::by_name(name) else {
         let names = registry::definitions().iter().map(|known| known.name);
-        let suggestion = suggestion(name, names);
+        let suggestion = item.suggestion(name, names);
         item.fail(format!(
             "unknown option; {suggestion}write {name} = {{ code = N, value = \"0x…\" }} if you know its code"
         ));
