@@ -23,6 +23,14 @@ pub struct Config {
     pub source: String,
 }
 
+/// Body of `PUT /v1/config` in JSON, for programs that cannot send `text/toml`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfigSource {
+    /// The text of network.toml.
+    pub source: String,
+}
+
 /// A revision of the configuration in a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigRevisionEntry {

@@ -2,6 +2,8 @@
 //!
 //! If the member itself fails, only its log has the cause. The caller gets a general text.
 
+use super::body_limit::size_text;
+use super::connections::PLACES_PER_ADDRESS;
 use crate::error::chain;
 use crate::process::{events, targets};
 use crate::rejoin::RejoinError;
@@ -15,6 +17,9 @@ use replication_ledger::Refusal;
 use replication_raft::{ClusterStatus, ErrorClass, ProposeError, ReplicationError};
 use storage::encoding::TooNew;
 use thiserror::Error;
+
+/// The most lines about a malformed call. They have room for all listed problems of a file.
+const DETAIL_LINES_MAX: usize = ops_tables::limits::PROBLEMS_LEN_MAX + 2;
 
 /// The reason why a call was refused or failed.
 #[derive(Debug, Error)]
@@ -67,6 +72,25 @@ pub(crate) enum ApiError {
     BadRequest {
         /// The problem, and how to correct the call.
         reason: String,
+    },
+    /// The body is longer than the route permits.
+    #[error(
+        "the body is longer than {}, the limit of this call; nothing was changed",
+        size_text(*len_max)
+    )]
+    BodyTooLong {
+        /// The limit in bytes.
+        len_max: usize,
+    },
+    /// Callers with valid tokens have all connections that the new one could get.
+    #[error(
+        "too many connections to this member are open: the limit is {PLACES_PER_ADDRESS} from one \
+         address, and {network_places} from all other machines together; close event streams or \
+         idle connections, or call another member"
+    )]
+    TooManyConnections {
+        /// The most connections from other machines.
+        network_places: usize,
     },
     /// The requested item does not exist.
     #[error("there is no {what}")]
@@ -205,6 +229,10 @@ impl ApiError {
             }
             ApiError::SignInRefused { .. } => (StatusCode::FORBIDDEN, "sign-in-refused"),
             ApiError::BadRequest { .. } => (StatusCode::BAD_REQUEST, "bad-request"),
+            ApiError::BodyTooLong { .. } => (StatusCode::PAYLOAD_TOO_LARGE, "body-too-long"),
+            ApiError::TooManyConnections { .. } => {
+                (StatusCode::TOO_MANY_REQUESTS, "too-many-connections")
+            }
             ApiError::NotFound { .. } => (StatusCode::NOT_FOUND, "not-found"),
             ApiError::NoMethod { .. } => (StatusCode::METHOD_NOT_ALLOWED, "no-method"),
             ApiError::Invalid(_) | ApiError::InvalidObject { .. } => {
@@ -258,6 +286,11 @@ impl ApiError {
                          it"
                 )
             }
+            // The reason may quote any part of the body.
+            ApiError::BadRequest { reason } => {
+                let lines = reason.lines().take(DETAIL_LINES_MAX).map(ops_config::shortened);
+                lines.collect::<Vec<_>>().join("\n")
+            }
             other => chain(other),
         };
         let leader = match self {
@@ -301,6 +334,9 @@ impl IntoResponse for ApiError {
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if status == StatusCode::UNAUTHORIZED {
             headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        }
+        if matches!(status, StatusCode::PAYLOAD_TOO_LARGE | StatusCode::TOO_MANY_REQUESTS) {
+            headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
         response
     }

@@ -9,6 +9,7 @@
 //! - A handler must not hold the lock of the ledger while it waits or reads many bindings.
 
 pub mod auth;
+mod body_limit;
 mod connections;
 mod error;
 pub(crate) mod handlers;

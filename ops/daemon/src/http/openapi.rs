@@ -37,9 +37,11 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (404, "NotFound", "There is no such thing"),
     (409, "Refused", "The state of the cluster or of this member does not permit it"),
     (412, "ChangedMeanwhile", "Another caller made a change first; read again, then repeat yours"),
+    (413, "BodyTooLong", "The body is longer than the limit that `detail` names"),
     (421, "NotLeader", "Only the leader can do it; `leader` names that member"),
     (422, "InvalidConfiguration", "The configuration has the problems that are listed"),
     (428, "NoBase", "The header `If-Match` is missing"),
+    (429, "TooManyConnections", "Too many connections of callers with tokens are open"),
     (503, "NotCommitted", "There is no quorum, or the members are busy; try again"),
 ];
 
@@ -132,19 +134,23 @@ impl Operation {
             .content(JSON, Content::new(Some(list)))
             .content(FILE_TYPE, Content::new(Some(text)));
         self.builder = self.builder.request_body(Some(body.required(Some(Required::True)).build()));
-        self.refuses(&[400])
+        self.refuses(&[400, 413])
     }
 
-    /// Adds a body with text.
-    pub(super) fn body_text(self, media_type: &str) -> Operation {
+    /// Adds a body that is JSON or text. Some generators leave out a call that has only text.
+    pub(super) fn body_or_text<T: ToSchema>(mut self, media_type: &str) -> Operation {
         let text = ObjectBuilder::new().schema_type(Type::String);
-        self.needs_body(media_type, Content::new(Some(text)))
+        let body = RequestBodyBuilder::new()
+            .content(JSON, Content::new(Some(self.schema::<T>())))
+            .content(media_type, Content::new(Some(text)));
+        self.builder = self.builder.request_body(Some(body.required(Some(Required::True)).build()));
+        self.refuses(&[400, 413])
     }
 
     fn needs_body(mut self, media_type: &str, content: Content) -> Operation {
         let body = RequestBodyBuilder::new().content(media_type, content);
         self.builder = self.builder.request_body(Some(body.required(Some(Required::True)).build()));
-        self.refuses(&[400])
+        self.refuses(&[400, 413])
     }
 
     /// Sets the JSON document of the answer.
@@ -260,6 +266,7 @@ pub(super) fn document(routes: Vec<Route>) -> OpenApi {
             let role = format!("Needs a token with the role `{permission}`.");
             operation.builder = operation.builder.security(requirement).description(Some(role));
         }
+        operation = operation.refuses(&[429]);
         schemas.append(&mut operation.schemas);
         let id = operation.id();
         let noun = operation.path.split('/').nth(2).filter(|noun| !noun.starts_with('{'));

@@ -4,6 +4,7 @@
 //! there are too many.
 
 use super::connections::{AdminConnection, AdminConnections, Admission};
+use super::error::ApiError;
 use super::plain_http;
 use axum::Router;
 use axum::body::Body;
@@ -15,6 +16,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
 use hyper_util::service::TowerToHyperService;
 use rustls::ServerConfig;
+use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::future::{Future, ready};
 use std::io;
@@ -45,6 +47,9 @@ const BODY_RATE_MIN: u64 = 64 << 10;
 const BODY_GRACE: Duration = Duration::from_secs(5);
 /// The time until the next attempt if the system has no file descriptor for a new connection.
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
+
+/// The most connections beyond the limit that are open to be told so. A new one replaces the oldest.
+pub(crate) const REFUSED_CONNECTIONS_MAX: usize = 16;
 
 /// The certificate and key for new connections. `None`: they do not use TLS.
 pub type TlsInForce = watch::Receiver<Option<Arc<ServerConfig>>>;
@@ -87,6 +92,9 @@ pub async fn serve(
     stop: impl Future<Output = ()> + Send,
 ) {
     let service = TowerToHyperService::new(router);
+    let refusal = move || async move { ApiError::TooManyConnections { network_places } };
+    let refusing = TowerToHyperService::new(Router::new().fallback(refusal));
+    let mut refused: VecDeque<AbortHandle> = VecDeque::new();
     let mut connections = AdminConnections::new(network_places);
     let shutdown = GracefulShutdown::new();
     let mut stop = pin!(stop);
@@ -99,25 +107,35 @@ pub async fn serve(
             tokio::time::sleep(ACCEPT_RETRY).await;
             continue;
         };
-        match connections.admit(address.ip()) {
-            Admission::Free => {}
+        let is_admitted = match connections.admit(address.ip()) {
+            Admission::Free => true,
             Admission::InPlaceOf(ServedConnection { task, .. }) => {
                 metrics::counter!("leasehold_admin_connections_closed_total").increment(1);
                 task.abort();
+                true
             }
-            Admission::Refused => continue,
-        }
+            Admission::Refused => false,
+        };
+        let service = if is_admitted { &service } else { &refusing };
         let tls = tls.borrow().clone();
         let (uses_tls, has_valid_token) = (tls.is_some(), false.into());
         let caller = Arc::new(CallerConnection { address, uses_tls, has_valid_token });
         let served = secure(stream, tls, service.clone(), caller.clone(), shutdown.watcher());
         let task = tokio::spawn(served).abort_handle();
-        connections.add(ServedConnection { caller, task });
+        if is_admitted {
+            connections.add(ServedConnection { caller, task });
+        } else {
+            if refused.len() == REFUSED_CONNECTIONS_MAX {
+                refused.pop_front().inspect(AbortHandle::abort);
+            }
+            refused.push_back(task);
+        }
         // The new connection runs before the next one is accepted. Otherwise a flood could close it
         // before its call is read.
         tokio::task::yield_now().await;
     }
     drop(socket);
+    refused.iter().for_each(AbortHandle::abort);
     connections.without_valid_token().for_each(|connection| connection.task.abort());
     shutdown.shutdown().await;
 }

@@ -7,6 +7,7 @@ use axum::extract::{self, FromRequest, FromRequestParts, Request};
 use axum::http::header::CONTENT_TYPE;
 use axum::http::request::Parts;
 use jiff::tz::TimeZone;
+use ops_api::config::ConfigSource;
 use ops_api::hosts::CHANGES_LEN_MAX;
 use ops_tables::{Record, Times};
 use serde::de::DeserializeOwned;
@@ -23,7 +24,10 @@ pub(crate) struct Body<T>(pub(crate) T);
 /// Hosts or leases: a JSON array, or a file as `import` reads it.
 pub(crate) struct Records<T>(pub(crate) Vec<T>);
 
-/// The media type of such a file, whatever its form is. No form of another site can send it.
+/// The text of network.toml: as it is, or inside JSON.
+pub(crate) struct ConfigText(pub(crate) String);
+
+/// The media type of a file with records, whatever its form is. No form of another site can send it.
 pub(super) const FILE_TYPE: &str = "text/csv";
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for Query<T> {
@@ -71,6 +75,28 @@ impl<T: Record + Send, S: Send + Sync> FromRequest<S> for Records<T> {
                  `leasehold lease import` take files of any length"
             ))),
             Err(problems) => Err(bad_request(problems.to_string())),
+        }
+    }
+}
+
+impl<S: Send + Sync> FromRequest<S> for ConfigText {
+    type Rejection = ApiError;
+
+    async fn from_request(request: Request, state: &S) -> Result<ConfigText, ApiError> {
+        let media_type = request.headers().get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+        match media_type.and_then(|value| value.split(';').next()).map(str::trim) {
+            Some("text/toml" | "application/toml") => {
+                let text = String::from_request(request, state).await;
+                text.map(ConfigText).map_err(|error| bad_request(error.body_text()))
+            }
+            Some("application/json") => {
+                let Body(ConfigSource { source }) = Body::from_request(request, state).await?;
+                Ok(ConfigText(source))
+            }
+            _ => Err(bad_request(
+                "send network.toml as the body with Content-Type: text/toml, or as `source` in JSON"
+                    .to_owned(),
+            )),
         }
     }
 }

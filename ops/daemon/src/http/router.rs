@@ -3,12 +3,13 @@
 use super::auth::gate::{Gate, admit};
 use super::auth::refusals::RefusedCalls;
 use super::auth::sign_in;
+use super::body_limit::limit_body;
 use super::error::ApiError;
 use super::routes::Route;
 use super::state::Api;
-use super::{handlers, old_names, openapi};
+use super::{handlers, old_names, openapi, port};
 use axum::extract::{DefaultBodyLimit, Request};
-use axum::middleware::from_fn_with_state;
+use axum::middleware::{from_fn_with_state, map_request};
 use axum::{Extension, Router};
 use ops_api::tokens::Permission;
 use std::sync::{Arc, Mutex};
@@ -26,8 +27,9 @@ pub(crate) fn router(api: Api) -> Router {
     let description = openapi::Description(openapi::text(routes()).into());
     let refusals = Arc::new(Mutex::new(RefusedCalls::default()));
     let mut router = Router::new();
-    for Route { operation, handler, permission, checks_label } in old_names::add_to(routes(), &api)
-    {
+    for route in old_names::add_to(routes(), &api) {
+        let Route { operation, handler, permission, checks_label, body_len_max } = route;
+        let handler = handler.route_layer(from_fn_with_state(body_len_max, limit_body));
         let handler = match permission {
             Some(permission) => {
                 let (callers, refusals) = (api.callers.clone(), refusals.clone());
@@ -35,7 +37,8 @@ pub(crate) fn router(api: Api) -> Router {
                 let gate = Gate { callers, refusals, permission, admits_limited };
                 handler.route_layer(from_fn_with_state(gate, admit))
             }
-            None => handler,
+            None => handler
+                .route_layer(map_request(async |request: Request| request.map(port::with_timeout))),
         };
         router = router.route(operation.path, handler);
     }

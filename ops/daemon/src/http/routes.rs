@@ -1,8 +1,8 @@
 //! The routes of the API as data. The router and the OpenAPI description are both made from them.
 
 use super::openapi::Operation;
+use super::router::BODY_LEN_MAX;
 use super::state::Api;
-use axum::extract::DefaultBodyLimit;
 use axum::handler::Handler;
 use axum::routing::{self, MethodRouter};
 use ops_api::tokens::Permission;
@@ -19,6 +19,8 @@ pub(crate) struct Route {
     pub(super) permission: Option<Permission>,
     /// Its handler refuses changes outside of the label to which a caller is limited.
     pub(super) checks_label: bool,
+    /// The longest body in bytes.
+    pub(super) body_len_max: usize,
 }
 
 impl Operation {
@@ -39,7 +41,8 @@ impl Operation {
             HttpMethod::Delete => routing::delete(handler),
             _ => routing::post(handler),
         };
-        Route { operation: self, handler, permission: None, checks_label: false }
+        let body_len_max = BODY_LEN_MAX;
+        Route { operation: self, handler, permission: None, checks_label: false, body_len_max }
     }
 }
 
@@ -51,6 +54,6 @@ impl Route {
 
     /// Sets the most bytes of a body.
     pub(super) fn with_body_len_max(self, len: usize) -> Route {
-        Route { handler: self.handler.layer(DefaultBodyLimit::max(len)), ..self }
+        Route { body_len_max: len, ..self }
     }
 }

@@ -5,7 +5,7 @@ use super::auth::gate::REFUSAL_DELAY;
 use super::auth::token_store::{AUTHORIZATION, TokenStore, read_secret};
 use super::error::ApiError;
 use super::port::serve;
-use super::router::{BODY_LEN_MAX, router};
+use super::router::router;
 use super::state::Api;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
@@ -36,6 +36,7 @@ mod history;
 mod hosts;
 mod labels;
 mod leases;
+mod limits;
 mod member;
 mod network;
 mod openapi;
@@ -246,10 +247,10 @@ fn problems_say_what_to_do() {
         "there is no authority: `admin.tls` names the certificate of this port, or it needs none",
     );
     check(
-        ("PUT", "/v1/config", json, NETWORK),
+        ("PUT", "/v1/config", "text/plain", NETWORK),
         400,
         "bad-request",
-        "send network.toml as the body with Content-Type: text/toml",
+        "send network.toml as the body with Content-Type: text/toml, or as `source` in JSON",
     );
 }
 
@@ -305,14 +306,4 @@ fn a_change_that_lost_its_quorum_may_still_happen() {
     let problem = ApiError::from(ProposeError::NoQuorum).document();
     let advice = "the change may still happen; check the result before you repeat it";
     assert_eq!((problem.status, problem.detail.ends_with(advice)), (503, true), "{problem:?}");
-}
-
-#[test]
-fn only_a_configuration_may_be_long() {
-    let called = Called::new();
-    let text = "#".repeat(BODY_LEN_MAX + 1);
-    assert_eq!(called.call("PUT", "/v1/config", "text/toml", &text).0, 200);
-    let (status, body) = called.call("POST", "/v1/tokens", "application/json", &text);
-    assert_eq!(status, 400);
-    assert!(body.contains("length limit exceeded"), "{body}");
 }

@@ -4,6 +4,7 @@
 //! clients. So connections must never use the descriptors of the storage.
 
 use super::{events, targets};
+use crate::http::port::REFUSED_CONNECTIONS_MAX;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// The descriptors of the three databases, including those that RocksDB does not count in
@@ -45,7 +46,7 @@ pub fn reserve() -> usize {
 /// Returns the most connections to the admin port from other machines, and the number of
 /// descriptors that are missing.
 fn divide(available: u64) -> (u64, u64) {
-    let others = STORAGE + PEERS + REST + ADMIN_LOOPBACK;
+    let others = STORAGE + PEERS + REST + ADMIN_LOOPBACK + REFUSED_CONNECTIONS_MAX as u64;
     let network_places = available.saturating_sub(others).clamp(ADMIN_NETWORK_MIN, ADMIN_NETWORK);
     (network_places, (others + ADMIN_NETWORK).saturating_sub(available))
 }
@@ -58,7 +59,7 @@ mod tests {
     fn the_admin_port_gets_what_the_others_leave() {
         assert_eq!(divide(u64::MAX), (ADMIN_NETWORK, 0));
         assert_eq!(divide(1024), (ADMIN_NETWORK, 0), "the usual limit suffices");
-        assert_eq!(divide(800), (95, 129));
-        assert_eq!(divide(100), (ADMIN_NETWORK_MIN, 829));
+        assert_eq!(divide(800), (79, 145));
+        assert_eq!(divide(100), (ADMIN_NETWORK_MIN, 845));
     }
 }

@@ -11,13 +11,12 @@ mod history;
 use crate::http::auth::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
-use crate::http::request::Query;
+use crate::http::request::{ConfigText, Query};
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking, commit, version_in_force};
 use crate::process::{events, targets};
 use crate::secrets::{encrypt_secrets, with_secrets};
 use axum::extract::State;
-use axum::extract::rejection::StringRejection;
 use axum::http::{HeaderMap, header};
 use axum::{Extension, Json};
 use brake::Brake;
@@ -103,7 +102,7 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::put(CONFIG_PATH, "Puts another configuration in force")
             .query::<PutQuery>()
             .if_match()
-            .body_text("text/toml")
+            .body_or_text::<ops_api::config::ConfigSource>("text/toml")
             .returns_tagged::<ConfigOutcome>()
             .refuses(&[422])
             .refuses(CHANGE)
@@ -145,15 +144,8 @@ async fn put(
     Extension(caller): Extension<CallerName>,
     Query(query): Query<PutQuery>,
     headers: HeaderMap,
-    body: Result<String, StringRejection>,
+    ConfigText(text): ConfigText,
 ) -> Result<Tagged<ConfigOutcome>, ApiError> {
-    let media_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-    let media_type = media_type.and_then(|value| value.split(';').next()).map(str::trim);
-    if !matches!(media_type, Some("text/toml" | "application/toml")) {
-        let reason = "send network.toml as the body with Content-Type: text/toml".to_owned();
-        return Err(ApiError::BadRequest { reason });
-    }
-    let text = body.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
     let PutQuery { dry_run, message, max_leases_ended } = query;
     let (replaces, caller) = (if_match(&headers), caller.0);
     let (brake, what) = (Brake(max_leases_ended), "config apply");
