@@ -2,6 +2,7 @@
 
 use ops_config::HostEntry;
 use serde::{Deserialize, Serialize};
+use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
 /// All hosts.
@@ -38,10 +39,29 @@ pub struct HostFile {
 }
 
 /// The result of a change of hosts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostOutcome {
     /// The number of hosts that differ now. Those that were as requested do not count.
     pub changed: u64,
+    /// Reserved addresses that their hosts cannot get yet; absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub occupied: Vec<OccupiedAddress>,
+}
+
+/// A reserved address that another client has, or may still use.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OccupiedAddress {
+    /// The name of the host for which it is reserved.
+    pub host: String,
+    /// The address.
+    #[schema(value_type = String, format = Ipv4)]
+    pub address: Ipv4Addr,
+    /// The hardware address of the other client.
+    pub mac: String,
+    /// The end of its lease, in seconds since 1970; null if never.
+    pub until: Option<u64>,
+    /// The consequence and the next step, as text.
+    pub detail: String,
 }
 
 /// One page of changes of a host, the newest first.

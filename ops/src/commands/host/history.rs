@@ -52,7 +52,8 @@ pub(crate) fn rollback(arguments: &RollbackArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let (name, revision) = (&arguments.name, arguments.revision);
     let path = fill(HOST_ROLLBACK_PATH, name);
-    let HostOutcome { changed } = api.post(&path, &HostRollback { revision })?;
+    let HostOutcome { changed, occupied } = api.post(&path, &HostRollback { revision })?;
+    super::warn_of(&occupied);
     match changed {
         0 => println!("{name}: unchanged"),
         _ => println!("{name}: is as in revision {revision} again"),

@@ -11,7 +11,9 @@ use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use history::{HistoryArguments, RollbackArguments};
-use ops_api::hosts::{CHANGES_LEN_MAX, HOST_PATH, HOSTS_PATH, HostOutcome, HostPage};
+use ops_api::hosts::{
+    CHANGES_LEN_MAX, HOST_PATH, HOSTS_PATH, HostOutcome, HostPage, OccupiedAddress,
+};
 use ops_config::HostEntry;
 use std::io::{self, BufWriter};
 
@@ -183,8 +185,9 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let api = AdminClient::new(&arguments.target)?;
             let mut entry = HostEntry { name: arguments.name.clone(), ..HostEntry::default() };
             arguments.change(&mut entry)?;
-            let HostOutcome { changed } = api.post(HOSTS_PATH, &[entry])?;
+            let HostOutcome { changed, occupied } = api.post(HOSTS_PATH, &[entry])?;
             println!("{}: {}", arguments.name, if changed > 0 { "added" } else { "unchanged" });
+            warn_of(&occupied);
         }
         Command::Set { arguments, now } => {
             let api = AdminClient::new(&arguments.target)?;
@@ -192,8 +195,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let mut entry: HostEntry = api.get(&path)?;
             let leases = old_device::leases(&api, &entry)?;
             arguments.change(&mut entry)?;
-            let HostOutcome { changed } = api.put(&path, &entry)?;
+            let HostOutcome { changed, mut occupied } = api.put(&path, &entry)?;
             println!("{}: {}", arguments.name, if changed > 0 { "changed" } else { "unchanged" });
+            // The next step deals with the addresses that the host had before.
+            occupied.retain(|it| leases.iter().all(|lease| lease.ip != it.address));
+            warn_of(&occupied);
             old_device::settle(&api, &leases, now)?;
         }
         Command::Show(arguments) => {
@@ -244,6 +250,13 @@ pub(crate) fn run(command: Command) -> Result<()> {
     Ok(())
 }
 
+fn warn_of(occupied: &[OccupiedAddress]) {
+    for OccupiedAddress { host, detail, .. } in occupied {
+        // The name of a host is the text of users.
+        eprintln!("{}", format!("warning: {host}: {detail}").replace(char::is_control, "\u{fffd}"));
+    }
+}
+
 fn pages(
     api: &AdminClient,
     query: &str,
@@ -278,6 +291,7 @@ fn import(arguments: &ImportArguments) -> Result<()> {
             )
         })?;
         changed += outcome.changed;
+        warn_of(&outcome.occupied);
         waiting.clear();
         Ok(())
     };

@@ -263,3 +263,23 @@ fn several_hosts_are_removed_together_or_not_at_all() {
     };
     assert_eq!(revision("a"), revision("b"), "they were removed by one entry of the log");
 }
+
+#[test]
+fn a_reservation_of_an_address_that_another_client_has_says_so() {
+    let called = Called::configured();
+    let json = "application/json";
+    let leases = r#"[{"ip":"10.0.0.10","mac":"02:00:00:00:00:01"},
+        {"ip":"10.0.0.11","mac":"02:00:00:00:00:02"}]"#;
+    assert_eq!(called.call("POST", "/v1/leases", json, leases).0, 200);
+    let reserve = |name: &str, card: u8, address: &str| {
+        let host = format!(r#"{{"mac":"02:00:00:00:00:0{card}","address":"{address}"}}"#);
+        called.call("PUT", &format!("/v1/hosts/{name}"), json, &host).1
+    };
+    assert_eq!(reserve("holder", 1, "10.0.0.10"), r#"{"changed":1}"#);
+    assert_eq!(reserve("unused", 3, "10.0.0.12"), r#"{"changed":1}"#);
+    let answer = reserve("printer", 4, "10.0.0.11");
+    let outcome: ops_api::hosts::HostOutcome = serde_json::from_str(&answer).expect("an outcome");
+    let [occupied] = &outcome.occupied[..] else { panic!("{answer}") };
+    assert_eq!((&occupied.host[..], &occupied.mac[..]), ("printer", "02:00:00:00:00:02"));
+    assert!(occupied.detail.ends_with("`leasehold lease release 10.0.0.11 --now`"), "{answer}");
+}

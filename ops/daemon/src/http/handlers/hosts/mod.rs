@@ -5,6 +5,7 @@ mod history;
 mod label_limit;
 mod list;
 mod obstacle;
+mod occupied;
 mod sync;
 mod sync_order;
 
@@ -26,7 +27,7 @@ use ops_api::hosts::{
     CHANGES_LEN_MAX, HOST_FILE_PATH, HOST_PATH, HOSTS_PATH, HostFile, HostOutcome,
 };
 use ops_api::tokens::Permission::{Operate, Read};
-use ops_config::HostEntry;
+use ops_config::{HostEntry, PROBLEMS_LEN_MAX};
 use replication_ledger::{
     Command, ConfigChange, HostChange, LedgerView, Outcome, Refusal, ReplacedHost,
 };
@@ -221,6 +222,12 @@ pub(crate) async fn change(
         let (mut changes, mut wrong) = (Vec::new(), Vec::new());
         for (position, entry) in entries.iter().enumerate() {
             match ops_config::host(entry, globals) {
+                Err(_) if wrong.len() == PROBLEMS_LEN_MAX => {
+                    wrong.push(format!(
+                        "more wrong hosts follow; only the first {PROBLEMS_LEN_MAX} are listed"
+                    ));
+                    break;
+                }
                 Err(reason) => {
                     wrong.push(format!("host {} `{}`: {reason}", position + 1, entry.name))
                 }
@@ -291,11 +298,12 @@ async fn commit_changes(
     match commit(api, Command::ChangeHosts { change, hosts }).await? {
         Outcome::Refused(refusal) => Err(obstacle::explained(api, &asked, refusal)),
         Outcome::Done { count } => {
+            let occupied = occupied::addresses(api, &asked);
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
-            Ok(Json(HostOutcome { changed: count }))
+            Ok(Json(HostOutcome { changed: count, occupied }))
         }
         // Changes of hosts have no other outcome.
-        Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome { changed: 0 })),
+        Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome::default())),
     }
 }

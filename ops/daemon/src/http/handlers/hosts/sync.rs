@@ -19,16 +19,13 @@ use axum::Json;
 use ops_api::hosts::CHANGES_LEN_MAX;
 use ops_api::network::{HostSyncOutcome, LABELLED_HOSTS_PATH};
 use ops_api::tokens::Permission::Operate;
-use ops_config::HostEntry;
+use ops_config::{HostEntry, PROBLEMS_LEN_MAX};
 use replication_ledger::{
     BindingState, Host, HostChange, HostTable, LedgerView, Refusal, ReplacedHost, Reserved,
     VpnAddress,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// The most wrong hosts that an answer lists.
-const PROBLEMS_LEN_MAX: usize = 100;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
