@@ -6,6 +6,7 @@ use serde_json::Value;
 use tests::client::Client;
 use tests::cluster::Cluster;
 use tests::member::MemberProcess;
+use tests::packet::{Packet, option};
 use tests::wait;
 
 use crate::machine_shared;
@@ -110,4 +111,25 @@ fn a_server_that_does_not_answer_is_named() -> Result<()> {
     let name = &cluster.members[1].name;
     ensure!(errors.contains(&format!("{name} did not answer")), "{errors}");
     Ok(())
+}
+
+#[test]
+fn the_partner_is_no_foreign_server() -> Result<()> {
+    let _machine = machine_shared();
+    let cluster = Cluster::start(2, true)?;
+    let (client, mut relay) = (Client::new(1), cluster.relay(1, 0)?);
+    let (member, mac) = (&cluster.members[0], hex(&client.mac, ":"));
+    let offer = relay.exchange(&client.discover(), wait::TIMEOUT)?;
+    let request = client.request_offered(&offer);
+    relay.toward(cluster.servers()[1]).send(&request)?;
+    // This waits until the partner has ignored it.
+    why(member, ["--mac", &mac], "reason", "other_server")?;
+    relay.toward(cluster.servers()[0]).exchange(&request, wait::TIMEOUT)?;
+    let items = why(member, ["--mac", &mac], "reply", "ack")?;
+    ensure!(items.iter().all(|item| item["reason"] != "other_server"), "{items:?}");
+    // The client takes the offer of a foreign server next.
+    let foreign = Packet { yiaddr: [192, 168, 0, 5].into(), ..offer.without(option::SERVER_ID) };
+    let foreign = client.request_offered(&foreign.with(option::SERVER_ID, [192, 168, 0, 1]));
+    relay.toward(cluster.servers()[1]).send(&foreign)?;
+    why(member, ["--mac", &mac], "reason", "other_server").map(drop)
 }

@@ -21,12 +21,16 @@ use replication_ledger::{
 };
 use serde::{Deserialize, Serialize};
 use server_net::RecentClientTable;
-use server_rules::{ClientSearch, Exchange, IdentifierKind, KeptIdentifier, RecentClient, advice};
+use server_rules::{
+    ClientSearch, DropReason, Exchange, IdentifierKind, KeptIdentifier, RecentClient, advice,
+};
 use std::net::Ipv4Addr;
 use utoipa::IntoParams;
 
 /// The most clients that one server returns. Many clients may share a circuit.
 const CLIENTS_MAX: usize = 50;
+/// Two servers may report the age of one message so differently.
+const SAME_MESSAGE_SECONDS: f64 = 2.0;
 const MILLIS_PER_SECOND: f64 = 1e3;
 /// The end of an identifier that was too long to be stored.
 const CUT: &str = "…";
@@ -39,14 +43,19 @@ struct WhyQuery {
     /// The hardware address, in any usual spelling.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
+    #[serde(alias = "client-id")]
     client_id: Option<String>,
     /// The circuit-id: text, or hexadecimal after `0x`.
+    #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
     /// The remote-id, in the same form.
+    #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The subscriber-id, in the same form.
+    #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
     /// The address that the client has or requested.
+    #[serde(alias = "address")]
     ip: Option<String>,
     /// `true`: all clients that got no address for their newest message.
     unserved: Option<bool>,
@@ -98,8 +107,23 @@ async fn show(
         let name = name.map_or_else(|| id.to_string(), |(_, name)| name.clone());
         why.servers.push(AskedServer { member: id.0, name, started_seconds_ago, problem });
     }
+    let all = why.items.clone();
+    why.items.retain(|item| !all.iter().any(|other| is_answered_by(item, other)));
     why.items.sort_by(|one, other| one.seconds_ago.total_cmp(&other.seconds_ago));
     Ok(Json(why))
+}
+
+/// True if `ignored` was for another server, and that server is the member with `taken`. Otherwise
+/// every healthy client of a pair would seem to have chosen a foreign server.
+fn is_answered_by(ignored: &ClientExchange, taken: &ClientExchange) -> bool {
+    let other_server = Some(DropReason::OtherServer.as_str());
+    ignored.reason.as_deref() == other_server
+        && ignored.member != taken.member
+        && (&ignored.mac, &ignored.client_id) == (&taken.mac, &taken.client_id)
+        && ignored.message == taken.message
+        && (taken.reply.is_some() || taken.reason.as_deref() == Some("recorded"))
+        && ignored.address.is_none_or(|address| taken.address.is_none_or(|it| it == address))
+        && taken.seconds_ago <= ignored.seconds_ago + SAME_MESSAGE_SECONDS
 }
 
 /// Answers the question of a member with the data of this one, `member`.
