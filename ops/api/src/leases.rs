@@ -157,6 +157,7 @@ pub struct LeasePage {
 pub struct LeaseRecord {
     /// The address.
     #[schema(value_type = String, format = Ipv4)]
+    #[serde(alias = "address")]
     pub ip: Ipv4Addr,
     /// The name of its VPN in network.toml; null for the global one.
     #[serde(default)]
@@ -167,6 +168,7 @@ pub struct LeaseRecord {
     pub mac: Option<String>,
     /// The client identifier in hexadecimal; null if the client sent none.
     #[serde(default)]
+    #[serde(alias = "client-id")]
     pub client_id: Option<String>,
     /// The name that the client sent.
     #[serde(default)]

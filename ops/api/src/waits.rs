@@ -144,6 +144,7 @@ pub struct Vacate {
     pub mac: String,
     /// `client_id` of the lease.
     #[serde(default)]
+    #[serde(alias = "client-id")]
     pub client_id: Option<String>,
     /// `cltt` of the lease.
     pub cltt: u64,

@@ -21,18 +21,23 @@ pub struct HostEntry {
     pub mac: Vec<String>,
     /// Client identifiers in hexadecimal.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    #[serde(alias = "client_id")]
     pub client_id: Vec<String>,
     /// Agent Circuit IDs: text, or hexadecimal after `0x`.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    #[serde(alias = "circuit_id")]
     pub circuit_id: Vec<String>,
     /// Agent Remote IDs, as `circuit-id`.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    #[serde(alias = "remote_id")]
     pub remote_id: Vec<String>,
     /// Subscriber-IDs, as `circuit-id`.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    #[serde(alias = "subscriber_id")]
     pub subscriber_id: Vec<String>,
     /// Relay Agent Identifiers, as `circuit-id`.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    #[serde(alias = "relay_id")]
     pub relay_id: Vec<String>,
     /// Addresses that are reserved for it, at most one in each subnet.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]

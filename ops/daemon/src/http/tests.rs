@@ -42,6 +42,7 @@ mod network;
 mod openapi;
 mod search;
 mod sign_in;
+mod spellings;
 mod tokens;
 mod vpns;
 mod why;

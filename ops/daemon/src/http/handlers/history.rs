@@ -35,14 +35,18 @@ struct HistoryQuery {
     vpn: Option<String>,
     /// The address.
     #[param(value_type = Option<String>, format = Ipv4)]
+    #[serde(alias = "address")]
     ip: Option<Ipv4Addr>,
     /// The hardware address, in any usual spelling.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
+    #[serde(alias = "client-id")]
     client_id: Option<String>,
     /// The circuit-id: text, or hexadecimal after `0x`.
+    #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
     /// The remote-id, in the same form.
+    #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The name that the client sent.
     hostname: Option<String>,

@@ -36,14 +36,19 @@ struct HostQuery {
     /// The hardware address, in any usual spelling.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
+    #[serde(alias = "client_id")]
     client_id: Option<String>,
     /// The circuit-id: text, or hexadecimal after `0x`.
+    #[serde(alias = "circuit_id")]
     circuit_id: Option<String>,
     /// The remote-id, in the same form.
+    #[serde(alias = "remote_id")]
     remote_id: Option<String>,
     /// The subscriber-id, in the same form.
+    #[serde(alias = "subscriber_id")]
     subscriber_id: Option<String>,
     /// The relay-id, in the same form.
+    #[serde(alias = "relay_id")]
     relay_id: Option<String>,
     /// Only hosts with this text in their name, keys, addresses, host name, boot file, classes or
     /// note, in upper or lower case.

@@ -37,18 +37,24 @@ struct LeaseQuery {
     /// Only addresses of this VPN; empty for the global one. The default is all VPNs.
     vpn: Option<String>,
     /// This address.
+    #[serde(alias = "address")]
     ip: Option<String>,
     /// The hardware address, in any usual spelling.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
+    #[serde(alias = "client-id")]
     client_id: Option<String>,
     /// The remote-id, in the same form.
+    #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The circuit-id: text, or hexadecimal after `0x`.
+    #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
     /// The subscriber-id, in the same form.
+    #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
     /// The relay-id, in the same form.
+    #[serde(alias = "relay-id")]
     relay_id: Option<String>,
     /// The name that the client sent, or its start, in upper or lower case.
     hostname: Option<String>,
