@@ -2,10 +2,11 @@
 //! removed, and a dead member is replaced. No exchange may be lost, no client refused, and every
 //! promise must stay known.
 
+use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use tests::check::check;
 use tests::cluster::{Cluster, NETWORK, has_its_share, seen, status};
 use tests::load::{Background, LoadOptions, Retransmit, read_acks};
@@ -149,7 +150,10 @@ fn what_must_not_be_drained_is_refused_with_the_reason() -> Result<()> {
     has_its_share(&cluster.members[0], 2)?;
     let first = &cluster.members[0];
     refused(&first.command(&["cluster", "drain", "9"])?, &["no member 9"])?;
-    refused(&first.command(&["cluster", "drain", "3"])?, &["witness", "nothing to drain"])?;
+    let witness = first.command(&["cluster", "drain", "3"])?;
+    refused(&witness, &["witness", "nothing to drain"])?;
+    let lines = [witness.stdout, witness.stderr].concat().lines().count();
+    ensure!(lines == 1, "it announces a drain that it refuses");
     refused(&first.command(&["cluster", "undrain", "9"])?, &["no member 9"])?;
     refused(&first.command(&["cluster", "transfer", "--to", "0"])?, &["no member 0"])?;
     cluster.members[0].succeed(&["cluster", "drain", "2"])?;
@@ -159,6 +163,27 @@ fn what_must_not_be_drained_is_refused_with_the_reason() -> Result<()> {
     cluster.members[1].kill()?;
     cluster.members[2].kill()?;
     refused(&cluster.members[0].command(&["cluster", "drain"])?, &["no quorum"])
+}
+
+#[test]
+fn commands_take_the_name_of_a_member() -> Result<()> {
+    let _machine = machine_alone();
+    let cluster = Cluster::start(2, true)?;
+    let [first, second, witness] = &cluster.members[..] else { bail!("three members") };
+    has_its_share(first, 2)?;
+    refused(&first.command(&["cluster", "drain", "m9"])?, &["no member `m9`", &second.name])?;
+    first.succeed(&["cluster", "transfer", "--to", &second.name])?;
+    ensure!(cluster.leader()? == 1);
+    first.succeed(&["cluster", "drain", &second.name])?;
+    ensure!(seen(first, 2)?["drain"]["done"] == true);
+    first.succeed(&["cluster", "undrain", &second.name])?;
+    let address = seen(first, 2)?["address"].as_str().context("an address")?.to_owned();
+    let moved = first.succeed(&["cluster", "address", &second.name, &address])?;
+    ensure!(moved.contains("reaches member 2 at"), "{moved}");
+    refused(&first.command(&["cluster", "replace", &second.name, "--check"])?, &["member 2"])?;
+    first.succeed(&["cluster", "remove", &witness.name, "--yes"])?;
+    ensure!(voters(first)? == [1, 2]);
+    Ok(())
 }
 
 #[test]

@@ -294,10 +294,10 @@ page docs/operate/failures.md "A server never comes back"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747"
 lose 4
-page docs/operate/install.md "When a server is lost for good" "replace 2=replace 4"
+page docs/operate/install.md "When a server is lost for good"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747 --id 5"
-page docs/operate/maintenance.md "Take a server out for good" "drain 2=drain 5" "remove 2=remove 5"
+page docs/operate/maintenance.md "Take a server out for good"
 
 page docs/operate/backup.md "Make a backup"
 machine c package

@@ -1,11 +1,14 @@
 //! `leasehold cluster drain` and `undrain`: prepares a member for a stop, and brings it back.
 
+use super::named_member::NamedMember;
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::explain;
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use ops_api::cluster::{CLUSTER_PATH, Cluster, DRAIN_PATH, Drain, TargetMember, UNDRAIN_PATH};
+use ops_api::cluster::{
+    CLUSTER_PATH, Cluster, DRAIN_PATH, Drain, MemberRole, TargetMember, UNDRAIN_PATH,
+};
 use ops_config::value::{display_duration, duration};
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
@@ -16,14 +19,30 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The member to drain or to bring back, and the admin API to call.
 #[derive(Debug, Args)]
 struct MemberArguments {
-    /// The member. Default: the one at --admin
-    #[arg(value_name = "ID")]
-    id: Option<u64>,
+    /// The name or id of the server. Default: the one at --admin
+    #[arg(value_name = "MEMBER")]
+    named: Option<NamedMember>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
     #[command(flatten)]
     target: AdminTarget,
+}
+
+impl MemberArguments {
+    /// Returns the id of the server.
+    fn server_in(&self, cluster: &Cluster) -> Result<u64> {
+        let id = self.named.as_ref().map_or(Ok(cluster.member), |named| named.id_in(cluster))?;
+        let member = cluster.members.iter().find(|member| member.id == id);
+        if let Some(witness) = member.filter(|member| member.role == MemberRole::Witness) {
+            bail!(
+                "{} is a witness, so there is nothing to drain; stop and start it \
+                 while `leasehold cluster status` shows all other members in contact",
+                witness.name
+            );
+        }
+        Ok(id)
+    }
 }
 
 #[derive(Debug, Args)]
@@ -44,7 +63,7 @@ pub(crate) struct UndrainArguments {
 pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    let id = arguments.member.id.unwrap_or(cluster.member);
+    let id = arguments.member.server_in(&cluster)?;
     explain(
         arguments.member.yes,
         &format!(
@@ -68,7 +87,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
 pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    let id = arguments.member.id.unwrap_or(cluster.member);
+    let id = arguments.member.server_in(&cluster)?;
     explain(
         arguments.member.yes,
         &format!(

@@ -7,6 +7,7 @@ mod certificates;
 mod drain;
 pub(crate) mod legacy_output;
 mod migration;
+mod named_member;
 mod partner_down;
 mod password_encryption;
 pub(crate) mod rejoin;
@@ -23,6 +24,7 @@ use certificates::CertificatesArguments;
 use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
 use legacy_output::LegacyOutputArguments;
+use named_member::NamedMember;
 use ops_api::cluster::{
     ADDRESS_PATH, CLUSTER_PATH, Cluster, INIT_PATH, JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken,
     Joined, Member, MemberMode, MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
@@ -72,7 +74,7 @@ pub(crate) enum Command {
     Address(AddressArguments),
     /// Show the keys and certificates of the members, and when they end
     Certificates(CertificatesArguments),
-    /// Write the whole ledger to a file
+    /// Write a backup of all leases, hosts, settings and tokens to a file
     Backup(BackupArguments),
     /// Create a cluster with one member from a backup, when no member is left
     Restore(RestoreArguments),
@@ -103,9 +105,9 @@ pub(crate) struct StatusArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct TransferArguments {
-    /// The new leader. Default: the cluster chooses
-    #[arg(long, value_name = "ID")]
-    to: Option<u64>,
+    /// The name or id of the new leader. Default: the cluster chooses
+    #[arg(long, value_name = "MEMBER")]
+    to: Option<NamedMember>,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -115,9 +117,9 @@ pub(crate) struct TransferArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArguments {
-    /// The id of the member
-    #[arg(value_name = "ID")]
-    id: u64,
+    /// The name or id of the member
+    #[arg(value_name = "MEMBER")]
+    member: NamedMember,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -127,9 +129,9 @@ pub(crate) struct RemoveArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct AddressArguments {
-    /// The id of the member
-    #[arg(value_name = "ID")]
-    id: u64,
+    /// The name or id of the member
+    #[arg(value_name = "MEMBER")]
+    member: NamedMember,
     /// The new address of its peer port
     #[arg(value_name = "HOST:PORT")]
     address: String,
@@ -168,7 +170,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::Transfer(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let heir = match arguments.to {
+            let to = match &arguments.to {
+                Some(named) => Some(named.id_in(&api.get(CLUSTER_PATH)?)?),
+                None => None,
+            };
+            let heir = match to {
                 Some(id) => format!("Member {id} orders"),
                 None => "Another member, which the cluster chooses, orders".to_owned(),
             };
@@ -179,7 +185,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
                      slightly later. Nothing is lost."
                 ),
             )?;
-            let body = TargetMember { member: arguments.to };
+            let body = TargetMember { member: to };
             let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
             println!("member {} leads", answer.leader);
         }
@@ -189,9 +195,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Undrain(arguments) => drain::undrain(&arguments)?,
         Command::Remove(arguments) => remove(&arguments)?,
         Command::Replace(arguments) => replace::run(&arguments)?,
-        Command::Address(AddressArguments { id, address, target }) => {
+        Command::Address(AddressArguments { member, address, target }) => {
+            let api = AdminClient::new(&target)?;
+            let id = member.id_in(&api.get(CLUSTER_PATH)?)?;
             let body = NewAddress { member: id, address };
-            let cluster: Cluster = AdminClient::new(&target)?.post(ADDRESS_PATH, &body)?;
+            let cluster: Cluster = api.post(ADDRESS_PATH, &body)?;
             let (member, address) = (cluster.member, body.address);
             println!("member {member} reaches member {id} at {address}");
             println!("next: `leasehold cluster status`; the members record all new addresses");
@@ -285,7 +293,7 @@ fn report_joined(api: &AdminClient, cluster: &Cluster) {
 fn remove(arguments: &RemoveArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    let id = arguments.id;
+    let id = arguments.member.id_in(&cluster)?;
     confirm(arguments.yes, &consequences_of_removing(&cluster, id))?;
     let body = TargetMember { member: Some(id) };
     let _: Cluster = api.post(REMOVE_PATH, &body)?;

@@ -13,8 +13,8 @@ pub(crate) struct PartnerDownArguments {
     /// Only show the consequences
     #[arg(long)]
     check: bool,
-    /// Renew known leases although this member's authority has ended. Only safe if the others gave
-    /// no address to another client since
+    /// Renew known leases although this member was cut off for longer than `cluster.mclt`. Only
+    /// safe if the others gave no address to another client since
     #[arg(long)]
     renew_known_leases: bool,
     /// Do not ask for confirmation

@@ -1,5 +1,6 @@
 //! `leasehold cluster replace`: removes a lost member, and prints how a new one joins.
 
+use super::named_member::NamedMember;
 use super::{consequences_of_removing, next_member, partner_down};
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
@@ -18,9 +19,9 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArguments {
-    /// The id of the lost member
-    #[arg(value_name = "ID")]
-    id: u64,
+    /// The name or id of the lost member
+    #[arg(value_name = "MEMBER")]
+    member: NamedMember,
     /// Only show the consequences
     #[arg(long)]
     check: bool,
@@ -34,7 +35,7 @@ pub(crate) struct ReplaceArguments {
 pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    let id = arguments.id;
+    let id = arguments.member.id_in(&cluster)?;
     let lost = lost_member(&cluster, id)?;
     let has_quorum = matches!(cluster.mode, MemberMode::Quorum | MemberMode::Sole);
     let case = match has_quorum {
