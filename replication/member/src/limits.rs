@@ -73,6 +73,8 @@ pub const REFUSED_BY_OTHERS_MILLIS: i64 = 50;
 /// The leader commits a server as lost after this time without contact, or with a slow or failed
 /// disk.
 pub const CONTACT_LOST_MILLIS: i64 = 3_000;
+/// For this long after its first report, a missing connection to or from a member is no fault.
+pub const FIRST_CONTACT_MILLIS: i64 = 2_000;
 /// The leader commits a server as lost that reports, but has not served with a quorum for this
 /// long.
 pub const NOT_SERVING_MILLIS: i64 = 10_000;

@@ -61,6 +61,8 @@ pub struct PeerState {
     pub report: Report,
     /// When that report arrived.
     pub received_at: BootTime,
+    /// When the first report of its present process arrived.
+    first_received_at: BootTime,
     /// Duration of the newest exchange of reports, in milliseconds.
     round_trip_millis: i64,
     /// The durations of the newest exchanges that this member began.
@@ -133,6 +135,9 @@ impl Peers {
         let (member, quorum_age_millis) = (report.member, report.quorum_age_millis);
         let state = PeerState {
             received_at: now,
+            first_received_at: known
+                .filter(|known| known.report.send_time.run == report.send_time.run)
+                .map_or(now, |known| known.first_received_at),
             settled_index_max: known
                 .map_or(0, |known| known.settled_index_max)
                 .max(report.settled_index),
@@ -237,6 +242,24 @@ impl Peers {
         let own = (!self.reached(now).contains(&member)).then_some(me);
         let all: BTreeSet<MemberId> = others.map(|(id, _)| id).chain(own).collect();
         all.into_iter().filter(|from| *from != member).collect()
+    }
+
+    /// Does the same as [`Peers::unreached_from`] for operators. Members that have just met had no
+    /// time to connect to each other and to report that, so they are left out.
+    pub fn long_unreached_from(
+        &self,
+        me: MemberId,
+        member: MemberId,
+        now: BootTime,
+    ) -> Vec<MemberId> {
+        let is_new = |id: MemberId| {
+            self.in_contact(id, now).is_some_and(|state| {
+                now.millis_since(state.first_received_at) < limits::FIRST_CONTACT_MILLIS
+            })
+        };
+        let mut from = self.unreached_from(me, member, now);
+        from.retain(|from| !is_new(*from) && !is_new(member));
+        from
     }
 
     /// Members that serve clients, by reports of the last 400 ms. This only decides who answers a

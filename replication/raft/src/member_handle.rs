@@ -347,7 +347,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
                 voter: voters.contains(&id.0),
                 leader: metrics.current_leader == Some(id.0),
                 in_contact,
-                unreached_from: peers.unreached_from(context.me(), id, now),
+                unreached_from: peers.long_unreached_from(context.me(), id, now),
                 mode: report.map(|report| report.mode),
                 applied_index,
                 settled_index: report.map_or(0, |report| report.settled_index),

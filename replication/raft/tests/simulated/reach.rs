@@ -62,3 +62,29 @@ fn a_member_that_one_voter_cannot_reach_gets_no_vote_and_the_pair_goes_on() {
         }
     });
 }
+
+#[test]
+fn members_that_have_just_met_are_not_called_unreachable() {
+    for seed in 1..=5 {
+        SimRuntime::with_seed(seed).block_on(async {
+            let network = Arc::new(MemoryNetwork::default());
+            let pair = group(&network, &[Role::Server, Role::Server]).await;
+            SimRuntime::sleep(Duration::from_secs(5)).await;
+            let third = Machine::new(3, Role::Witness, &network, &pair[0].entropy).await;
+            let token = pair[0].member.mint_join_token().expect("belongs to a cluster");
+            third.member.join(pair[0].member.peer_address(), &token).await.expect("it joins");
+            for millis in (0..4000).step_by(10) {
+                for status in pair.iter().chain([&third]).map(|machine| machine.member.status()) {
+                    for member in status.members.iter().filter(|member| member.in_contact) {
+                        let (at, from) = (status.me, &member.unreached_from);
+                        assert!(from.is_empty(), "{millis} ms, at {at}: {from:?} to {}", member.id);
+                    }
+                }
+                SimRuntime::sleep(Duration::from_millis(10)).await;
+            }
+            for machine in pair.iter().chain([&third]) {
+                drop(machine.member.abandon().await);
+            }
+        });
+    }
+}
