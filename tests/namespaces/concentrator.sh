@@ -117,6 +117,23 @@ relay forget
 relay start
 check "without its files and its table, the first host passes" within 5 passes client1
 check "and the one that released its address does not" within 5 refused client2
+if [ "$DRIVER-$DIALECT" = leasehold-rfc ]; then
+  logged() { tail -n "+$first_line" "$STATE/relay.log" | grep "$1"; }
+  never_logged() { ! logged "$1"; }
+  relay kill
+  relay forget
+  first_line=$(($(wc -l <"$STATE/relay.log") + 1))
+  inside relay nft 'add table ip cut; add chain ip cut out { type filter hook output priority 0; };
+    add rule ip cut out ip daddr 192.0.2.0/24 drop'
+  CAPABILITIES=+net_bind_service,+net_raw relay start
+  check "without CAP_NET_ADMIN and without a server, the guard opens" within 10 logged guard_opened
+  inside relay nft delete table ip cut
+  check "then a server sends the table" within 60 logged table_recovered
+  check "but the log does not say that the guard has closed" never_logged guard_closed
+  relay kill
+  relay start
+  within 10 relay ask status &>>"$WORK/errors"
+fi
 
 # subscribers ACKS ARGUMENT...: the load generator on the subscribers' link; all must be served
 subscribers() {

@@ -3,7 +3,7 @@
 #
 # Usage: LAB=NAME STATE=FOLDER relay.sh VERB
 #   start        start it with STATE/relay.toml, with all that it stored; it is not root and has the
-#                capabilities of ops/deploy/leasehold-relay.service
+#                capabilities of ops/deploy/leasehold-relay.service, or CAPABILITIES (+net_raw,...)
 #   kill         SIGKILL
 #   reboot       delete its nftables tables, as a restart of the device does
 #   forget       the same, and delete what it stored: as on a new device
@@ -32,6 +32,7 @@ case ${1:-} in
     install -d -o nobody "$STATE/relay"
     capabilities=$(sed -n 's/^AmbientCapabilities=//p' "$folder/../../ops/deploy/leasehold-relay.service" |
       tr 'A-Z ' 'a-z,' | sed 's/cap_/+/g')
+    capabilities=${CAPABILITIES:-$capabilities}
     # Its own session: it outlives the shell that started it.
     setsid ip netns exec "$LAB-relay" setpriv --reuid nobody --regid nogroup --clear-groups \
       --bounding-set="-all,$capabilities" --inh-caps="-all,$capabilities" \

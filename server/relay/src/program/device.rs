@@ -470,7 +470,12 @@ impl Device {
             KernelNotice::Retry => self.load_kernel(),
             KernelNotice::Loaded => {
                 if self.refused_by_kernel.take().is_some() {
-                    tracing::info!(event = "guard_works_again", "only subscribers pass");
+                    let who = if self.is_open() {
+                        "everybody still passes"
+                    } else {
+                        "only subscribers pass"
+                    };
+                    tracing::info!(event = "guard_works_again", "{who}");
                 }
             }
         }
@@ -511,6 +516,8 @@ impl Device {
                 "no server has answered since the start, and there was no table: the packets of \
                  everybody pass"
             ),
+            // Nothing is filtered yet. `guard_works_again` follows when the kernel has the table.
+            OperatorReport::Closed if self.kernel_fault().is_some() => {}
             OperatorReport::Closed => tracing::info!(
                 event = "guard_closed",
                 "a server has answered: only subscribers with a lease pass"
