@@ -18,6 +18,12 @@ groups:
         expr: |
           leasehold:subnet_free_addresses
             / (leasehold:subnet_free_addresses + leasehold:subnet_used_addresses)
+      # The number of full pools in a subnet. A pool that was removed has neither free nor used addresses.
+      - record: leasehold:subnet_full_pools
+        expr: |
+          count by (cluster, vpn, subnet) (
+            max by (cluster, vpn, subnet, pool) (leasehold_free_addresses) == 0
+              and max by (cluster, vpn, subnet, pool) (leasehold_addresses) > 0)
 
   - name: leasehold
     rules:
@@ -168,7 +174,12 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Clients get no address because their pools are full"
+          summary: >-
+            Clients get no address because their pools are full
+            {{- range $i, $full := printf "leasehold:subnet_full_pools{cluster=%q}" $labels.cluster | query | sortByLabel "subnet" }}
+            {{- if eq $i 0 }}: {{ else if lt $i 10 }}, {{ else if eq $i 10 }} and more{{ end }}
+            {{- if lt $i 10 }}{{ $full.Labels.subnet }}{{ with $full.Labels.vpn }} in VPN {{ . }}{{ end }}{{ end }}
+            {{- end }}
           action: "`leasehold why` names the clients. Add a pool to their subnet."
           page: docs/operate/monitoring.md#leaseholdnoaddress
       - alert: LeaseholdClientsUnserved

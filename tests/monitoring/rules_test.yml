@@ -128,3 +128,38 @@ tests:
               summary: The default of addresses_per_circuit_id leaves clients without an address
               action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
+
+  - name: clients without an address are reported with the subnets whose pools are full
+    interval: 15s
+    input_series:
+      - series: leasehold_dhcp_drops_total{cluster="a", reason="no_address"}
+        values: 0+1x40
+      - series: leasehold_free_addresses{cluster="a", subnet="10.1.0.0/24", pool="full", owner="1"}
+        values: 0x40
+      - series: leasehold_addresses{cluster="a", subnet="10.1.0.0/24", pool="full", state="active"}
+        values: 9x40
+      - series: leasehold_free_addresses{cluster="a", subnet="10.1.0.0/24", pool="other", owner="1"}
+        values: 5x40
+      - series: leasehold_addresses{cluster="a", subnet="10.1.0.0/24", pool="other", state="active"}
+        values: 4x40
+      - series: leasehold_free_addresses{cluster="a", vpn="blue", subnet="10.2.0.0/24", pool="full", owner="1"}
+        values: 0x40
+      - series: leasehold_addresses{cluster="a", vpn="blue", subnet="10.2.0.0/24", pool="full", state="active"}
+        values: 9x40
+      - series: leasehold_free_addresses{cluster="a", subnet="10.3.0.0/24", pool="removed", owner="1"}
+        values: 0x40
+      - series: leasehold_addresses{cluster="a", subnet="10.3.0.0/24", pool="removed", state="active"}
+        values: 0x40
+      - series: leasehold_free_addresses{cluster="b", subnet="10.4.0.0/24", pool="full", owner="1"}
+        values: 0x40
+      - series: leasehold_addresses{cluster="b", subnet="10.4.0.0/24", pool="full", state="active"}
+        values: 9x40
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: LeaseholdNoAddress
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: a }
+            exp_annotations:
+              summary: "Clients get no address because their pools are full: 10.1.0.0/24, 10.2.0.0/24 in VPN blue"
+              action: "`leasehold why` names the clients. Add a pool to their subnet."
+              page: docs/operate/monitoring.md#leaseholdnoaddress
