@@ -5,6 +5,7 @@
 mod config_page;
 mod deviations;
 mod imports;
+mod limits;
 mod links;
 mod monitoring;
 mod pages;

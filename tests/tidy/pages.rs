@@ -89,7 +89,7 @@ fn is(token: Option<&Token>, sign: char) -> bool {
 }
 
 /// The source files that are part of the program, with their crates.
-fn program() -> Vec<(String, String, Vec<Token>)> {
+pub(crate) fn program() -> Vec<(String, String, Vec<Token>)> {
     let program = rust_files().into_iter().filter_map(|(path, source)| {
         let (folder, file) = path.split_once("/src/")?;
         let is_test = path.starts_with("tests/") || file.ends_with("tests.rs");
@@ -208,7 +208,7 @@ fn is_public(before: &[Token]) -> bool {
 }
 
 /// Evaluates integer literals joined by `<<`, `+`, `-` and `*`. `None` for any other expression.
-fn integer(expression: &[Token]) -> Option<u64> {
+pub(crate) fn integer(expression: &[Token]) -> Option<u64> {
     // The last of the operators that bind least is applied last.
     let last = |signs: &str| {
         expression.iter().rposition(|token| signs.chars().any(|sign| is(Some(token), sign)))
@@ -238,7 +238,7 @@ fn grouped(number: u64) -> String {
 }
 
 /// A value in the first of these units that divides it.
-fn in_units(value: u64, units: &[(u64, &str)]) -> Option<String> {
+pub(crate) fn in_units(value: u64, units: &[(u64, &str)]) -> Option<String> {
     let (size, unit) = units.iter().find(|(size, _)| value.is_multiple_of(*size))?;
     Some(format!("{} {unit}", grouped(value / size)))
 }
@@ -251,7 +251,7 @@ fn duration(millis: u64) -> Option<String> {
 ///
 /// An integer has its unit in its name. `LEN` stands for counts and for sizes, so its documentation
 /// decides.
-fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<String> {
+pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<String> {
     use Token::{Name, Sign};
     match expression {
         [Sign('['), items @ .., Sign(']')] => {
@@ -284,10 +284,10 @@ fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<String> {
 }
 
 #[test]
-fn the_page_of_limits_is_current() {
+fn the_page_of_constants_is_current() {
     let mut page = String::from(
-        "Fixed sizes and timeouts, by crate. [Configuration](configuration.md) has those that you can \
-         set, and [The admin port](../operate/admin-port.md#limits) those of the HTTP API.\n\n",
+        "The sizes and timeouts in the `limits.rs` of each crate. [Limits](../reference/limits.md) has \
+         those that operators meet.\n\n",
     );
     for (home, path, tokens) in program() {
         if !path.ends_with("/limits.rs") {
@@ -307,7 +307,7 @@ fn the_page_of_limits_is_current() {
         }
         page.push('\n');
     }
-    current("reference/limits", "Limits", page.trim_end());
+    current("develop/constants", "Constants", page.trim_end());
 }
 
 #[test]
