@@ -57,7 +57,7 @@ help:
 	@echo "make upgrade  builds fc4ce52, and upgrades clusters from it under load and faults; needs root"
 	@echo "make fuzz    fuzzes every parser of untrusted input"
 	@echo "             (FUZZ_SECONDS=..., FUZZ_TARGETS=... chooses some by name)"
-	@echo "make schemathesis  calls the HTTP API in 1,500 right and wrong ways; needs PyPI"
+	@echo "make schemathesis  calls the HTTP API in 1,500 right and wrong ways, and by a generated client; needs PyPI"
 	@echo "             (SCHEMATHESIS_OPTIONS=...)"
 	@echo "make console  uses the console in Chromium as people do (CONSOLE_PICTURES=... is a folder for"
 	@echo "             pictures of all screens)"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh: calls a member's API as its description (/openapi.json) permits, and in many wrong ways, with
-# Schemathesis from PyPI.
+# Schemathesis from PyPI. Before that, a client made by openapi-python-client changes subnets and hosts.
 #
 # Usage: run.sh [OPTION...]   (options of `schemathesis run`, such as --include-path /v1/leases)
 # Checks: no call fails inside the member, and each response has a status, headers and a body that the
@@ -15,6 +15,12 @@ tools=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/schemathesis-$VERSION
 if [ ! -x "$tools/bin/schemathesis" ]; then
   python3 -m venv "$tools"
   "$tools/bin/pip" install --quiet "schemathesis==$VERSION"
+fi
+GENERATOR_VERSION=0.29.1
+generator=${tools%/*}/openapi-python-client-$GENERATOR_VERSION
+if [ ! -x "$generator/bin/openapi-python-client" ]; then
+  python3 -m venv "$generator"
+  "$generator/bin/pip" install --quiet "openapi-python-client==$GENERATOR_VERSION"
 fi
 
 work=$(mktemp -d)
@@ -56,6 +62,10 @@ pools = ["10.20.1.0-10.20.1.250"]
 prefix = "10.20.0.0/16"
 vpn = "blue"
 pools = ["10.20.1.0-10.20.1.250"]
+[[subnet]]
+prefix = "10.21.0.0/24"
+name = "lab"
+pools = ["10.21.0.50-10.21.0.99"]
 CONF
 cat >"$work/hosts.jsonl" <<'CONF'
 {"name":"modem-7","mac":"00:16:3e:00:00:07","address":"10.20.1.7","classes":["gold"]}
@@ -82,6 +92,10 @@ TOKEN=$(sed 's/.* //' "$LEASEHOLD_DATA/authorization")
 export TOKEN
 
 cd "$work"
+# It warns about each body that may also be CSV or TOML, and uses the JSON form.
+PATH=$generator/bin:$PATH openapi-python-client generate --url "http://$address:6780/openapi.json" \
+  --meta none --output-path generated >generator.log 2>&1 || { cat generator.log >&2; exit 1; }
+PYTHONPATH=$work "$generator/bin/python" -B "$here/generated_client.py" "http://$address:6780"
 "$tools/bin/schemathesis" --config-file "$here/schemathesis.toml" run "$@" \
   "http://$address:6780/openapi.json"
 kill -0 "$member"
