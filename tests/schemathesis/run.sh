@@ -52,6 +52,9 @@ listen = "$address:6747"
 listen = "$address:6780"
 CONF
 cat >"$work/network.toml" <<'CONF'
+[options]
+routers = { send = "never" }
+ntp-servers = ["10.20.0.123"]
 [[class]]
 name = "gold"
 match = "known"
