@@ -14,8 +14,16 @@ pub(crate) fn routers_in_pools(settings: &Settings) -> BTreeSet<VpnAddress> {
         let of_pools = subnet.pool_rules.iter().flat_map(|rules| routers(&rules.options));
         let of_some = subnet.all_conditionals().flat_map(|when| routers(&when.options));
         let of_pools = of_pools.chain(of_some);
-        let named = routers(&subnet.options).chain(of_pools).chain(subnet.relays.iter().copied());
-        named.map(|ip| subnet.at(ip))
+        // Otherwise a subnet could empty the pools of another link.
+        let is_on_link = move |ip: &Ipv4Addr| {
+            subnet.prefix.contains(*ip)
+                || subnet.network.is_some()
+                    && settings
+                        .subnet_of(subnet.at(*ip))
+                        .is_some_and(|it| it.network == subnet.network)
+        };
+        let routers = routers(&subnet.options).chain(of_pools).filter(is_on_link);
+        routers.chain(subnet.relays.iter().copied()).map(|ip| subnet.at(ip))
     });
     let of_classes = settings.classes.iter().flat_map(|class| routers(&class.options));
     let permitted = settings.packet_rules.permitted_relays.iter();

@@ -183,6 +183,16 @@ fn no_client_gets_the_address_of_a_router_a_relay_agent_or_a_server() {
 }
 
 #[test]
+fn routers_keep_addresses_back_only_on_their_own_link() {
+    let wish = |named_by: usize| {
+        let mut fixture =
+            changed(|it| it.subnets[named_by].options = vec![option(3, &[10, 0, 0, 12])]);
+        offered(&mut fixture, &Ask::discover(1).address(50, ip("10.0.0.12"))) == ip("10.0.0.12")
+    };
+    assert_eq!([0, 1, 2].map(wish), [false, false, true]);
+}
+
+#[test]
 fn a_client_that_becomes_the_router_keeps_its_lease() {
     let mut fixture = Fixture::new();
     let address = fixture.obtain(1);
