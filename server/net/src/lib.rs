@@ -19,6 +19,7 @@ mod leasequery;
 pub mod limits;
 mod metrics;
 mod recent;
+mod relay_sources;
 mod targets;
 mod v4;
 
@@ -29,6 +30,7 @@ pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery}
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
 pub use metrics::describe;
 pub use recent::{FoundClients, RecentClientTable};
+pub use relay_sources::RelaySources;
 pub use v4::rate::Rates;
 pub use v4::service::{LineSink, OfferTable, Service};
 pub use v4::udp::{Listeners, NetConfig, PacketThreads, run};

@@ -5,6 +5,7 @@
 //! after a later one.
 
 use crate::limits::RECENT_MESSAGES_MAX;
+use crate::relay_sources::RelaySources;
 use parking_lot::Mutex;
 use server_rules::limits::RECENT_CLIENTS;
 use server_rules::{ClientMessage, ClientSearch, RecentClient, RecentClients};
@@ -18,6 +19,8 @@ pub struct RecentClientTable {
     started: Instant,
     /// The keys of the hashes in messages for this table. They are random in every process.
     pub keys: RandomState,
+    /// The relay agents of these clients.
+    pub relay_sources: RelaySources,
 }
 
 impl Default for RecentClientTable {
@@ -39,7 +42,8 @@ impl RecentClientTable {
     /// Makes a table for this number of clients.
     pub fn new(clients: usize) -> RecentClientTable {
         let clients = Mutex::new(RecentClients::new(clients));
-        RecentClientTable { clients, started: Instant::now(), keys: RandomState::new() }
+        let (keys, relay_sources) = (RandomState::new(), RelaySources::default());
+        RecentClientTable { clients, started: Instant::now(), keys, relay_sources }
     }
 
     /// Returns the milliseconds since the table was made. Messages have times of the same kind.

@@ -98,6 +98,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     (output.standing, ()) = with_context(service, |context, offers| {
         let settings = &context.view.globals().settings;
         let (network, revision) = ((settings, context.index), settings.revision);
+        let mut last_relay = Ipv4Addr::UNSPECIFIED;
         for datagram in datagrams {
             let source = *datagram.source.ip();
             // A message is large, so it stays where it was decoded.
@@ -142,6 +143,12 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             if let Err(reason) = result {
                 report_drop(&parsed, source, reason);
                 counters.dropped(reason);
+            }
+            let giaddr = parsed.message.header.giaddr;
+            if result.is_ok() && !giaddr.is_unspecified() && ![giaddr, last_relay].contains(&source)
+            {
+                service.recent.relay_sources.add(source, at_millis);
+                last_relay = source;
             }
             let findings = context.findings.take();
             if let (Some(limit), Err(_)) = (findings.default_limit, &result) {

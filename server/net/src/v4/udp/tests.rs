@@ -281,6 +281,16 @@ fn a_client_is_served_through_its_relay() {
 }
 
 #[test]
+fn the_source_of_a_relay_agent_is_remembered_if_it_is_not_the_giaddr() {
+    let (fixture, source) = (Fixture::new(), Ipv4Addr::new(127, 0, 0, 9));
+    let uplink = UdpSocket::bind((source, 0)).expect("a socket on loopback");
+    uplink.send_to(&message(1, 1, &[]), fixture.server).expect("loopback takes it");
+    assert_eq!(fixture.receive().0, MessageType::Offer);
+    fixture.offer(2);
+    assert_eq!(fixture.service.recent_clients().relay_sources.all(), [source]);
+}
+
+#[test]
 fn each_message_is_remembered_with_its_reply_or_the_reason_for_silence() {
     let fixture = Fixture::new();
     let address = fixture.offer(1);
