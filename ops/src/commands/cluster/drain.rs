@@ -41,6 +41,9 @@ impl MemberArguments {
                 witness.name
             );
         }
+        if member.is_none() && !cluster.members.is_empty() {
+            bail!("there is no member {id}; `leasehold cluster status` lists the members");
+        }
         Ok(id)
     }
 }

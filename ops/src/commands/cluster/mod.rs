@@ -336,7 +336,8 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     if member.role == MemberRole::Server {
         text.push_str(&format!("\n{}", replace::locked(member, cluster.removal_wait_seconds)));
     }
-    if member.contact && member.mode == Some(MemberMode::Quorum) && member.drain.is_none() {
+    let serves = member.role == MemberRole::Server && member.mode == Some(MemberMode::Quorum);
+    if serves && member.contact && member.drain.is_none() {
         text.push_str(&format!(
             "\nIt serves clients now. `cluster drain {id}` first moves these and its addresses \
              to the others."
