@@ -96,7 +96,16 @@ impl Edit {
             edited.set_option(&mut text, &objects, name, value.clone())?;
         } else {
             edited.kind = "class";
-            let rows = edited.rows(&objects.classes, self.classes(&objects)?, |it| it.name.clone());
+            let mut rows =
+                edited.rows(&objects.classes, self.classes(&objects)?, |it| it.name.clone());
+            for row in &mut rows {
+                if let Row::New(table) = row
+                    && let Ok(position) =
+                        objects.find_class(table["name"].as_str().unwrap_or_default())
+                {
+                    *row = Row::Moved(position, table.take());
+                }
+            }
             text.rewrite_list("class", rows);
         }
         if edited.kind != "subnet" {
@@ -131,6 +140,14 @@ impl Edit {
                 let position = objects.find_class(name)?;
                 let known = Some(&objects.classes[position]);
                 check_version(known, None, version.as_deref(), &class(name))?;
+                let uses =
+                    |it: &&SubnetEntry| it.pool.iter().any(|pool| pool.classes.contains(name));
+                if let Some(subnet) = objects.subnets.iter().find(uses) {
+                    return Err(EditError::Taken(format!(
+                        "a pool of {} is for the class {name}; change that pool first",
+                        objects.key(subnet)
+                    )));
+                }
                 plan.0.remove(position);
             }
             _ => {}
@@ -226,6 +243,7 @@ impl Edited {
     pub fn concerns(&self, warning: &Problem) -> bool {
         match warning.key.strip_prefix(self.kind).and_then(|rest| at_index(&self.listed, rest)) {
             Some(((_, is_changed), _)) => *is_changed,
+            None if self.kind == "subnet" => warning.key.starts_with("leasequery"),
             None => self.kind == "option" && warning.key.starts_with("options"),
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::value;
 use replication_ledger::Octets;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
 use utoipa::ToSchema;
@@ -72,7 +72,7 @@ pub struct SubnetEntry {
     #[schema(value_type = Vec<Object>)]
     pub when: Vec<Keys>,
     /// Its `[[subnet.reservation]]`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "reservations")]
     #[schema(value_type = Vec<Object>)]
     pub reservation: Vec<Keys>,
     /// The version that was read. If a change has one, it replaces that version only.
@@ -151,6 +151,24 @@ pub struct ClassEntry {
     /// The version that was read. If a change has one, it replaces that version only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
+}
+
+/// Reads reservations, whose keys may be spelt as those of leases.
+fn reservations<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Keys>, D::Error> {
+    let mut all = Vec::<Keys>::deserialize(deserializer)?;
+    for keys in &mut all {
+        for own in ["address", "client-id", "circuit-id", "remote-id", "subscriber-id", "relay-id"]
+        {
+            let other = if own == "address" { "ip".to_owned() } else { own.replace('-', "_") };
+            // With both, the other one is reported as unknown.
+            if !keys.contains_key(own)
+                && let Some(value) = keys.remove(&other)
+            {
+                keys.insert(own.to_owned(), value);
+            }
+        }
+    }
+    Ok(all)
 }
 
 /// Returns the table of an entry: without its version, and without what TOML cannot say.

@@ -12,6 +12,11 @@ const FIRST_KEYS: &[&str] = &[
 /// A new table that is longer than this gets a header, and a line for each key.
 const INLINE_LEN_MAX: usize = 90;
 
+/// Reads a value as network.toml has it, such as `{ send = "never" }`.
+pub fn of_toml(text: &str) -> Option<Json> {
+    text.trim().parse().ok().as_ref().map(of_value)
+}
+
 pub(super) fn of_item(item: &Item) -> Json {
     match item {
         Item::None => Json::Null,

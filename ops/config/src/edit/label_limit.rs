@@ -3,6 +3,7 @@
 use super::changes::{EditError, Plan};
 use super::entries::SubnetEntry;
 use super::objects::NetworkObjects;
+use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Refuses a plan by which a client of a subnet without the label could get another answer.
@@ -34,17 +35,43 @@ pub(super) fn check(
         .0
         .iter()
         .filter_map(|(origin, new)| Some((origin.map(|position| &old[position]), new.as_ref()?)));
+    let foreign = old.iter().filter(|it| !is_own(it));
+    let foreign_labels: BTreeSet<&String> = foreign.clone().flat_map(|it| &it.labels).collect();
+    let foreign_names: BTreeSet<&String> = foreign.filter_map(|it| it.name.as_ref()).collect();
+    let borrowed = |known: Option<&SubnetEntry>, new: &SubnetEntry| {
+        let is_new = |label: &&String| known.is_none_or(|known| !known.labels.contains(label));
+        let label = new.labels.iter().filter(is_new).find(|it| foreign_labels.contains(it));
+        let name = new.name.as_ref().filter(|_| known.is_none_or(|known| known.name != new.name));
+        let name = name.filter(|name| foreign_names.contains(name));
+        let label = label.map(|label| format!("other subnets have the label `{label}`"));
+        label.or(name.map(|name| format!("another subnet has the name {name}")))
+    };
     let mut reasons = changed.filter_map(|(known, new)| {
-        let suffix = |entry: &SubnetEntry| entry.clients.get("name_suffix").cloned();
-        let reaches_zone = suffix(new).is_some_and(|new| Some(new) != known.and_then(suffix));
-        let has_whole_name = |reservation: &&_| {
-            known.is_none_or(|known| !known.reservation.contains(reservation))
-                && reservation.get("hostname").and_then(|it| it.as_str()?.find('.')).is_some()
-        };
-        let reaches_zone = reaches_zone || new.reservation.iter().any(|it| has_whole_name(&it));
-        let in_dns = "`name_suffix` and host names with dots reach into the DNS zones of others";
-        known.and_then(outside).or_else(|| outside(new)).or(reaches_zone.then(|| in_dns.to_owned()))
+        let reason = known.and_then(outside).or_else(|| outside(new));
+        reason.or_else(|| reach_in_dns(known, new)).or_else(|| borrowed(known, new))
     });
     let reason = reasons.next().or_else(|| plan.removed(old).into_iter().find_map(outside));
     reason.map_or(Ok(()), |reason| Err(EditError::OutsideLabel(reason)))
+}
+
+/// Returns a new setting by which the clients of a subnet could get names of others.
+fn reach_in_dns(known: Option<&SubnetEntry>, new: &SubnetEntry) -> Option<String> {
+    let is_set_anew = |read: fn(&SubnetEntry) -> Option<&Value>| {
+        read(new).is_some_and(|new| Some(new) != known.and_then(read))
+    };
+    let names = |entry: &SubnetEntry| -> BTreeSet<String> {
+        entry.reservation.iter().filter_map(|it| Some(it.get("hostname")?.to_string())).collect()
+    };
+    let key = if is_set_anew(|it| it.clients.get("name_suffix")) {
+        "`name_suffix`"
+    } else if is_set_anew(|it| {
+        it.clients.get("dns")?.get("client_domain").filter(|it| *it != false)
+    }) {
+        "`client_domain`"
+    } else if !names(new).is_subset(&known.map(names).unwrap_or_default()) {
+        "the `hostname` of a reservation, unlike that of a host,"
+    } else {
+        return None;
+    };
+    Some(format!("{key} can reach the names of others in DNS"))
 }

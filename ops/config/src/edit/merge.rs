@@ -1,7 +1,8 @@
 //! Gives parts of a TOML document new values. What stays keeps its spelling and its comments.
 
 use super::entries::Keys;
-use super::json;
+use super::{json, pool_comments};
+use crate::value;
 use serde_json::Value as Json;
 use std::collections::BTreeMap;
 use std::mem::take;
@@ -13,6 +14,8 @@ pub(super) enum Row {
     Kept(usize),
     /// The same with other values.
     Changed(usize, Json),
+    /// The same at another place, maybe with other values.
+    Moved(usize, Json),
     New(Json),
 }
 
@@ -26,7 +29,9 @@ pub(super) fn update(item: &mut Item, wanted: &Json) {
         _ if present == *wanted => {}
         (Item::Table(table), _, Json::Object(keys)) => {
             let has_header = !table.is_dotted();
+            let comments = pool_comments::of_ranges(table);
             update_keys(table, keys, has_header);
+            pool_comments::give_to_tables(table, &comments);
         }
         (Item::Value(Value::InlineTable(table)), _, Json::Object(keys)) => {
             update_keys(table, keys, false);
@@ -68,8 +73,8 @@ fn update_keys(table: &mut dyn TableLike, wanted: &Keys, has_header: bool) {
     }
 }
 
-/// Finds the items of a new list in the old one. One that is not found replaces the old item at
-/// its place, if that one is gone.
+/// Finds the items of a new list in the old one. One that is not found replaces an old range that it
+/// overlaps, or else the old item at its place, if that one is gone.
 fn aligned(old: &[Json], new: &[Json]) -> Vec<Row> {
     let identity = |item: &Json| {
         IDENTIFYING_KEYS.iter().find_map(|key| item.get(key)).unwrap_or(item).to_string()
@@ -79,8 +84,17 @@ fn aligned(old: &[Json], new: &[Json]) -> Vec<Row> {
         positions.entry(identity(item)).or_default().push(position);
     }
     let mut is_wanted = vec![false; old.len()];
-    let found: Vec<&[usize]> =
-        new.iter().map(|item| positions.get(&identity(item)).map_or(&[][..], |it| it)).collect();
+    let range = |item: &Json| value::range(item.get("range").unwrap_or(item).as_str()?).ok();
+    let ranges = old.iter().enumerate().filter_map(|(at, item)| Some((range(item)?, [at])));
+    let by_last: BTreeMap<_, _> = ranges.map(|(range, at)| (range.last, (range, at))).collect();
+    let overlapped = |item: &Json| {
+        let new = range(item)?;
+        let (_, (old, position)) = by_last.range(new.first..).next()?;
+        old.intersection(&new).map(|_| &position[..])
+    };
+    let same =
+        |item| positions.get(&identity(item)).map(Vec::as_slice).or_else(|| overlapped(item));
+    let found: Vec<&[usize]> = new.iter().map(|item| same(item).unwrap_or_default()).collect();
     found.iter().filter_map(|same| same.first()).for_each(|first| is_wanted[*first] = true);
     let mut next = 0;
     let row = |(item, same): (&Json, &[usize])| {
@@ -94,7 +108,7 @@ fn aligned(old: &[Json], new: &[Json]) -> Vec<Row> {
     new.iter().zip(found).map(row).collect()
 }
 
-/// Makes a list of these rows. Their old positions must ascend.
+/// Makes a list of these rows. Their old positions must ascend, unless they have moved.
 pub(super) fn rewrite_list(list: &mut Item, rows: Vec<Row>) {
     match list {
         Item::ArrayOfTables(tables) => {
@@ -112,7 +126,9 @@ impl Row {
     /// Returns its position in the old list.
     pub(super) fn origin(&self) -> Option<usize> {
         match self {
-            Row::Kept(position) | Row::Changed(position, _) => Some(*position),
+            Row::Kept(position) | Row::Changed(position, _) | Row::Moved(position, _) => {
+                Some(*position)
+            }
             Row::New(_) => None,
         }
     }
@@ -120,7 +136,7 @@ impl Row {
     fn item(&self, old: &mut [Item], new: impl Fn(&Json) -> Item) -> Item {
         match self {
             Row::Kept(position) => take(&mut old[*position]),
-            Row::Changed(position, wanted) => {
+            Row::Changed(position, wanted) | Row::Moved(position, wanted) => {
                 update(&mut old[*position], wanted);
                 take(&mut old[*position])
             }
@@ -133,20 +149,27 @@ pub(super) fn raw(text: Option<&RawString>) -> &str {
     text.and_then(RawString::as_str).unwrap_or_default()
 }
 
-/// Rewrites a list in square brackets. The comment at the end of a line stays with the value of
-/// that line, although the parser keeps it before the next one.
-fn rewrite_array(array: &mut Array, rows: &[Row]) {
-    // The text before each value, and before the closing bracket.
+/// Returns the text before each value, and before the closing bracket: the rest of the line before,
+/// and what follows it.
+pub(super) fn gaps(array: &Array) -> Vec<(String, String)> {
     let mut gaps = vec![String::new(); array.len() + 1];
     for (position, value) in array.iter().enumerate() {
         gaps[position].push_str(raw(value.decor().prefix()));
         gaps[position + 1].push_str(raw(value.decor().suffix()));
     }
     gaps[array.len()].push_str(raw(Some(array.trailing())));
-    let gaps: Vec<(&str, &str)> = gaps
-        .iter()
-        .map(|gap| gap.find('\n').map_or(("", &gap[..]), |at| gap.split_at(at)))
-        .collect();
+    let split = |mut gap: String| {
+        let rest = gap.split_off(gap.find('\n').unwrap_or(0));
+        (gap, rest)
+    };
+    gaps.into_iter().map(split).collect()
+}
+
+/// Rewrites a list in square brackets. The comment at the end of a line stays with the value of
+/// that line, although the parser keeps it before the next one.
+fn rewrite_array(array: &mut Array, rows: &[Row]) {
+    let gaps = gaps(array);
+    let gaps: Vec<(&str, &str)> = gaps.iter().map(|(one, other)| (&one[..], &other[..])).collect();
     let mut old: Vec<Item> = array.iter().cloned().map(Item::Value).collect();
     let indent = gaps[..old.len()].iter().rev().find_map(|(_, gap)| gap.rsplit_once('\n'));
     let fresh_line = format!("\n{}", indent.map_or("    ", |(_, indent)| indent));

@@ -9,6 +9,7 @@ mod json;
 mod label_limit;
 mod merge;
 mod objects;
+mod pool_comments;
 mod subnet_changes;
 #[cfg(test)]
 mod tests;
@@ -16,4 +17,5 @@ mod text;
 
 pub use changes::{Edit, EditError, Edited};
 pub use entries::{ClassEntry, Keys, PoolEntry, SubnetEntry};
+pub use json::of_toml;
 pub use objects::{NetworkObjects, SubnetName};

@@ -20,6 +20,7 @@ pub(super) fn plan(
             if position.is_some_and(|position| differ(&old[position], entry)) {
                 return Err(exists(&subnet(&key)));
             }
+            check_name(objects, position, entry)?;
             plan.set(old, position, entry.clone());
         }
         Edit::PutSubnet(name, entry) => {
@@ -31,6 +32,7 @@ pub(super) fn plan(
             };
             let known = position.map(|position| &old[position]);
             check_version(known, Some(entry), entry.version.as_deref(), &subnet(&name))?;
+            check_name(objects, position, entry)?;
             plan.set(old, position, entry.clone());
         }
         Edit::RemoveSubnet(name, version) => {
@@ -63,6 +65,23 @@ pub(super) fn plan(
         }
     }
     Ok(Some(plan))
+}
+
+/// Refuses a new name that another subnet of the VPN has, because commands could find neither.
+fn check_name(
+    objects: &NetworkObjects,
+    position: Option<usize>,
+    entry: &SubnetEntry,
+) -> Result<(), EditError> {
+    let is_new = position.is_none_or(|position| objects.subnets[position].name != entry.name);
+    let Some(name) = entry.name.as_ref().filter(|_| is_new) else { return Ok(()) };
+    let namesakes = objects.subnets.iter().filter(|other| other.name == entry.name);
+    match namesakes.map(|other| objects.key(other)).find(|key| key.vpn == objects.key(entry).vpn) {
+        Some(key) => {
+            Err(EditError::Taken(format!("subnet {key} has the name {name}; choose another")))
+        }
+        None => Ok(()),
+    }
 }
 
 fn subnet(name: &SubnetName) -> String {

@@ -171,6 +171,54 @@ fn classes_keep_their_order_unless_one_is_moved() {
 }
 
 #[test]
+fn comments_move_with_their_class() {
+    let first = "[[class]]\nname = 'a' # ours\n";
+    let second =
+        "\n# Phones\n[[class]] # since May\nname = 'b' # lent\n[class.lease]\nmax = '2d'\n";
+    let edit =
+        Edit::PutClass(entry(json!({"name": "b", "lease": {"max": "2d"}})), Some("a".into()));
+    let moved = apply(&format!("{first}\n# The others\n{second}"), &edit);
+    assert_eq!(moved, format!("{second}{first}\n# The others\n\n"));
+    let join = |one: &str, other: &str| {
+        ops_config_file::join_files([("a.toml", one), ("b.toml", other)].into_iter())
+    };
+    assert!(apply(&join(first, second), &edit).contains(&format!("{second}{first}")));
+    let (a, b) =
+        ("\n  { name = 'a' }, # ours", "\n  # Phones\n  { name = 'b', lease.max = '2d' }, # lent");
+    assert_eq!(apply(&format!("class = [{a}{b}\n]\n"), &edit), format!("class = [{b}{a}\n]\n"));
+}
+
+#[test]
+fn comments_stay_with_their_pool() {
+    let wider = changed(TEXT, "10.1.0.0", |it| it.pools = vec!["10.1.0.20-10.1.0.99".into()]);
+    assert!(apply(TEXT, &wider).contains("[\n  # guests\n  \"10.1.0.20-10.1.0.99\", # for now\n]"));
+    let range = "10.1.0.20-10.1.0.29";
+    let ruled = entry(json!({"range": range, "classes": ["phones"]}));
+    let edit = Edit::SetPool(name("10.1.0.0"), range.into(), Some(ruled));
+    assert!(apply(TEXT, &edit).contains("\n\n# guests\n# for now\n[[subnet.pool]]\n"));
+    let alone = format!(
+        "class = [{{ name = 'phones' }}]\n[[subnet]]\nprefix = '10.1.0.0/24'\n# guests\npools = ['{range}'] # for now\n"
+    );
+    assert!(apply(&alone, &edit).contains("'\n\n# guests\n# for now\n[[subnet.pool]]\n"));
+}
+
+#[test]
+fn what_others_depend_on_is_named() {
+    let twin = Edit::AddSubnet(entry(json!({"prefix": "10.3.0.0/24", "name": "Lab"})));
+    assert!(refusal(TEXT, &twin, None).starts_with("subnet 10.2.0.0/24 has the name Lab"));
+    let used = Edit::RemoveClass("phones".into(), None);
+    assert!(refusal(TEXT, &used, None).starts_with("a pool of 10.2.0.0/24 is for the class"));
+}
+
+#[test]
+fn reservations_take_the_keys_of_leases() {
+    let subnet =
+        |keys| entry::<SubnetEntry>(json!({"prefix": "10.3.0.0/24", "reservation": [keys]}));
+    let own = json!({"remote-id": "r", "address": "10.3.0.3"});
+    assert_eq!(subnet(json!({"remote_id": "r", "ip": "10.3.0.3"})), subnet(own));
+}
+
+#[test]
 fn a_synchronisation_touches_only_its_label_and_can_be_repeated() {
     let sync = |prefixes: &[&str]| {
         let entries = prefixes.iter().map(|prefix| entry(json!({"prefix": prefix})));
@@ -191,6 +239,7 @@ fn a_synchronisation_touches_only_its_label_and_can_be_repeated() {
 #[test]
 fn a_limited_caller_cannot_reach_other_subnets() {
     let text = apply(TEXT, &changed(TEXT, "Lab", |it| it.network = Some("lab".into())));
+    let text = apply(&text, &changed(&text, "Lab", |it| it.labels.push("south".into())));
     let check = |edit: Edit, expected: &str| {
         let error = edit.apply(&text, Some("north")).expect_err("it is refused");
         assert!(matches!(&error, EditError::OutsideLabel(it) if it.contains(expected)), "{error}");
@@ -203,7 +252,11 @@ fn a_limited_caller_cannot_reach_other_subnets() {
     check(own(|it| it.labels.clear()), "10.1.0.0/24 does not");
     check(own(|it| it.network = Some("lab".into())), "shares its link with 10.2.0.0/24");
     check(own(|it| drop(it.clients.insert("name_suffix".into(), "a.org".into()))), "DNS");
-    check(own(|it| it.reservation.push(entry(json!({"hostname": "www.a.org"})))), "DNS");
+    check(own(|it| it.reservation.push(entry(json!({"hostname": "wpad"})))), "DNS");
+    check(own(|it| it.clients = entry(json!({"dns": {"client_domain": true}}))), "DNS");
+    check(own(|it| it.labels.push("south".into())), "other subnets have the label `south`");
+    let namesake = json!({"prefix": "10.3.0.0/24", "name": "Lab"});
+    check(Edit::SyncSubnets("north".into(), vec![entry(namesake)]), "has the name Lab");
     let in_vpn = json!({"prefix": "10.2.0.0/24", "vpn": "red", "labels": ["north"]});
     check(Edit::AddSubnet(entry(in_vpn)), "no VPN red");
     check(Edit::RemoveClass("phones".into(), None), "all subnets");

@@ -53,14 +53,37 @@ impl<'a> NetworkText<'a> {
         let mut by_file: Vec<Vec<Row>> = self.files.iter().map(|_| Vec::new()).collect();
         let mut file = places.first().map_or(self.files.len() - 1, |(file, _)| *file);
         for row in rows {
-            file = row.origin().map_or(file, |position| places[position].0);
+            if let Row::Kept(position) | Row::Changed(position, _) = row {
+                file = places[position].0;
+            }
             by_file[file].push(match row {
+                Row::Moved(position, table) => match self.lift(key, places[position], file) {
+                    Some(position) => Row::Moved(position, table),
+                    None => Row::New(table),
+                },
                 Row::Kept(position) => Row::Kept(places[position].1),
                 Row::Changed(position, table) => Row::Changed(places[position].1, table),
                 new @ Row::New(_) => new,
             });
         }
         self.files.iter_mut().zip(by_file).for_each(|(file, rows)| file.rewrite_list(key, rows));
+    }
+
+    /// Prepares an item of a list for a move into the file `to`, and returns its position there. A
+    /// table is copied to the end without a place of its own, and the original will be removed.
+    fn lift(&mut self, key: &str, (from, position): (usize, usize), to: usize) -> Option<usize> {
+        let Some(tables) = self.files[from].document.get(key)?.as_array_of_tables() else {
+            return (from == to).then_some(position);
+        };
+        let mut table = tables.get(position)?.clone();
+        let before = raw(table.decor().prefix()).replace('\r', "");
+        let own = before.rsplit("\n\n").next().unwrap_or_default().trim_start_matches('\n');
+        table.decor_mut().set_prefix(format!("\n{own}"));
+        let mut item = Item::Table(table);
+        each_table(&mut item, &mut |table| table.set_position(None));
+        let tables = self.files[to].document.get_mut(key)?.as_array_of_tables_mut()?;
+        tables.push(item.into_table().ok()?);
+        Some(tables.len() - 1)
     }
 
     /// Sets or removes one key of a table.

@@ -22,6 +22,9 @@ pub(super) fn read(section: &mut Section<'_>) -> SubnetDescription {
 }
 
 fn name(text: &str) -> Result<String, String> {
+    if text.trim() != text {
+        return Err("must not begin or end with a space".to_owned());
+    }
     match (1..=SUBNET_NAME_LEN_MAX).contains(&text.len()) && !text.contains(char::is_control) {
         true => Ok(text.to_owned()),
         false => Err(format!("must be one line of 1 to {SUBNET_NAME_LEN_MAX} octets")),
