@@ -13,6 +13,8 @@ use std::io;
 pub(crate) enum Command {
     /// Set an option for all subnets
     Set(SetArguments),
+    /// Show an option for all subnets as JSON
+    Show(ShowArguments),
     /// List the options for all subnets
     List(ListArguments),
     /// Remove an option for all subnets
@@ -24,10 +26,18 @@ pub(crate) struct SetArguments {
     /// Its name in network.toml, such as domain-name-servers
     name: String,
     /// Its value, or the values of a list
-    #[arg(required = true, value_name = "VALUE")]
+    #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     values: Vec<String>,
     #[command(flatten)]
     change: ChangeArguments,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ShowArguments {
+    /// Its name in network.toml
+    name: String,
+    #[command(flatten)]
+    target: AdminTarget,
 }
 
 #[derive(Debug, Args)]
@@ -50,11 +60,16 @@ pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::Set(SetArguments { name, values, change }) => {
             let value = match &values[..] {
-                [one] => option_value(one),
-                _ => values.iter().map(|text| option_value(text)).collect(),
+                [one] => option_value(one)?,
+                _ => values.iter().map(|text| option_value(text)).collect::<Result<_>>()?,
             };
             let (path, option) = (fill(OPTION_PATH, &name), GlobalOption { name, value });
             change.make(&option.name, |api, query| api.put(&format!("{path}{query}"), &option))
+        }
+        Command::Show(ShowArguments { name, target }) => {
+            let option: GlobalOption = AdminClient::new(&target)?.get(&fill(OPTION_PATH, &name))?;
+            println!("{}", serde_json::to_string_pretty(&option)?);
+            Ok(())
         }
         Command::List(ListArguments { output, target }) => {
             let page: OptionPage = AdminClient::new(&target)?.get(OPTIONS_PATH)?;

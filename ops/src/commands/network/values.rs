@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 use clap::Args;
-use ops_config::edit::Keys;
+use ops_config::edit::{Keys, of_toml};
 use serde_json::Value;
 use std::str::FromStr;
 
@@ -97,12 +97,36 @@ pub(crate) fn set_options(options: &mut Keys, given: &[String]) -> Result<()> {
         let Some((name, value)) = option.split_once('=') else {
             bail!("--option: `{option}` has no value; write for example domain-name=example.net");
         };
-        set_key(options, name, (!value.is_empty()).then(|| option_value(value)));
+        set_key(options, name, (!value.is_empty()).then(|| option_value(value)).transpose()?);
     }
     Ok(())
 }
 
-/// A list, a number or a boolean is JSON. Anything else is text.
-pub(super) fn option_value(text: &str) -> Value {
-    serde_json::from_str(text).unwrap_or_else(|_| Value::from(text))
+/// Reads JSON, or a list or table as network.toml has it. Anything else is text.
+pub(super) fn option_value(text: &str) -> Result<Value> {
+    let toml = || text.starts_with(['[', '{']).then(|| of_toml(text)).flatten();
+    match serde_json::from_str(text).ok().or_else(toml) {
+        Some(value) => Ok(value),
+        None if text.starts_with('{') && text.contains('=') => {
+            bail!("`{text}` is no table; write for example {{ value = \"x\", send = \"always\" }}")
+        }
+        None => Ok(text.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn values_are_json_or_toml_or_text() {
+        let check = |text, expected: Option<Value>| assert_eq!(option_value(text).ok(), expected);
+        check(r#"{"send": "never"}"#, Some(json!({"send": "never"})));
+        check(r#"{ code = 224, value = "0x61" }"#, Some(json!({"code": 224, "value": "0x61"})));
+        check("['10.0.0.1']", Some(json!(["10.0.0.1"])));
+        check("0x61", Some(json!("0x61")));
+        check("[2001:db8::1]:80", Some(json!("[2001:db8::1]:80")));
+        check("{ value = x }", None);
+    }
 }
