@@ -21,6 +21,7 @@ pub mod port;
 mod request;
 pub(crate) mod router;
 mod routes;
+mod safeguards;
 pub(crate) mod state;
 
 #[cfg(test)]

@@ -58,6 +58,8 @@ pub(super) struct Description(pub(super) Arc<str>);
 pub(super) struct Operation {
     pub(super) method: HttpMethod,
     pub(super) path: &'static str,
+    /// Its handler reads the query of the URL.
+    pub(super) has_query: bool,
     builder: OperationBuilder,
     /// The types that it uses.
     schemas: Vec<(String, RefOr<Schema>)>,
@@ -89,7 +91,7 @@ impl Operation {
             true => builder.parameters(Some(parameters)),
             false => builder,
         };
-        let operation = Operation { method, path, builder, schemas: Vec::new() };
+        let operation = Operation { method, path, has_query: false, builder, schemas: Vec::new() };
         if has_parameters { operation.refuses(&[400]) } else { operation }
     }
 
@@ -98,6 +100,7 @@ impl Operation {
         for parameter in T::into_params(|| Some(ParameterIn::Query)) {
             self.builder = self.builder.parameter(parameter);
         }
+        self.has_query = true;
         self.refuses(&[400])
     }
 

@@ -7,12 +7,13 @@ use super::body_limit::limit_body;
 use super::error::ApiError;
 use super::routes::Route;
 use super::state::Api;
-use super::{handlers, old_names, openapi, port};
+use super::{handlers, old_names, openapi, port, safeguards};
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::middleware::{from_fn_with_state, map_request};
 use axum::{Extension, Router};
 use ops_api::tokens::Permission;
 use std::sync::{Arc, Mutex};
+use utoipa::openapi::HttpMethod;
 
 /// The longest body in bytes, unless the route sets another limit.
 pub(super) const BODY_LEN_MAX: usize = 64 << 10;
@@ -29,6 +30,10 @@ pub(crate) fn router(api: Api) -> Router {
     let mut router = Router::new();
     for route in old_names::add_to(routes(), &api) {
         let Route { operation, handler, permission, checks_label, body_len_max } = route;
+        let handler = match operation.has_query || operation.method == HttpMethod::Get {
+            true => handler,
+            false => handler.route_layer(map_request(safeguards::refuse)),
+        };
         let handler = handler.route_layer(from_fn_with_state(body_len_max, limit_body));
         let handler = match permission {
             Some(permission) => {
