@@ -79,7 +79,7 @@ def read_subnets(netbox: Service, tag: str, router_tag: str, present: list[Json]
         if prefix["prefix"] in subnets:
             sys.exit(f"{prefix['prefix']} has the tag {tag} twice; remove it from one of them")
         subnet = known.get(prefix["prefix"], {"prefix": prefix["prefix"]})
-        subnet.update(name=prefix["description"] or None, vlan=(prefix["vlan"] or {}).get("vid"), pools=[])
+        subnet.update(name=prefix["description"].strip() or None, vlan=(prefix["vlan"] or {}).get("vid"), pools=[])
         subnet.setdefault("options", {}).pop("routers", None)
         subnets[prefix["prefix"]] = subnet
 
@@ -142,7 +142,7 @@ def secret(name: str) -> str:
 
 
 def main() -> None:
-    """Reads all from NetBox, and then changes the subnets before their hosts."""
+    """Reads all from NetBox, and then changes the subnets and the hosts."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("netbox", help="the URL of NetBox")
     parser.add_argument("--admin", default="http://127.0.0.1:6780", help="the URL of a member")
@@ -162,6 +162,12 @@ def main() -> None:
     hosts = read_hosts(netbox, given.tag, subnets)
     path = f"/v1/labels/{urllib.parse.quote(given.label, safe='')}"
     query = {"dry_run": json.dumps(given.dry_run), "max_leases_ended": given.max_leases_ended}
+    old = {item["prefix"] for item in present}
+    if old - subnets.keys() and not given.dry_run:
+        # The hosts of a subnet go before it, unless the brake would keep the subnet.
+        effect = member.call(f"{path}/subnets", {**query, "dry_run": "true"}, list(subnets.values()))["effect"]
+        if effect["leases_ended"] + effect["leases_not_renewed"] <= given.max_leases_ended:
+            report("host", member.call(f"{path}/hosts", query, [it for it in hosts if it["subnet"] in old]))
     outcome = member.call(f"{path}/subnets", query, list(subnets.values()))
     report("subnet", outcome)
     # After a dry run, the new subnets are not there to check their hosts against.

@@ -35,6 +35,8 @@ fn clients_get_what_the_commands_set() -> Result<()> {
     assert_eq!(run(add)?, "10.30.0.0/24: added in revision 2\n");
     assert_eq!(run(add)?, "10.30.0.0/24: unchanged\n");
     run("option set domain-name-servers 10.0.0.53 10.0.0.54")?;
+    run("option set time-offset -3600")?;
+    assert!(run("option show time-offset")?.contains("\"value\": -3600"));
     run("subnet set lab --lease 12h --vlan 30")?;
     let relay = cluster.relay(1, 0)?;
     let ack = Client::new(1).obtain(&relay)?;
@@ -157,6 +159,8 @@ fn the_script_follows_netbox_and_keeps_what_people_have_set() -> Result<()> {
             .as_array_mut()
             .map(|list| list.remove(1));
     }
-    assert_eq!(sync(&[])?, "subnet 10.41.0.0/24: removed\nhost netbox-6: removed\n");
+    assert_eq!(sync(&[])?, "host netbox-6: removed\nsubnet 10.41.0.0/24: removed\n");
+    lists.lock().expect("no thread has panicked")["/api/ipam/prefixes/?tag=dhcp"] = json!([]);
+    assert_eq!(sync(&[])?, "host netbox-5: removed\nsubnet 10.40.0.0/24: removed\n");
     Ok(())
 }

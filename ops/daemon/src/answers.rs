@@ -30,6 +30,9 @@ pub(crate) fn answer(
         Ok(ServerQuestion::ConsoleUrl) => console_url.into(),
         Ok(ServerQuestion::TokenFile) => token_file(tokens),
         Ok(ServerQuestion::Findings) => path.answer(running),
+        Ok(ServerQuestion::RelaySources) => {
+            path.recent.relay_sources.all().iter().flat_map(|source| source.octets()).collect()
+        }
         Err(_) => Vec::new(),
     }
 }

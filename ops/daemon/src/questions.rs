@@ -19,4 +19,6 @@ pub(crate) enum ServerQuestion {
     TokenFile,
     /// What keeps clients from an address at this server.
     Findings,
+    /// The addresses from which relay agents send, four octets each.
+    RelaySources,
 }

@@ -49,6 +49,7 @@ pub use network_index::NetworkIndex;
 pub use policy::classes::holds;
 pub use policy::granted_times::GrantedTimes;
 pub use policy::hosts::host_of_lease;
+pub use policy::names::RESERVED_LABELS;
 pub use v4::answer::{Answer, PendingReply, RequestState, answer};
 pub use v4::messages::{Repeated, decide, repeat};
 pub use v4::origin::check_relay;

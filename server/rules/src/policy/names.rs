@@ -33,7 +33,7 @@ const APOSTROPHE_TAIL: &[u8] = &[0x80, 0x99];
 /// Names that software looks up by itself in the domain of its host: for a proxy, a router, or the
 /// settings of a mail account. A client with such a name in DNS could read the traffic of all
 /// others.
-const RESERVED_LABELS: [&[u8]; 5] =
+pub const RESERVED_LABELS: [&[u8]; 5] =
     [b"autoconfig", b"autodiscover", b"isatap", b"localhost", b"wpad"];
 
 /// The DNS records for a client.

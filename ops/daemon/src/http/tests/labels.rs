@@ -8,11 +8,14 @@ use utoipa::openapi::HttpMethod;
 const SITES: &str = r#"
 [[class]]
 name = "phones"
+addresses = 2
 [[subnet]]
 prefix = "10.0.0.0/24"
 pools = ["10.0.0.10-10.0.0.99"]
 relays = ["192.0.2.1"]
 network = "south"
+labels = ["south"]
+reservation = [{ mac = "04:00:00:00:00:05", address = "10.0.0.5", hostname = "printer" }]
 [[subnet]]
 prefix = "10.1.0.0/16"
 labels = ["north"]
@@ -151,6 +154,11 @@ fn a_limited_token_changes_nothing_else() {
     called.done("PUT /v1/hosts/h8", host(8, "10.0.0.8"));
     let old = called.done("GET /v1/hosts/h8/history", Value::Null)["items"][0]["revision"].clone();
     called.done("PUT /v1/hosts/h8", json!({"mac": "02:00:00:00:00:08", "subnet": "10.1.0.0/16"}));
+    let with = |mut host: Value, key: &str, item: &str| {
+        host[key] = json!([item]);
+        host
+    };
+    called.member.recent.relay_sources.add(Ipv4Addr::new(10, 1, 7, 7), 0);
     let state = || ["/v1/config", "/v1/hosts"].map(|path| called.get(path).1);
     let before = state();
     let north = |more: Value| {
@@ -188,6 +196,14 @@ fn a_limited_token_changes_nothing_else() {
         ("PUT /v1/hosts/h1".into(), host(1, "10.2.0.1")),
         ("PUT /v1/hosts/h1".into(), named(host(1, "10.1.0.1"), "WWW")),
         ("PUT /v1/hosts/h1".into(), named(host(1, "10.1.0.1"), "mail.south.example")),
+        ("PUT /v1/hosts/h1".into(), named(host(1, "10.1.0.1"), "Printer")),
+        ("PUT /v1/hosts/h1".into(), named(host(1, "10.1.0.1"), "WPAD")),
+        ("PUT /v1/hosts/h1".into(), with(host(1, "10.1.0.1"), "classes", "phones")),
+        ("PUT /v1/hosts/h1".into(), with(host(1, "10.1.0.1"), "labels", "south")),
+        // Host h8 would stay.
+        ("DELETE /v1/subnets/10.1.0.0".into(), Value::Null),
+        (own.into(), north(json!({"prefix": "10.1.0.0/17"}))),
+        (own.into(), north(json!({"pools": ["10.1.7.1-10.1.7.9"]}))),
         ("POST /v1/hosts/h8/rollback".into(), json!({"revision": old})),
         ("PUT /v1/labels/ipam/hosts".into(), json!([])),
         ("DELETE /v1/leases/10.0.0.10".into(), Value::Null),
@@ -202,6 +218,39 @@ fn a_limited_token_changes_nothing_else() {
     }
     assert_eq!(state(), before);
     assert_eq!(called.addresses("/v1/leases?state=active").0, ["10.0.0.10"]);
+}
+
+#[test]
+fn a_pool_over_a_relay_agent_or_a_requestor_gets_a_warning() {
+    let called = Called::new();
+    called.configure(&format!("{SITES}[leasequery]\npermitted = ['10.1.7.8/32']"), 1);
+    called.member.recent.relay_sources.add(Ipv4Addr::new(10, 1, 7, 7), 0);
+    let done =
+        called.done("POST /v1/subnets/10.1.0.0/pools", json!({"range": "10.1.7.1-10.1.7.9"}));
+    for expected in ["a relay agent sends from 10.1.7.7", "10.1.7.8/32 has addresses of the pool"] {
+        assert!(done["warnings"].to_string().contains(expected), "{done}");
+    }
+}
+
+#[test]
+fn no_change_is_made_in_spite_of_a_dry_run() {
+    let called = Called::configured();
+    for route in routes().into_iter().filter(|route| route.permission > Some(Permission::Read)) {
+        let (path, method) = (route.operation.path.replace(['{', '}'], ""), route.operation.method);
+        let method = match method {
+            HttpMethod::Get => continue,
+            HttpMethod::Put => "PUT",
+            HttpMethod::Delete => "DELETE",
+            _ => "POST",
+        };
+        // The calls that have a dry run refuse this spelling as unknown.
+        called.refused(&format!("{method} {path}?dryRun=true"), Value::Null, 400, "");
+        if !route.operation.has_query {
+            let call = format!("{method} {path}?a=b&dry_run=true");
+            called.refused(&call, Value::Null, 400, "dry_run: this call does not have it");
+        }
+    }
+    called.done("PUT /v1/hosts/h1?a=b&dry_run=false", host(1, "10.0.0.1"));
 }
 
 /// The handlers of the other routes are in the test above.

@@ -94,6 +94,7 @@ async fn rollback(
     };
     let (replaces, caller) = (if_match(&headers), caller.0);
     let (dry_run, what) = (query.dry_run, "config rollback");
-    let new = NewConfig { text, replaces, dry_run, brake: Brake(None), message, caller, what };
+    let (brake, side_effects) = (Brake(None), None);
+    let new = NewConfig { text, replaces, dry_run, brake, message, caller, what, side_effects };
     Ok(change(&api, new).await?.response())
 }

@@ -7,6 +7,7 @@ pub(crate) mod brake;
 pub(crate) mod clashes;
 mod effect;
 mod history;
+pub(crate) mod side_effects;
 
 use crate::http::auth::tokens::{CallerName, CallerPermission};
 use crate::http::error::ApiError;
@@ -29,6 +30,7 @@ use replication_ledger::{
     Command, ConfigChange, ConfigRevision, LedgerView, Octets, Outcome, Refusal,
 };
 use serde::Deserialize;
+use side_effects::SideEffects;
 use utoipa::IntoParams;
 
 /// The file name in problem texts. The API gets the text only, not the name of the caller's file.
@@ -73,6 +75,7 @@ pub(crate) struct NewConfig {
     pub(crate) caller: String,
     /// The kind of the change, for the log.
     pub(crate) what: &'static str,
+    pub(crate) side_effects: Option<SideEffects>,
 }
 
 /// What has come of a new configuration.
@@ -81,6 +84,8 @@ pub(crate) struct Changed {
     pub(crate) tag: String,
     pub(crate) outcome: ConfigOutcome,
     pub(crate) warnings: Vec<Problem>,
+    /// The warnings of [`SideEffects`].
+    pub(crate) side_effects: Vec<String>,
 }
 
 impl Changed {
@@ -149,7 +154,8 @@ async fn put(
     let PutQuery { dry_run, message, max_leases_ended } = query;
     let (replaces, caller) = (if_match(&headers), caller.0);
     let (brake, what) = (Brake(max_leases_ended), "config apply");
-    let new = NewConfig { text, replaces, dry_run, brake, message, caller, what };
+    let new =
+        NewConfig { text, replaces, dry_run, brake, message, caller, what, side_effects: None };
     Ok(change(&api, new).await?.response())
 }
 
@@ -165,13 +171,17 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     let (mut settings, warnings) = read.map_err(ApiError::Invalid)?;
     settings.fit_defaults_to(version_in_force(api).await);
     check_reservations(api, &text, &settings)?;
+    let side_effects = match &new.side_effects {
+        Some(wanted) => wanted.check(api, &settings, new.dry_run).await?,
+        None => Vec::new(),
+    };
     let tag = ops_config::revision_tag(&before);
     if new.dry_run {
         check_base(&before, &tag, new.replaces.as_deref().or(Some("*")))?;
         let backend = api.backend.clone();
         let effect = blocking(move || effect(&backend, &settings)).await;
         let outcome = ConfigOutcome { revision: before.number, applied: false, effect };
-        return Ok(Changed { tag, outcome, warnings });
+        return Ok(Changed { tag, outcome, warnings, side_effects });
     }
     // The first line names the revision, and does not belong to the text.
     let (_, text) = ops_config::split_heading(&text);
@@ -187,7 +197,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     if is_in_force {
         let (revision, effect) = (settings.revision, ConfigEffect::default());
         let outcome = ConfigOutcome { revision, applied: true, effect };
-        return Ok(Changed { tag, outcome, warnings });
+        return Ok(Changed { tag, outcome, warnings, side_effects });
     }
     check_base(&before, &tag, new.replaces.as_deref())?;
     let backend = api.backend.clone();
@@ -210,7 +220,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
                 return Err(other_base(&now));
             }
             let outcome = ConfigOutcome { revision: now.number, applied: true, effect };
-            Ok(Changed { tag: ops_config::revision_tag(&now), outcome, warnings })
+            Ok(Changed { tag: ops_config::revision_tag(&now), outcome, warnings, side_effects })
         }
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
@@ -219,7 +229,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
                 target: targets::API_CONFIG, event = events::ADMIN_CHANGE, caller, what, revision
             );
             let outcome = ConfigOutcome { revision, applied: true, effect };
-            Ok(Changed { tag: ops_config::revision_tag(&after), outcome, warnings })
+            Ok(Changed { tag: ops_config::revision_tag(&after), outcome, warnings, side_effects })
         }
     }
 }

@@ -2,8 +2,10 @@
 
 use crate::http::error::ApiError;
 use replication_ledger::{
-    Host, HostChange, LedgerView, ReplacedHost, Settings, Subnet, VpnAddress, label_hash,
+    Class, Host, HostChange, LedgerView, ReplacedHost, Settings, Subnet, VpnAddress, label_hash,
 };
+use server_rules::RESERVED_LABELS;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 /// A version that no host has. A change with it passes only if it is made already.
@@ -23,8 +25,14 @@ pub(super) fn confine(
     let limit = Limit {
         label,
         settings,
-        foreign_links: foreign.filter_map(|it| it.network.as_deref()).collect(),
+        foreign_links: foreign.clone().filter_map(|it| it.network.as_deref()).collect(),
     };
+    let foreign_labels: BTreeSet<&str> =
+        foreign.clone().flat_map(|it| &it.description.labels).map(String::as_str).collect();
+    let foreign_names = LazyCell::new(|| -> BTreeSet<u64> {
+        let names = foreign.flat_map(|it| &it.reservations).filter_map(|it| it.host_name.as_ref());
+        names.map(|name| label_hash(name.as_bytes())).collect()
+    });
     let refuse = |reason| Err(ApiError::OutsideLabel { label: label.to_owned(), reason });
     for change in changes {
         let known = hosts.get(&change.name);
@@ -45,6 +53,18 @@ pub(super) fn confine(
         if let Some(reason) = limit.outside(host) {
             return refuse(reason);
         }
+        let mut new_labels =
+            host.labels.iter().filter(|it| known.is_none_or(|known| !known.has_label(it)));
+        if let Some(other) = new_labels.find(|it| foreign_labels.contains(&***it)) {
+            return refuse(format!("other subnets have the label `{other}`"));
+        }
+        let is_joined = |class: &&Class| {
+            let has = |host: &Host| host.classes.iter().any(|own| **own == class.name);
+            class.addresses_max.is_some() && has(host) && !known.is_some_and(|known| has(known))
+        };
+        if let Some(class) = settings.classes.iter().find(is_joined) {
+            return refuse(format!("all subnets share the `addresses` of class {}", class.name));
+        }
         let is_new = known.is_none_or(|known| known.host_name != host.host_name);
         let Some(name) = host.host_name.as_ref().filter(|_| is_new) else { continue };
         if name.contains('.') {
@@ -52,7 +72,14 @@ pub(super) fn confine(
                 "the host name {name} has dots, so it reaches into any DNS zone"
             ));
         }
-        let mut namesakes = hosts.with_label(label_hash(name.as_bytes()));
+        if RESERVED_LABELS.iter().any(|it| it.eq_ignore_ascii_case(name.as_bytes())) {
+            return refuse(format!("the clients of all subnets trust the name {name}"));
+        }
+        let hash = label_hash(name.as_bytes());
+        if foreign_names.contains(&hash) {
+            return refuse(format!("a reservation of another subnet has the name {name}"));
+        }
+        let mut namesakes = hosts.with_label(hash);
         if let Some(other) = namesakes.find(|other| limit.outside(other).is_some()) {
             return refuse(format!("host {} of another subnet has the name {name}", other.name));
         }

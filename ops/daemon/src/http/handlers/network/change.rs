@@ -7,6 +7,7 @@ use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::handlers::config::brake::Brake;
+use crate::http::handlers::config::side_effects::SideEffects;
 use crate::http::handlers::config::{self, Changed, NewConfig, check_message};
 use crate::http::request::Query;
 use crate::http::state::{Api, blocking};
@@ -87,7 +88,8 @@ fn own_query<T: serde::de::DeserializeOwned>(query: &str) -> Result<T, ApiError>
     let uri = uri.map_err(|_| bad_request("the query is malformed".to_owned()))?;
     let query = axum::extract::Query::try_from_uri(&uri).map(|query| query.0);
     query.map_err(|error| {
-        bad_request(format!("{}; changes also take {}", error.body_text(), COMMON.join(", ")))
+        let reason = error.body_text().replace(", there are no fields", "");
+        bad_request(format!("{reason}; all changes take {}", COMMON.join(", ")))
     })
 }
 
@@ -141,17 +143,24 @@ impl<T> Changer<T> {
             message: if self.message.is_empty() { summary(&edited) } else { self.message.clone() },
             caller: self.caller.0.clone(),
             what,
+            side_effects: Some(SideEffects { label: self.label.clone() }),
         };
-        let Changed { outcome, warnings, .. } = match config::change(&self.api, new).await {
-            Err(ApiError::Invalid(file)) => {
-                let explained = file.problems.iter().map(|it| edited.explain(it)).collect();
-                return Err(ApiError::InvalidObject { file, explained });
-            }
-            changed => changed?,
-        };
+        let Changed { outcome, warnings, side_effects, .. } =
+            match config::change(&self.api, new).await {
+                Err(ApiError::Invalid(file)) => {
+                    let explained = file.problems.iter().map(|it| edited.explain(it)).collect();
+                    return Err(ApiError::InvalidObject { file, explained });
+                }
+                changed => changed?,
+            };
         let (effect, own) = (outcome.effect, warnings.iter().filter(|it| edited.concerns(it)));
         let brake = self.brake.warning(effect.leases_ended + effect.leases_not_renewed);
-        let warnings = own.map(|it| edited.explain(it)).chain(orphans).chain(brake).collect();
+        let warnings = own
+            .map(|it| edited.explain(it))
+            .chain(side_effects)
+            .chain(orphans)
+            .chain(brake)
+            .collect();
         let Edited { added, changed, removed, .. } = edited;
         let (revision, applied) = (outcome.revision, outcome.applied);
         Ok(NetworkOutcome { revision, applied, effect, added, changed, removed, warnings })
@@ -159,7 +168,8 @@ impl<T> Changer<T> {
 
     /// Returns warnings about the hosts with addresses in these subnets, which will be removed.
     fn orphans(&self, removed: &[String]) -> Vec<String> {
-        if removed.is_empty() {
+        // A limited caller cannot leave any.
+        if removed.is_empty() || self.label.is_some() {
             return Vec::new();
         }
         let removed: std::collections::BTreeSet<&String> = removed.iter().collect();
@@ -202,7 +212,11 @@ fn summary(edited: &Edited) -> String {
 /// Returns the answer for a change that does not fit. `label` is that of the caller.
 pub(super) fn refusal(error: EditError, label: Option<String>) -> ApiError {
     match error {
-        EditError::NotFound(what) => ApiError::NotFound { what },
+        EditError::NotFound(what) => {
+            // The kind of each object is the name of its command.
+            let command = what.trim_start_matches("global ").split(' ').next().unwrap_or_default();
+            ApiError::NotFound { what: format!("{what}; `leasehold {command} list` shows all") }
+        }
         EditError::Wrong(reason) => ApiError::BadRequest { reason },
         EditError::Taken(reason) => ApiError::NotNow { reason },
         EditError::Changed(what) => ApiError::ObjectChanged { what },
