@@ -153,6 +153,8 @@ Installed-Size: $(du -sk --exclude=DEBIAN "$root" | cut -f1)
 Depends: ${libraries#shlibs:Depends=}
 $description
 CONTROL
+  # The console reads the makers of devices from it.
+  [ "$name" != leasehold ] || sed -i '/^Depends:/a Suggests: ieee-data' "$root/DEBIAN/control"
   dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$folder/${name}_${version}_$arch.deb" >/dev/null
   echo "$folder/${name}_${version}_$arch.deb"
   other_formats "$name" "$description"
