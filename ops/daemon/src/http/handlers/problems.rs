@@ -8,6 +8,7 @@ use crate::questions::ServerQuestion;
 use crate::verdict::{Evidence, judge};
 use axum::Json;
 use axum::extract::State;
+use axum::http::{HeaderMap, header};
 use ops_api::cluster::{Member, MemberRole};
 use ops_api::tokens::Permission::Read;
 use ops_api::verdict::{PROBLEMS_PATH, Verdict};
@@ -25,7 +26,11 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Operation::get(PROBLEMS_PATH, summary).returns::<Verdict>().route(Read, show)]
 }
 
-async fn show(State(api): State<Api>) -> Json<Verdict> {
+async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<Verdict> {
+    // Only the console calls without a token, and each of its screens repeats this call.
+    if !headers.contains_key(header::AUTHORIZATION) {
+        tokio::spawn(console::read_ahead(api.clone()));
+    }
     Json(verdict(&api, |_| true).await)
 }
 

@@ -4,10 +4,12 @@
 
 pub(crate) mod data;
 
+use super::network;
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Path;
 use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use ops_api::console::{CONSOLE_FILE_PATH, CONSOLE_PATH};
@@ -53,4 +55,13 @@ fn send(name: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
         true => (StatusCode::NOT_MODIFIED, fixed).into_response(),
         false => (fixed, *text).into_response(),
     })
+}
+
+/// Fills the caches that the page of a subnet reads, so that it need not wait for a large
+/// network.toml to be parsed. A member whose console nobody opens spends no memory on them.
+pub(super) async fn read_ahead(api: Api) {
+    // The calls that need them report errors.
+    let _ = network::objects(&api).await;
+    let _ = network::option_names(&api).await;
+    blocking(crate::makers::installed).await;
 }

@@ -13,7 +13,7 @@ use crate::http::routes::Route;
 pub(super) use change::{ChangeQuery, Changer};
 use ops_api::network::NetworkOutcome;
 pub(crate) use state::NetworkState;
-pub(super) use state::objects;
+pub(super) use state::{objects, option_names};
 
 pub(super) fn routes() -> Vec<Route> {
     let resources = [subnets::routes(), pools::routes(), classes::routes(), options::routes()];

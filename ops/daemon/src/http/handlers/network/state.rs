@@ -4,30 +4,47 @@ use super::change::refusal;
 use crate::http::error::ApiError;
 use crate::http::handlers::config::stored_text;
 use crate::http::state::{Api, blocking};
+use ops_config::OptionName;
 use ops_config::edit::NetworkObjects;
 use replication_ledger::{LedgerView, Octets};
 use std::sync::Arc;
 use tokio::sync::Mutex;
 
+/// A stored text, and the value that was read from it.
+type Cache<T> = Mutex<Option<(Octets, Arc<T>)>>;
+
 /// What the handlers of these resources share.
 #[derive(Default)]
 pub(crate) struct NetworkState {
-    /// A stored text with its objects.
-    read: Mutex<Option<(Octets, Arc<NetworkObjects>)>>,
+    objects: Cache<NetworkObjects>,
+    option_names: Cache<Vec<OptionName>>,
     /// Held during a change, so that the callers of one member do not overtake each other.
     pub(super) turn: Mutex<()>,
 }
 
 /// Returns the objects in force.
 pub(crate) async fn objects(api: &Api) -> Result<Arc<NetworkObjects>, ApiError> {
-    let mut read = api.network.read.lock().await;
+    let read = |text: &str| NetworkObjects::read(text).map_err(|error| refusal(error, None));
+    cached(api, &api.network.objects, read).await
+}
+
+/// Returns the options that can be set by name, including those that the text defines.
+pub(crate) async fn option_names(api: &Api) -> Result<Arc<Vec<OptionName>>, ApiError> {
+    cached(api, &api.network.option_names, |text| Ok(ops_config::option_names(text))).await
+}
+
+async fn cached<T: Send + Sync + 'static>(
+    api: &Api,
+    cache: &Cache<T>,
+    read: fn(&str) -> Result<T, ApiError>,
+) -> Result<Arc<T>, ApiError> {
+    let mut cache = cache.lock().await;
     let source = api.backend.read(|view| view.globals().settings.source.clone());
-    if let Some((_, objects)) = read.as_ref().filter(|(known, _)| *known == source) {
-        return Ok(objects.clone());
+    if let Some((_, value)) = cache.as_ref().filter(|(known, _)| *known == source) {
+        return Ok(value.clone());
     }
     let text = stored_text(&source)?;
-    let objects = blocking(move || NetworkObjects::read(&text)).await;
-    let objects = Arc::new(objects.map_err(|error| refusal(error, None))?);
-    *read = Some((source, objects.clone()));
-    Ok(objects)
+    let value = Arc::new(blocking(move || read(&text)).await?);
+    *cache = Some((source, value.clone()));
+    Ok(value)
 }

@@ -8,14 +8,15 @@ mod leases;
 mod subnets;
 
 use crate::http::error::ApiError;
+use crate::http::handlers::network::option_names;
 use crate::http::openapi::Operation;
 use crate::http::routes::Route;
-use crate::http::state::{Api, blocking};
+use crate::http::state::Api;
 use axum::Json;
 use axum::extract::State;
 use ops_api::search::{OPTION_NAMES_PATH, OptionNamePage};
 use ops_api::tokens::Permission::Read;
-use ops_config::{number_of_vpn, option_names, stored_text, value};
+use ops_config::{number_of_vpn, value};
 use ops_console::makers::Makers;
 use ops_console::ranking::Ranking;
 use ops_console::terms::{TERMS_MAX, Term, terms};
@@ -33,10 +34,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![address_map::route(), hosts::route(), leases::route(), subnets::route(), names]
 }
 
-async fn names(State(api): State<Api>) -> Json<OptionNamePage> {
-    let source = api.backend.read(|view| view.globals().settings.source.clone());
-    let items = blocking(move || option_names(&stored_text(&source).unwrap_or_default())).await;
-    Json(OptionNamePage { items, next: None })
+async fn names(State(api): State<Api>) -> Result<Json<OptionNamePage>, ApiError> {
+    Ok(Json(OptionNamePage { items: option_names(&api).await?.to_vec(), next: None }))
 }
 
 fn bad_parameter(name: &str, reason: &str) -> ApiError {
