@@ -24,6 +24,24 @@ export const reader = { name: null, role: null, label: null, until: 0 };
 /** True if the reader's role includes this one. */
 export const may = role => ROLES.indexOf(reader.role) >= ROLES.indexOf(role);
 
+/** True if the reader has this role, and is not limited to a label.
+ * @param {string} role */
+export const mayEverywhere = role => may(role) && !reader.label;
+
+/** True if the reader has this role in a subnet.
+ * @param {string} role
+ * @param {?{labels?: string[]}} [subnet] */
+export const mayIn = (role, subnet) => may(role) && (!reader.label || (subnet?.labels ?? []).includes(reader.label));
+
+/** Returns a function that says whether the reader may change a host. With a label, that depends on the host's subnet.
+ * @param {{signal: AbortSignal}} view */
+export async function hostRights(view) {
+  if (!reader.label || !may("operate")) return () => may("operate");
+  const { items } = await get(path("v1/search/subnets", { text: reader.label }), view);
+  const own = new Set(items.filter(subnet => mayIn("operate", subnet)).map(subnet => `${subnet.prefix} ${subnet.vpn ?? ""}`));
+  return host => own.has(`${host.subnet} ${host.vpn ?? ""}`);
+}
+
 /** Calls the member. `json` or `text` is the body, and `token` the secret of a token. Returns the body of
  * the response, with its ETag as `tag` if `withTag` is set. */
 export async function call(method, path, { json, text, type, match, token, signal, withTag } = {}) {

@@ -1,11 +1,14 @@
 /* The frame of the console: which screen is shown, who is signed in, and whether the page is live. */
 
 import { Unreachable, call, get, may, reader } from "./api.js";
-import { byId, done, field, h, show } from "./dom.js";
+import { byId, done, field, h, rich, show } from "./dom.js";
 import { first, now } from "./now.js";
 import { problemsOf } from "./problems.js";
 import { returnFromProvider, singleSignOn } from "./single-sign-on.js";
-import { time } from "./words.js";
+import { sentence, time } from "./words.js";
+
+/** Loads the imports of subnets.js with it. The browser would find them only one level after the other. */
+const loadSubnets = async () => (await Promise.all([import("./subnets.js"), import("./subnet_form.js"), import("./map.js"), import("./options.js"), import("./addresses.js")]))[0];
 
 /** Each screen: the entry of the navigation that it belongs to, and what draws it. Only the first view is
  * loaded at once. */
@@ -15,11 +18,11 @@ const SCREENS = {
   find: ["find", async view => (await import("./find.js")).find(view)],
   unserved: ["find", async view => (await import("./find.js")).unserved(view)],
   lease: ["find", async view => (await import("./find.js")).lease(view)],
-  subnets: ["subnets", async view => (await import("./subnets.js")).subnets(view)],
-  subnet: ["subnets", async view => (await import("./subnets.js")).subnet(view)],
-  pools: ["subnets", async view => (await import("./subnets.js")).pools(view)],
-  leases: ["subnets", async view => (await import("./subnets.js")).leases(view)],
-  "add-subnet": ["subnets", async view => (await import("./subnets.js")).addSubnet(view)],
+  subnets: ["subnets", async view => (await loadSubnets()).subnets(view)],
+  subnet: ["subnets", async view => (await loadSubnets()).subnet(view)],
+  pools: ["subnets", async view => (await loadSubnets()).pools(view)],
+  leases: ["subnets", async view => (await loadSubnets()).leases(view)],
+  "add-subnet": ["subnets", async view => (await loadSubnets()).addSubnet(view)],
   device: ["hosts", async view => (await import("./reserve.js")).device(view)],
   hosts: ["hosts", async view => (await import("./hosts.js")).hosts(view)],
   host: ["hosts", async view => (await import("./hosts.js")).host(view)],
@@ -88,7 +91,7 @@ async function guarded(work, signal) {
     if (signal.aborted || error.status === 401) return;
     if (error instanceof Unreachable) return missed();
     heard();
-    done(h("b", { class: "bad" }, "Something went wrong. "), error.message);
+    done(h("b", { class: "bad" }, "Something went wrong. "), rich(sentence(error.message)));
     if (error.status === undefined) throw error;
   }
 }
@@ -152,6 +155,8 @@ async function open() {
     else link.removeAttribute("aria-current");
   });
   document.querySelector(".who").open = false;
+  // Its question was about the screen before.
+  byId("ask").close("");
   const region = h("div", { id: "view" });
   byId("view").replaceWith(region);
   scrollTo(0, 0);
@@ -191,14 +196,15 @@ async function begin() {
     setTimeout(begin, 1000);
     return;
   }
-  Object.assign(reader, session);
+  Object.assign(reader, { label: null }, session);
   document.body.classList.toggle("out", !session.name);
   if (!session.name) return signIn(session);
   show(byId("member"), session.member);
   show(byId("signed-in"), "Signed in as ", h("b", {}, session.name), `, role ${session.role}, until ${time(session.until)}. This page comes from ${session.member}.`);
   const limits = { read: "you can look at everything and change nothing", operate: "you can change hosts, leases and which server serves, but neither the network nor the members", network: "you can change subnets, hosts and leases, but neither the rest of network.toml nor the members" };
+  const labelled = `you can change ${may("network") ? "subnets with the label" : "only the hosts and leases of subnets with the label"} ${session.label}${may("network") ? ", their hosts and leases, and nothing else" : ""}`;
   byId("role").hidden = may("admin");
-  show(byId("role"), "You have the role ", h("b", {}, session.role), `: ${limits[session.role]}.`, session.label && ` You can change only subnets with the label ${session.label}.`);
+  show(byId("role"), "You have the role ", h("b", {}, session.role), `: ${session.label && may("operate") ? labelled : limits[session.role]}.`);
   await open();
   readConsoles();
 }
@@ -217,8 +223,8 @@ function signIn(session) {
       byId("main").focus({ preventScroll: true });
     } catch (error) {
       // A header cannot have all letters.
-      const text = error.status === 401 || error.cause instanceof TypeError ? "This member knows no such token. Each member has its own." : error.message;
-      show(form.querySelector("[role=alert]"), text);
+      const isUnknown = (error.status === 401 && !error.message.includes("expired")) || error.cause instanceof TypeError;
+      show(form.querySelector("[role=alert]"), isUnknown ? "This token is unknown. It may be mistyped, or removed." : rich(sentence(error.message)));
       button.disabled = false;
       form.token.select();
     }
@@ -264,4 +270,5 @@ addEventListener("keydown", event => {
   if (location.hash.startsWith("#find")) byId("field-q")?.select();
   else location.hash = "find";
 });
+if (location.hash.startsWith("#subnet")) loadSubnets();
 begin();

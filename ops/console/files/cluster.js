@@ -1,6 +1,6 @@
 /* Cluster: which members there are, how to stop, bring back or replace one, and what happened. */
 
-import { call, get, may, path } from "./api.js";
+import { call, get, may, mayEverywhere, path } from "./api.js";
 import { attempt, drain, lead, problemList, remove, undrain } from "./deeds.js";
 import { code, done, facts, h, rich, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
@@ -79,8 +79,8 @@ function memberPart(member, cluster, isAlone) {
       ["Round trip", member.contact && member.round_trip_seconds != null && short(member.round_trip_seconds)],
       ["Certificate", certificate && h("span", { class: certificate.end - now() < 14 * 86_400 && "warn" }, `until ${day(certificate.end)}`)]),
     h("div", { class: "act" },
-      may("operate") && isServer && member.contact && !isAlone && (member.drain ? h("button", { onclick: () => undrain(member.id) }, "Bring it back") : otherServes ? h("button", { onclick: () => drain(member, cluster) }, "Take out of service…") : h("p", { class: "soft" }, "The only server now: it has to stay.")),
-      may("operate") && member.contact && !isAlone && !member.leader && !member.drain && h("button", { onclick: () => lead(member) }, "Let it lead…"),
+      mayEverywhere("operate") && isServer && member.contact && !isAlone && (member.drain ? h("button", { onclick: () => undrain(member.id) }, "Bring it back") : otherServes ? h("button", { onclick: () => drain(member, cluster) }, "Take out of service…") : h("p", { class: "soft" }, "The only server now: it has to stay.")),
+      mayEverywhere("operate") && member.contact && !isAlone && !member.leader && !member.drain && h("button", { onclick: () => lead(member) }, "Let it lead…"),
       may("admin") && !isAlone && others.length > 0 && h("a", { class: "button", href: `#${path("replace", { member: member.id })}` }, "Replace…")));
 }
 
@@ -127,12 +127,12 @@ export async function replace(view) {
     const { cluster, token } = state;
     const me = cluster.members.find(member => member.id === cluster.member), lost = gone();
     const newcomer = cluster.members.find(member => !known.has(member.id));
-    const lag = newcomer?.lag_entries;
+    const lag = newcomer?.lag_entries, isWitness = lost?.role === "witness";
     show(view.region, h("div", { class: "head" }, h("div", {}, h("a", { href: "#cluster" }, "Cluster"), h("h1", {}, title), h("p", {}, lost ? "A new machine takes its place. Clients notice nothing." : "A new machine joins. Clients notice nothing."))),
       h("ol", { class: "steps" },
         lost && h("li", {}, h("b", {}, `Switch ${lost.name} off for good.`), h("p", {}, lost.contact ? h("span", { class: "warn" }, "It still answers. Take it out of service first, so that no client waits.") : "It does not answer. It must not come back under its number.")),
-        h("li", {}, h("b", {}, "Install Leasehold on the new machine, with a number that no member ever had."), h("p", { class: "soft" }, `Numbers of now: ${cluster.members.map(member => member.id).join(", ")}.`)),
-        h("li", {}, h("b", {}, "Let it join."), token ? [h("p", {}, "Run this there, and paste the token when it asks:"), h("pre", { class: "cmd" }, `leasehold cluster join --peer ${me.address}`), h("pre", { class: "cmd" }, token),
+        h("li", {}, h("b", {}, "Install Leasehold on the new machine.")),
+        h("li", {}, h("b", {}, "Let it join."), token ? [h("p", {}, `Run this there as root${isWitness ? "" : ", with the interface of its clients for eth1"}, and paste the token when it asks:`), h("pre", { class: "cmd" }, `leasehold setup ${isWitness ? "--witness" : "eth1"} --join ${me.address}`), h("pre", { class: "cmd" }, token),
           h("p", { class: "soft" }, "The token lets one machine in, once, within 24 hours. ", navigator.clipboard && h("button", { class: "link", onclick: copy }, "Copy"))]
           : may("admin") ? h("p", {}, h("button", { class: "primary", onclick: makeToken }, "Make a token")) : h("p", { class: "soft" }, "An administrator makes a token for it.")),
         h("li", {}, h("b", {}, "It learns all leases."), h("p", { role: "status" }, !newcomer ? "Waiting for it." : newcomer.voter ? `${newcomer.name} knows all leases and serves.` : `${newcomer.name} has joined${lag ? ` and lacks ${count(lag, "change")}` : " and learns"}.`)),

@@ -23,14 +23,14 @@ export const figure = (head, key, classes = "n") => ({ head, classes, value: row
 /** @type {(vpn: ?string) => any} */
 const inVpn = vpn => vpn && h("span", { class: "soft" }, ` VPN ${vpn}`);
 
-const EXPIRES = timeColumn("Expires", lease => lease.expires, { classes: "n", order: "expires", cell: lease => lease.state === "active" ? time(lease.expires) : h("span", { class: "soft" }, lease.state) });
+const EXPIRES = timeColumn("Expires", lease => lease.expires, { classes: "n when", order: "expires", cell: lease => lease.state === "active" ? time(lease.expires) : h("span", { class: "soft" }, lease.state) });
 
 /** @type {T.Column[]} */
 export const LEASES = [
   plain("Address", "ip", { order: "ip", cell: lease => [h("a", { class: "id", href: leaseHref(lease) }, lease.ip), inVpn(lease.vpn), lease.reserved && h("span", { class: "soft wide" }, " reserved")] }),
-  plain("Host name", "hostname_text", { order: "hostname", classes: "any" }),
+  plain("Host name", "hostname_text", { order: "hostname", classes: "any", cell: lease => lease.hostname_text ?? h("span", { class: "id narrow" }, lease.mac) }),
   plain("MAC", "mac", { order: "mac", classes: "wide", cell: lease => code(lease.mac) }),
-  plain("Maker", "maker", { order: "maker", classes: "wide" }),
+  plain("Maker", "maker", { order: "maker", classes: "wide any" }),
   plain("Vendor class", "vendor_class", { order: "vendor_class", classes: "wide any" }),
   EXPIRES,
 ];
@@ -70,6 +70,12 @@ export const SUBNETS = [
   plain("VPN (VRF)", "vpn"), plain("Labels", "labels", { classes: "wide any" }), plain("Note", "note", { classes: "wide any" }),
   figure("Pool size", "size", "n wide"), IN_USE,
   { ...figure("Free", "free"), cell: ({ size, free }) => size && !free ? h("span", { class: "bad" }, "full") : number(free) },
+];
+
+/** @type {T.Column[]} */
+export const POOL_FILE = [
+  plain("Subnet", "subnet"), { head: "Name", value: pool => pool.name ?? pool.network }, plain("VPN (VRF)", "vpn"), plain("Range", "range"), figure("Size", "size"), IN_USE,
+  figure("Free", "free"), figure("Growth a day", "growth"), timeColumn("Runs out", pool => pool.full_at),
 ];
 
 /** Leaves out the columns that no row fills.

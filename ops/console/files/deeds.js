@@ -1,18 +1,20 @@
 /* Changes of the members, with the questions that come before them. */
 
-import { Refusal, call, get, may, path } from "./api.js";
+import { Refusal, call, get, may, mayEverywhere, path } from "./api.js";
 import { ask, done, h, rich } from "./dom.js";
-import { duration, list, sentence, time } from "./words.js";
+import { count, duration, list, number, sentence, time } from "./words.js";
+
+const OCCUPIED_NAMED = 3;
 
 /** Runs a change, and shows why it was refused if it was. */
 export async function attempt(deed, ...success) {
   try {
     const answer = await deed();
-    if (success.length) done(...success);
+    if (success.length) done(...success, occupiedText(answer?.occupied));
     dispatchEvent(new Event("changed"));
     return answer;
   } catch (error) {
-    done(h("b", { class: "bad" }, "Not done. "), error.message);
+    done(h("b", { class: "bad" }, "Not done. "), rich(error.message));
     if (!(error instanceof Refusal)) throw error;
     return null;
   }
@@ -24,6 +26,27 @@ export async function attempt(deed, ...success) {
 export function goTo(screen, ...message) {
   addEventListener("hashchange", () => done(...message), { once: true });
   location.hash = screen;
+}
+
+/** Says what a change does to clients. */
+export function effectText(effect) {
+  const { leases_ended: ended, leases_not_renewed: refused, addresses_freed: freed } = effect;
+  return [
+    ended > 0 && h("p", {}, h("b", { class: "warn" }, `${count(ended, "client")} ${ended === 1 ? "loses its address" : "lose their addresses"}`), " at the next renewal, and get another one if one is free."),
+    refused > 0 && h("p", {}, h("b", { class: "warn" }, `${count(refused, "client")} more`), " must move, because their addresses are reserved for others now."),
+    effect.pools.slice(0, 10).map(pool => h("p", { class: "soft" }, `${pool.subnet}${pool.pool ? `, ${pool.pool}` : ""}: ${number(pool.leases_ended + pool.leases_not_renewed)}`)),
+    freed > 0 && h("p", {}, `${number(freed)} more addresses are free for new clients.`),
+    !ended && !refused && h("p", {}, "No client loses its address."),
+  ];
+}
+
+/** Says which reserved addresses their hosts cannot get yet.
+ * @param {Array<{host: string, address: string, mac: string, until: ?number}>} [occupied] */
+export function occupiedText(occupied = []) {
+  const one = ({ host, address, mac, until }) => [h("br", {}), h("b", { class: "warn" }, `${host} has to wait: `), `${mac} may still use `, h("a", { href: `#${path("find", { q: address })}` }, address),
+    until ? ` until ${time(until)}` : ", and its lease never expires", ". If that device is gone, open the address and free it."];
+  const more = occupied.length - OCCUPIED_NAMED;
+  return [occupied.slice(0, OCCUPIED_NAMED).map(one), more > 0 && [h("br", {}), `So it is with ${count(more, "more address", "more addresses")}.`]];
 }
 
 const post = (path, json = {}) => call("POST", path, { json });
@@ -42,7 +65,7 @@ export function problemList(problems) {
       h("p", { class: "by" }, h("b", {}, problem.by)),
       h("div", {}, h("h2", {}, rich(problem.title)), problem.text.map(text => h("p", {}, rich(text))),
         problem.todo && h("p", {}, h("b", {}, "What to do: "), rich(problem.todo)),
-        h("p", { class: "row" }, (problem.actions ?? []).filter(action => !action.role || may(action.role)).map(action =>
+        h("p", { class: "row" }, (problem.actions ?? []).filter(action => !action.role || (action.deed ? mayEverywhere : may)(action.role)).map(action =>
           action.href ? h("a", { class: action.role && "button", href: action.href }, action.text)
             : h("button", { onclick: () => DEEDS[action.deed](action.member) }, action.text)))))));
 }

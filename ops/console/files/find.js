@@ -1,15 +1,14 @@
 /* Find: who is this client, who had this address, and why does a client get none? */
 
 import { prefixOf } from "./addresses.js";
-import { call, get, may, path } from "./api.js";
-import { HOSTS, HOST_FILE, LEASES, SUBNETS, figure, filled, hostHref, hostList, leaseHref, leaseList, plain, subnetHref } from "./columns.js";
+import { call, get, hostRights, mayIn, path, reader } from "./api.js";
+import { HOSTS, HOST_FILE, KEYS, LEASES, SUBNETS, figure, filled, hostHref, hostList, leaseHref, leaseList, plain, subnetHref } from "./columns.js";
 import { attempt, vacate } from "./deeds.js";
-import { ask, code, facts, h, rich, show, table } from "./dom.js";
+import { ask, code, facts, h, rich, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
 import { reserve } from "./reserve.js";
-import { count, duration, exactTime, now, number, sentence, time } from "./words.js";
+import { count, duration, exactTime, now, number, time } from "./words.js";
 
-const ADDRESS = /^\d{1,3}(\.\d{1,3}){3}$/;
 /** The most leases on one page. */
 const LIMIT = 100;
 /** The most leases that are read for one key. */
@@ -45,15 +44,17 @@ export async function find(view) {
   const text = view.parameters.get("q")?.trim() ?? "";
   view.title(text || "Find");
   if (!text) {
-    const rows = recent().map(([typed, result]) => [h("a", { href: searchHref(typed) }, typed), result]);
-    show(view.region, searchForm(""), h("p", {}, h("a", { href: "#unserved" }, "Clients that get no address")), rows.length > 0 && h("div", {}, h("h2", {}, "Looked up lately"), table("Looked up lately", [["Search"], ["Result"]], rows)));
+    const rows = recent().map(([typed, result]) => ({ typed, result }));
+    const columns = [plain("Search", "typed", { classes: "any", cell: ({ typed }) => h("a", { href: searchHref(typed) }, typed) }), plain("Result", "result", { classes: "any" })];
+    show(view.region, searchForm(""), h("p", {}, h("a", { href: "#unserved" }, "Clients that get no address")), rows.length > 0 && listOf({ label: "Recent searches", heading: "Recent searches", isBrief: true, columns }, rows));
     document.getElementById("field-q").focus({ preventScroll: true });
     return;
   }
-  if (ADDRESS.test(text)) return showLease(view, text, null, text);
   show(view.region, searchForm(text), h("p", { class: "soft" }, "Searching…"));
-  const prefix = prefixOf(text)?.text, scope = prefix ? { subnet: prefix } : { text };
+  const address = prefixOf(`${text}/32`), prefix = (address ?? prefixOf(text))?.text, scope = prefix ? { subnet: prefix } : { text };
   const [{ items: subnets }, exact] = await Promise.all([get(path("v1/search/subnets", prefix ? { prefix } : { text }), view), prefix ? { leases: [], hosts: [] } : search(text, view)]);
+  // Several VPNs may have an address. Then all of them are listed.
+  if (address && subnets.length < 2) return showLease(view, text, subnets[0]?.vpn ?? null, text);
   const isExact = exact.leases.length + exact.hosts.length > 0;
   const openSubnet = () => {
     remember(text, `subnet ${subnets[0].prefix}`);
@@ -110,41 +111,48 @@ async function showLease(view, ip, vpn, typed) {
   const lease = known.items[0];
   view.title(ip);
   const moment = view.parameters.get("at");
-  const [history, neighbours, hosts, why, owners, subnets] = await Promise.all([
+  const [history, neighbours, hosts, why, owners, subnets, mayChange] = await Promise.all([
     get(path("v1/history", { ip, vpn, limit: HISTORY }), view),
     lease?.remote_id ? get(path("v1/leases", { remote_id: lease.remote_id, limit: KEY_LIMIT }), view) : null,
     lease?.mac ? get(path("v1/hosts", { mac: lease.mac }), view) : null,
     get(path("v1/why", lease ? { mac: lease.mac } : { ip }), view),
     get(path("v1/search/hosts", { subnet: `${ip}/32`, vpn: vpn ?? "" }), view),
     get(path("v1/search/subnets", { prefix: `${ip}/32`, vpn: vpn ?? "" }), view),
+    hostRights(view),
   ]);
   const [owner] = owners.items, [subnet] = subnets.items, isActive = lease?.state === "active";
   const own = (hosts?.items ?? []).filter(one => (one.vpn ?? null) === lease.vpn), host = own.find(one => one.subnet === lease.subnet) ?? own.find(one => !one.subnet);
   const subnetLink = subnet ? h("a", { href: subnetHref(subnet.prefix, vpn) }, subnet.name ? `${subnet.name}, ${subnet.prefix}` : subnet.prefix) : "none";
   const ownerFact = ["Reserved for", owner ? h("a", { href: hostHref(owner.name) }, owner.name) : lease?.reserved && "a client in network.toml"];
+  // A host with other keys may well be this client.
+  const isOccupied = isActive && Boolean(owner?.mac) && !owner.mac.includes(lease.mac) && KEYS.every(([key]) => key === "mac" || !owner[key]?.length);
+  const canChange = mayIn("operate", subnet), canChangeHost = !host || mayChange(host);
   const name = lease?.hostname_text ?? lease?.mac;
   remember(typed, isActive ? `${name} has ${ip}` : "in use by nobody");
   const release = async () => {
-    const isYes = await ask({ question: `Release ${ip}?`, deed: "Release", text: h("p", {}, `${name} goes on using it until its next renewal. Then it gets another address. No other client gets this one before the end of the lease; if the device is gone, use “Free it now”.`) });
+    const isYes = await ask({ question: `Release ${ip}?`, deed: "Release", text: h("p", {}, `${name} loses its lease, but gets it back if it renews; to stop that, block it. No other client gets the address before the lease would have expired. If the device is gone, use “Free it now”.`) });
     if (isYes && await attempt(() => call("DELETE", path(`v1/leases/${ip}`, { vpn })), `${ip} is released.`) !== null) await showLease(view, ip, vpn, typed);
   };
   const others = neighbours?.items.filter(other => other.state === "active") ?? [];
   show(view.region, searchForm(typed),
     h("div", { class: "head" },
-      h("div", {}, h("h1", {}, ip), h("p", {}, isActive ? `In use by ${name} ${lease.expires ? `until ${time(lease.expires)}, for ${duration(lease.remaining)} more` : "for ever"}.` : lease ? `In use by nobody. ${sentence(name)} had it last; the lease was ${lease.state} ${time(lease.starts)}.` : "In use by nobody.")),
-      may("operate") && !isActive && !owner && !lease?.reserved && subnet && h("a", { class: "button", href: `#${path("host", { address: ip, vpn })}` }, "Reserve for a device"),
-      may("operate") && owner?.mac && h("a", { class: "button", href: `#${path("device", { host: owner.name, mac: lease?.mac })}` }, "Replace the device"),
-      may("operate") && lease && h("div", { class: "row" },
-        isActive && !lease.reserved && subnet && h("button", { onclick: async () => await reserve(lease, host) && showLease(view, ip, vpn, typed) }, "Reserve…"),
-        h("a", { class: "button", href: host ? `#${path("host", { name: host.name })}` : newHost(lease) }, host ? "Change its host" : "Make it a host"),
-        isActive && h("button", { onclick: release }, "Release…"),
-        (isActive || ["ended_lease", "quarantine"].includes(lease.wait?.kind)) && h("button", { onclick: async () => await vacate(lease) && showLease(view, ip, vpn, typed) }, "Free it now…"),
-        !host && h("a", { class: "button", href: newHost(lease, true) }, "Block"))),
+      h("div", {}, h("h1", {}, ip), h("p", {}, isActive ? `In use by ${name} ${lease.expires ? `until ${time(lease.expires)}, for ${duration(lease.remaining)} more` : "for ever"}.` : lease ? `In use by nobody. ${name} had it last; the lease was ${lease.state} ${time(lease.starts)}.` : "In use by nobody.")),
+      h("div", { class: "row" },
+        canChange && !isActive && !owner && !lease?.reserved && subnet && h("a", { class: "button", href: `#${path("host", { address: ip, vpn })}` }, "Reserve for a device"),
+        owner?.mac && !isOccupied && mayChange(owner) && h("a", { class: "button", href: `#${path("device", { host: owner.name, mac: lease?.mac })}` }, "Replace the device"),
+        canChange && lease && [
+          isActive && !lease.reserved && subnet && canChangeHost && h("button", { onclick: async () => await reserve(lease, host) && showLease(view, ip, vpn, typed) }, "Reserve…"),
+          canChangeHost && h("a", { class: "button", href: host ? `#${path("host", { name: host.name })}` : newHost(lease) }, host ? "Change its host" : "Make it a host"),
+          isActive && h("button", { onclick: release }, "Release…"),
+          (isActive || ["ended_lease", "quarantine"].includes(lease.wait?.kind)) && h("button", { onclick: async () => await vacate(lease) && showLease(view, ip, vpn, typed) }, "Free it now…"),
+          !host && h("a", { class: "button", href: newHost(lease, true) }, "Block")])),
+    isOccupied && h("p", { class: "note soon" }, `This address is reserved for ${owner.name}, which has to wait until this client has moved or its lease has expired.`),
+    !canChange && reader.label && subnet && h("p", { class: "note" }, `Its subnet does not have the label ${reader.label}, so you cannot change anything here.`),
     lease?.wait && waitNote(lease.wait),
     !lease && facts(["Subnet", subnetLink], ownerFact),
     lease && h("div", { class: "two" },
       facts(["MAC", code(lease.mac)], ["Maker", lease.maker], ["Vendor class", lease.vendor_class], ["Host name", lease.hostname_text], ["Client identifier", lease.client_id && code(lease.client_id)], [isActive ? "Has it since" : "Since", time(lease.starts)], ["Last message", time(lease.cltt)], ["Host", host ? h("a", { href: `#${path("host", { name: host.name })}` }, host.name) : "none: an ordinary client of the pool"]),
-      facts(["Subnet", subnetLink], ownerFact, ["VPN (VRF)", lease.vpn], ["Relay agent", lease.giaddr ? code(lease.giaddr) : "none: on a link of the server"],
+      facts(["Subnet", subnetLink], ownerFact, ["VPN (VRF)", lease.vpn], ["Relay agent", lease.giaddr ? code(lease.giaddr) : "none"],
         ["Remote ID", lease.remote_id && h("a", { class: "id", href: searchHref(lease.remote_id) }, lease.remote_id)],
         ["Circuit ID", lease.circuit_id && code(lease.circuit_id)], ["Subscriber ID", lease.subscriber_id && code(lease.subscriber_id)])),
     past(view, ip, vpn, history, moment),
@@ -152,7 +160,8 @@ async function showLease(view, ip, vpn, typed) {
     others.length > 1 && leaseTable("With the same Remote ID", others, 10));
 }
 
-const newHost = (lease, blocked) => `#${path("host", { mac: lease.mac, vpn: lease.vpn, hostname: lease.hostname_text, address: !blocked && lease.state === "active" && !lease.reserved && lease.ip, blocked: blocked && "yes" })}`;
+/** A token with a label may add only hosts that are limited to one of its subnets. */
+const newHost = (lease, blocked) => `#${path("host", { mac: lease.mac, vpn: lease.vpn, subnet: reader.label && lease.subnet, hostname: lease.hostname_text, address: !blocked && lease.state === "active" && !lease.reserved && lease.ip, blocked: blocked && "yes" })}`;
 
 /** Who had an address. `moment` marks who had it then. */
 function past(view, ip, vpn, history, moment) {
@@ -174,10 +183,10 @@ function past(view, ip, vpn, history, moment) {
       plain("MAC", "mac", { cell: item => h("a", { class: "id", href: searchHref(item.mac) }, item.mac) }), plain("Host name", "hostname_text", { classes: "wide any" }), plain("Remote ID", "remote_id", { classes: "wide any" })] }, items));
 }
 
-/** What clients send, and what they get, in words. Both have the words of the standard as keys. */
 /** @param {{scope: string, until: ?number, statement: string, command: string}} wait */
 const waitNote = wait => h("p", { class: "note" }, rich(`Kept back${wait.until ? ` until ${time(wait.until)}` : ""}: ${wait.scope}. If ${wait.statement}: \`${wait.command}\`.`));
 
+/** What clients send, and what they get, in words. Both have the words of the standard as keys. */
 const MESSAGES = { discover: "asks for an address", request: "takes or renews an address", inform: "asks for settings only", release: "gives its address back", decline: "says that somebody else uses its address", bootp: "asks for an address by BOOTP", unreadable: "cannot be read" };
 const REPLIES = { offer: "DHCPOFFER", ack: "DHCPACK", bootp: "BOOTREPLY", nak: "DHCPNAK" };
 
@@ -188,14 +197,19 @@ const LEFT = ["not_my_bucket", "other_server"];
 function exchanges(why, isOpen) {
   const items = why?.items ?? [];
   // Each message also reaches the server that leaves the client to the other one.
-  const shown = items.filter(item => isOpen || !LEFT.includes(item.reason)).slice(0, 12);
+  const shown = items.filter(item => isOpen || !LEFT.includes(item.reason));
   const servers = Object.fromEntries((why?.servers ?? []).map(server => [server.member, server.name]));
   const deaf = (why?.servers ?? []).filter(server => server.problem);
   if (!shown.length && !deaf.length) return null;
-  return h("div", {}, h("h2", {}, "Recent messages"),
-    table("Recent messages", [["When"], ["Message"], ["Reply"], ["By", "wide"]], shown.map(item => [
-      h("span", { class: "t" }, exactTime(now() - item.seconds_ago)), [["bootp", "unreadable"].includes(item.message) ? item.message : `DHCP${item.message.toUpperCase()}`, item.count > 1 && `, ${number(item.count)} times`, h("span", { class: "soft wide" }, ` ${MESSAGES[item.message] ?? ""}`)],
-      [item.reply ? [item.address && item.reply !== "nak" && [code(item.address), " "], REPLIES[item.reply] ?? item.reply] : h("span", { class: LEFT.includes(item.reason) ? "soft" : "warn" }, "none"), item.advice && h("p", { class: "soft" }, rich(item.advice)), item.wait && waitNote(item.wait)], h("span", { class: "t" }, servers[item.member] ?? item.member)])),
+  const asked = now(), when = item => asked - item.seconds_ago;
+  const message = item => ["bootp", "unreadable"].includes(item.message) ? item.message : `DHCP${item.message.toUpperCase()}`;
+  const reply = item => [item.reply ? [item.address && item.reply !== "nak" && [code(item.address), " "], REPLIES[item.reply] ?? item.reply] : h("span", { class: LEFT.includes(item.reason) ? "soft" : "warn" }, "none"),
+    " ", item.advice && h("p", { class: "soft" }, rich(item.advice)), item.wait && waitNote(item.wait)];
+  const columns = [timeColumn("When", when, { cell: item => exactTime(when(item)) }),
+    { head: "Message", value: message, cell: item => [message(item), item.count > 1 && `, ${number(item.count)} times`, h("span", { class: "soft wide" }, ` ${MESSAGES[item.message] ?? ""}`)] },
+    { head: "Reply", cell: reply }, { head: "Server", classes: "wide t", value: item => servers[item.member] ?? item.member }];
+  const file = [...columns, figure("Messages", "count"), plain("MAC", "mac"), plain("Relay agent", "relay"), plain("Reason", "reason")];
+  return h("div", {}, listOf({ label: "Recent messages", heading: "Recent messages", key: "messages", isBrief: true, size: 12, columns, file }, shown),
     deaf.length > 0 && h("p", { class: "soft after" }, `Not asked: ${deaf.map(server => server.name).join(", ")}, which does not answer.`));
 }
 
@@ -205,12 +219,13 @@ async function showUnknown(view, text) {
   const why = answers.find(answer => answer?.items.length) ?? answers.find(Boolean);
   const past = await get(path("v1/history", { ...keys(text).find(key => key.mac || key.hostname), limit: 50 }), view);
   const last = why?.items.find(item => item.advice && !LEFT.includes(item.reason)) ?? why?.items[0];
+  const mayChange = await hostRights(view);
   remember(text, last ? "gets no address" : "nothing found");
   const checks = last && h("p", {}, rich(last.advice ?? "Its last message was answered."));
   show(view.region, searchForm(text),
     h("div", { class: "head" }, h("div", {}, h("h1", {}, last ? `${text} gets no address` : `Nothing is known of “${text}”`),
-      last ? checks : h("p", {}, "No lease, no host and no message of the last time has it. If it is a client that asks for an address now, its messages do not reach the servers: look at its cable, its VLAN and the relay agent.")),
-      last && last.mac && may("operate") && h("a", { class: "button", href: newHost({ mac: last.mac }) }, "Make it a host")),
+      last ? checks : h("p", {}, "No lease, no host, no subnet and no recent message has it. If it is a client that asks for an address now, its messages do not reach the servers: look at its cable, its VLAN and the relay agent.")),
+      last && last.mac && mayChange(last) && h("a", { class: "button", href: newHost({ mac: last.mac, vpn: last.vpn, subnet: last.subnet }) }, "Make it a host")),
     last && facts(["MAC", last.mac && code(last.mac)], ["Relay agent", last.relay && code(last.relay)], ["Subnet", last.subnet ?? "none"], ["Classes", last.classes?.join(", ")], ["Remote ID", last.remote_id && code(last.remote_id)], ["Circuit ID", last.circuit_id && code(last.circuit_id)]),
     exchanges(why, true),
     past?.items.length > 0 && listOf({ label: "Earlier leases", heading: "Earlier leases", columns: [plain("Address", "ip", { cell: item => h("a", { class: "id", href: leaseHref(item) }, item.ip) }), timeColumn("From", item => item.begin), timeColumn("To", item => item.end)] }, past.items.toReversed()));

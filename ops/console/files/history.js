@@ -1,10 +1,11 @@
 /* History: every revision of the configuration, and the way back. */
 
 import { call, get, may, path } from "./api.js";
+import { effectText } from "./deeds.js";
 import { diff, showDiff } from "./diff.js";
 import { ask, done, h, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
-import { effectText, tabs } from "./network.js";
+import { tabs } from "./network.js";
 
 /** Revisions that are read in one call. */
 const PAGE = 10_000;

@@ -1,9 +1,9 @@
 /* Hosts: clients that the operator knows, and what they get. */
 
-import { call, get, may, path } from "./api.js";
-import { HOSTS, KEYS, hostList } from "./columns.js";
-import { attempt, vacate } from "./deeds.js";
-import { ask, done, field, h, show, table } from "./dom.js";
+import { call, get, hostRights, may, path, reader } from "./api.js";
+import { HOSTS, HOST_FILE, KEYS, hostList } from "./columns.js";
+import { attempt, goTo, occupiedText, vacate } from "./deeds.js";
+import { ask, done, field, h, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
 import { optionFields } from "./options.js";
 import { count, number, time } from "./words.js";
@@ -13,8 +13,11 @@ const REFRESH = 60;
 /** The most hosts in one change or import; they come into force together. */
 const CHANGES_MAX = 2000;
 
+/** Clients send names such as "Zoë's phone", which a host cannot have as its host name. */
+const DNS_LABEL = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
+
 /** The kinds of hosts that the list can be limited to: the value in the API, and the text. */
-const KINDS = [["", "All hosts"], ["address", "With a fixed address"], ["boot-file", "With a boot file"], ["blocked", "Blocked"]];
+const KINDS = [["", "All hosts"], ["address", "With a reserved address"], ["boot-file", "With a boot file"], ["blocked", "Blocked"]];
 
 /** The chosen hosts by name. They stay chosen while the reader turns pages. */
 const chosen = new Map();
@@ -22,7 +25,8 @@ const chosen = new Map();
 export async function hosts(view) {
   view.title("Hosts");
   let total, last;
-  const mark = (host, isChosen) => isChosen ? chosen.set(host.name, host) : chosen.delete(host.name);
+  const mayChange = await hostRights(view);
+  const mark = (host, isChosen) => isChosen && mayChange(host) ? chosen.set(host.name, host) : chosen.delete(host.name);
   // With the shift key, all from the box before to this one become like this one.
   const choose = event => {
     const at = list.page.items.findIndex(host => host.name === event.target.name);
@@ -48,7 +52,7 @@ export async function hosts(view) {
   const canChange = may("operate");
   const boxColumn = {
     get head() { return h("input", { type: "checkbox", "aria-label": "Choose all on this page", onclick: event => { list.page.items.forEach(host => mark(host, event.target.checked)); draw(); } }); },
-    cell: host => h("input", { type: "checkbox", name: host.name, "aria-label": `Choose ${host.name}`, onclick: choose }),
+    cell: host => mayChange(host) && h("input", { type: "checkbox", name: host.name, "aria-label": `Choose ${host.name}`, onclick: choose }),
   };
   const list = hostList(view, {}, { key: undefined, kinds: KINDS, columns: canChange ? [boxColumn, ...HOSTS] : HOSTS, redraw: () => draw() });
   const draw = () => {
@@ -66,7 +70,7 @@ export async function hosts(view) {
     const [every, ...boxes] = view.region.querySelectorAll("table input");
     if (!every) return;
     for (const one of boxes) one.checked = chosen.has(one.name);
-    every.checked = boxes.every(one => one.checked);
+    every.checked = boxes.length > 0 && boxes.every(one => one.checked);
     every.indeterminate = !every.checked && boxes.some(one => one.checked);
   };
   view.every(REFRESH, async () => {
@@ -82,9 +86,10 @@ export async function host(view) {
   const past = name ? await get(`v1/hosts/${encodeURIComponent(name)}/history`, view) : null;
   const isRemoved = past?.items.length > 0 && !past.items[0].after;
   const known = name && !isRemoved ? await get(`v1/hosts/${encodeURIComponent(name)}`, view).catch(unlessMissing) : null;
-  if (name && !known) return showRemoved(view, name, past.items);
+  const mayChange = await hostRights(view);
+  if (name && !known) return showRemoved(view, name, past.items, past.items.some(item => item.after && mayChange(item.after)));
   const given = key => view.parameters.get(key);
-  const entry = known ?? { mac: given("mac") ? [given("mac")] : [], address: words(given("address") ?? ""), subnet: given("subnet"), hostname: given("hostname"), blocked: given("blocked") === "yes", vpn: given("vpn") ?? undefined };
+  const entry = known ?? { mac: given("mac") ? [given("mac")] : [], address: words(given("address") ?? ""), subnet: given("subnet"), hostname: DNS_LABEL.test(given("hostname") ?? "") ? given("hostname") : null, blocked: given("blocked") === "yes", vpn: given("vpn") ?? undefined };
   view.title(name ?? "New host");
   const save = async event => {
     event.preventDefault();
@@ -94,34 +99,36 @@ export async function host(view) {
     Object.assign(changed, { subnet: text("subnet"), labels: words(text("labels") ?? ""), options: options.read() });
     const call_ = () => name ? call("PUT", `v1/hosts/${encodeURIComponent(name)}`, { json: changed }) : call("POST", "v1/hosts", { json: [changed] });
     const before = await leasesOf(known);
-    if (await attempt(call_)) {
-      await freeAddresses(before);
-      location.hash = "hosts";
-      addEventListener("hashchange", () => done(`${changed.name} is saved, and active at all servers.`), { once: true });
-    }
+    const outcome = await attempt(call_);
+    if (!outcome) return;
+    const freed = await freeAddresses(before);
+    goTo("hosts", `${changed.name} is saved, and active at all servers.`, occupiedText(outcome.occupied?.filter(({ address }) => !freed.includes(address))));
   };
   const remove = async () => {
-    const isYes = await ask({ question: `Remove ${name}?`, deed: "Remove", text: h("p", {}, "The client is an ordinary one then. It keeps its address only if that is in a pool. You can bring the host back from its history.") });
+    const isYes = await ask({ question: `Remove ${name}?`, deed: "Remove", text: [
+      h("p", {}, known.address?.length ? `The lease of ${known.address.join(", ")} ends. At its next renewal the client gets the address back if it is in a pool, and otherwise another one.` : known.blocked ? "The client can get an address again." : "The client keeps its lease, and gets the settings of its subnet at the next renewal."),
+      h("p", {}, "You can bring the host back from its history.")] });
     const before = isYes && await leasesOf(known);
     if (isYes && await attempt(() => call("DELETE", path(`v1/hosts/${encodeURIComponent(name)}`, { version: known.version })))) {
       await freeAddresses(before);
-      location.hash = "hosts";
+      goTo("hosts", `${name} is removed.`);
     }
   };
-  const canChange = may("operate");
+  const canChange = known ? mayChange(known) : may("operate");
   const input = (label, key, value, hint, more = {}) => field(label, { name: key, value: value ?? "", readonly: !canChange, ...more }, hint);
   const options = optionFields(entry.options ?? {}, (await get("v1/option-names", view)).items, { canChange });
   show(view.region,
     h("div", { class: "head" }, h("div", {}, h("a", { href: "#hosts" }, "Hosts"), h("h1", {}, name ?? "Add a host")),
       canChange && known?.mac && h("a", { class: "button", href: `#${path("device", { host: name })}` }, "Replace the device")),
+    !canChange && may("operate") && h("p", { class: "note" }, `This host ${known.subnet ? `is in ${known.subnet}, which does not have the label ${reader.label}` : "counts in all subnets"}, so you cannot change it.`),
     h("div", { class: "two" },
       h("form", { class: "form", onsubmit: save },
-        !name && input("Name", "name", entry.hostname, "How you call it. It cannot be changed later.", { required: true }),
+        !name && input("Name", "name", given("hostname"), "How you call it. It cannot be changed later.", { required: true }),
         h("fieldset", {}, h("legend", {}, "Identified by"),
           input("MAC", "mac", (entry.mac ?? []).join(" "), "Several are separated by spaces."),
           input("Remote ID", "remote-id", (entry["remote-id"] ?? []).join(" ")),
-          h("details", { open: ["client-id", "circuit-id", "subscriber-id", "relay-id", "subnet"].some(key => entry[key]?.length) }, h("summary", {}, "Other keys"), h("div", { class: "stack after" },
-            input("Client identifier", "client-id", (entry["client-id"] ?? []).join(" "), "Hexadecimal."), input("Circuit ID", "circuit-id", (entry["circuit-id"] ?? []).join(" "), "Needs the subnet, too."), input("Subnet", "subnet", entry.subnet, "Only there, such as 10.20.0.0/16. Empty: everywhere."),
+          h("details", { open: ["client-id", "circuit-id", "subscriber-id", "relay-id", "subnet"].some(key => entry[key]?.length) || Boolean(reader.label) }, h("summary", {}, "Other keys"), h("div", { class: "stack after" },
+            input("Client identifier", "client-id", (entry["client-id"] ?? []).join(" "), "Hexadecimal."), input("Circuit ID", "circuit-id", (entry["circuit-id"] ?? []).join(" "), "Needs the subnet, too."), input("Subnet", "subnet", entry.subnet, `Only there, such as 10.20.0.0/16. Empty: ${reader.label && canChange ? "the subnet of its address" : "everywhere"}.`),
             input("Subscriber ID", "subscriber-id", (entry["subscriber-id"] ?? []).join(" ")), input("Relay ID", "relay-id", (entry["relay-id"] ?? []).join(" "))))),
         h("fieldset", {}, h("legend", {}, "What it gets"),
           input("Address", "address", (entry.address ?? []).join(" "), "Empty: any address of the pool. A client that has another one moves at its next renewal."),
@@ -139,11 +146,11 @@ function unlessMissing(error) {
   return null;
 }
 
-function showRemoved(view, name, past) {
+function showRemoved(view, name, past, canChange) {
   view.title(name);
   show(view.region,
     h("div", { class: "head" }, h("div", {}, h("a", { href: "#hosts" }, "Hosts"), h("h1", {}, name), h("p", {}, past.length ? "This host was removed." : "There is no host with this name."))),
-    past.length > 0 && h("div", {}, h("h2", {}, "History"), changes(name, past, may("operate"))));
+    past.length > 0 && h("div", {}, h("h2", {}, "History"), changes(name, past, canChange)));
 }
 
 /** The names of the settings in which two hosts differ. */
@@ -155,12 +162,15 @@ function differences(before, after) {
   return changed.map(key => key === "blocked" ? (after.blocked ? "blocked" : "not blocked") : `${key}: ${plain(before[key])} → ${plain(after[key])}`).join("; ");
 }
 
-const plain = value => value == null ? "none" : typeof value === "object" ? Object.values(value).map(plain).join(" ") || "none" : String(value);
+const plain = value => value == null ? "none" : typeof value === "object" ? Object.entries(value).map(([key, item]) => Array.isArray(value) ? plain(item) : `${key} ${plain(item)}`).join(" ") || "none" : String(value);
 
 function changes(name, items, canChange) {
   const back = async item => {
     const isYes = await ask({ question: `Make ${name} what it was?`, deed: "Go back", text: h("p", {}, `It gets the settings of ${time(item.changed)} again. This is a new change, so you can take it back as well.`) });
-    if (isYes && await attempt(() => call("POST", `v1/hosts/${encodeURIComponent(name)}/rollback`, { json: { revision: item.revision } }), `${name} is what it was.`)) dispatchEvent(new Event("hashchange"));
+    const outcome = isYes && await attempt(() => call("POST", `v1/hosts/${encodeURIComponent(name)}/rollback`, { json: { revision: item.revision } }));
+    if (!outcome) return;
+    dispatchEvent(new Event("hashchange"));
+    done(`${name} is what it was.`, occupiedText(outcome.occupied));
   };
   return listOf({ label: "History", columns: [timeColumn("When", item => item.changed), { head: "Who", value: item => item.caller.replace(/ at .*/, "") }, { head: "What", classes: "any", value: item => differences(item.before, item.after) },
     { head: "", classes: "n", cell: item => canChange && item !== items[0] && item.after && h("button", { class: "link", onclick: () => back(item) }, "Back to this") }] }, items);
@@ -171,6 +181,7 @@ export async function bulk(view) {
   let entries = [], problem = "";
   const read = async event => {
     const file = event.target.files[0];
+    done();
     try {
       entries = file ? (await call("POST", "v1/host-file", { text: file, type: "text/csv" })).items : [];
       problem = "";
@@ -184,16 +195,16 @@ export async function bulk(view) {
     event.preventDefault();
     const replaces = new FormData(event.target).has("replace");
     const outcome = await attempt(() => call("POST", path("v1/hosts", { replace: replaces }), { json: entries }));
-    if (outcome) done(`${count(entries.length, "host")} imported; ${number(outcome.changed)} of them are new or changed. `, h("a", { href: "#hosts" }, "Hosts"));
+    if (outcome) done(`${count(entries.length, "host")} imported; ${number(outcome.changed)} of them are new or changed. `, h("a", { href: "#hosts" }, "Hosts"), occupiedText(outcome.occupied));
   };
   const draw = () => show(view.region,
     h("div", { class: "head" }, h("div", {}, h("a", { href: "#hosts" }, "Hosts"), h("h1", {}, "Import hosts"), h("p", {}, "A table as a spreadsheet or ", h("code", {}, "leasehold host export"), " saves it. All are taken, or none."))),
     h("form", { class: "form", onsubmit: send },
       field("File", { name: "file", type: "file", accept: ".csv,.tsv,.txt,.jsonl,.json", required: true, onchange: read }),
-      entries.length > 0 && !problem && table("The first hosts of the file", [["Name"], ["Identified by"], ["Address"]], entries.slice(0, 8).map(host => [host.name ?? "", KEYS.flatMap(([key]) => [host[key] ?? []].flat()).join(" "), [host.address ?? []].flat().join(" ")])),
       problem && h("div", { class: "bad", role: "alert" }, problem.split("\n").map(line => h("p", {}, line))),
       h("label", {}, h("input", { type: "checkbox", name: "replace" }), " Replace hosts that exist already"),
-      h("p", {}, h("button", { class: "primary", disabled: !entries.length || problem !== "" }, entries.length ? `Import ${count(entries.length, "host")}` : "Import"))));
+      h("p", {}, h("button", { class: "primary", disabled: !entries.length || problem !== "" }, entries.length ? `Import ${count(entries.length, "host")}` : "Import"))),
+    entries.length > 0 && listOf({ label: "Hosts of the file", heading: "Hosts of the file", size: 10, columns: HOSTS.map((column, at) => at ? column : { ...column, cell: undefined }), file: HOST_FILE }, entries));
   draw();
 }
 
@@ -204,11 +215,13 @@ async function leasesOf(host) {
   return pages.flatMap(page => page.items);
 }
 
-/** Offers to free the addresses that a change has taken from their old devices.
+/** Offers to free the addresses that a change has taken from their old devices, and returns those that were freed.
  * @param {Array<{ip: string, vpn: ?string}>} before */
 async function freeAddresses(before) {
+  const freed = [];
   for (const lease of before) {
     const [now] = await leasesOf({ address: [lease.ip], vpn: lease.vpn });
-    if (now?.wait?.kind === "ended_lease") await vacate(now);
+    if (now?.wait?.kind === "ended_lease" && await vacate(now)) freed.push(now.ip);
   }
+  return freed;
 }

@@ -12,8 +12,13 @@ const EXPORT_PAGE = 10_000;
 /** The filter counts when nothing was typed for this time, in milliseconds. */
 const PAUSE = 250;
 const MAC = /^(\w\w:){2}/;
-const collator = new Intl.Collator("en", { numeric: true });
+/** It is made at the first comparison, because that takes some milliseconds.
+ * @type {Intl.Collator | undefined} */
+let collator;
 let timer = 0;
+/** The brief lists whose filter is shown. A list is made anew at each refresh, so it cannot know that itself. */
+const opened = new Set();
+addEventListener("hashchange", () => opened.clear());
 
 /** @type {(column: T.Column, row: T.Json) => string | number} */
 const valueOf = (column, row) => (column.value ? column.value(row) : h("p", {}, column.cell?.(row)).textContent) ?? "";
@@ -22,6 +27,7 @@ const valueOf = (column, row) => (column.value ? column.value(row) : h("p", {}, 
 function compare(one, other) {
   if (one === "" || other === "") return Number(one === "") - Number(other === "");
   if (typeof one === "number" || typeof other === "number") return Number(one) - Number(other);
+  collator ??= new Intl.Collator("en", { numeric: true });
   return MAC.test(one) && MAC.test(other) ? Number(one > other) - Number(one < other) : collator.compare(one, other);
 }
 
@@ -63,7 +69,7 @@ export class List {
       if (value) parameters.set(this.parameter(name), value);
       else parameters.delete(this.parameter(name));
     }
-    history.replaceState(null, "", `${screen}?${parameters}`);
+    history.replaceState(null, "", `${screen || "#now"}?${parameters}`);
     await this.refresh().catch(error => error.name === "AbortError" || done(h("b", { class: "bad" }, "Not shown. "), error.message));
   }
 
@@ -132,22 +138,31 @@ export class List {
   }
 
   parts() {
-    const { label, heading, columns, hint, kinds, load, empty = "None.", size = PAGE } = this.spec, { query } = this;
+    const { label, heading, columns, hint, kinds, load, isBrief, empty = "None.", size = PAGE } = this.spec, { query } = this;
     const page = load ? this.page : this.select({ ...query, limit: size });
     const isFiltered = Boolean(query.text || query.kind);
     const oninput = (/** @type {{target: HTMLInputElement}} */ { target }) => {
       clearTimeout(timer);
+      opened.add(label);
       timer = setTimeout(() => target.isConnected && this.set({ search: target.value.trim() }), PAUSE);
     };
     const onchange = (/** @type {{target: HTMLSelectElement}} */ { target }) => this.set({ kind: target.value });
     const row = (/** @type {T.Json} */ item) => h("tr", {}, columns.map(column => h("td", { class: column.classes }, (column.cell ?? column.value)?.(item))));
+    const openFilter = () => {
+      opened.add(label);
+      this.draw();
+      byId(this.id)?.querySelector("input")?.focus();
+    };
+    const hasTools = page && (page.total > 0 || isFiltered || kinds), isFolded = isBrief && !isFiltered && !opened.has(label);
+    const exporter = page?.total > 0 && h("button", { type: "button", class: isFolded && "link", "aria-label": `Export CSV: ${label}`, disabled: this.isExporting, onclick: () => this.save() }, this.isExporting ? "Exporting…" : "Export CSV");
     return [
-      heading && h("h2", {}, heading),
-      page && (page.total > 0 || isFiltered || kinds) && h("div", { class: "row tools" },
+      heading && h("div", { class: "title" }, h("h2", {}, heading),
+        hasTools && isFolded && [h("button", { type: "button", class: "link", "aria-label": `Filter: ${label}`, onclick: openFilter }, "Filter"), exporter]),
+      hasTools && !isFolded && h("div", { class: "row tools" },
         h("input", { type: "search", "aria-label": `Filter: ${label}`, placeholder: hint ?? "Filter", value: query.text, oninput }),
         kinds && h("select", { "aria-label": `Kind: ${label}`, onchange }, kinds.map(([value, text]) => h("option", { value, selected: value === (query.kind ?? "") }, text))),
         h("small", { role: "status" }, count(page.total, "row")),
-        page.total > 0 && h("button", { type: "button", disabled: this.isExporting, onclick: () => this.save() }, this.isExporting ? "Exporting…" : "Export CSV")),
+        exporter),
       page?.items.length ? h("div", { class: "scroll" }, h("table", { "aria-label": label }, h("thead", {}, h("tr", {}, columns.map(column => this.head(column)))), h("tbody", {}, page.items.map(row))))
         : h("p", { class: "soft" }, !page ? "Loading…" : isFiltered ? "Nothing matches." : empty),
       (query.after || page?.next) && h("p", { class: "row" },

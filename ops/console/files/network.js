@@ -1,9 +1,10 @@
 /* Network: the configuration that all members share, in an editor that checks while you type. */
 
 import { call, get, may, path } from "./api.js";
+import { effectText } from "./deeds.js";
 import { diff, merge, showDiff } from "./diff.js";
-import { done, field, h, show } from "./dom.js";
-import { count, number, time } from "./words.js";
+import { done, field, h, rich, show } from "./dom.js";
+import { count, time } from "./words.js";
 
 /** The text is checked when nothing was typed for this time, in milliseconds. */
 const PAUSE = 400;
@@ -117,7 +118,7 @@ export async function network(view) {
     const hint = problems ? "Fix the problems first." : rival ? "Look at the other change first." : isRunning ? "Checking…" : !isChanged ? "Nothing is changed." : "";
     show(side,
       h("div", { id: "problems", role: "status" }, problems?.slice(0, 20).map(problem => h("p", {},
-        problem.line > 0 && [h("button", { class: "link", type: "button", onclick: () => goTo(problem.line) }, `Line ${problem.line}`), ": "], problem.key && [h("code", {}, problem.key), ": "], problem.reason))),
+        problem.line > 0 && [h("button", { class: "link", type: "button", onclick: () => goTo(problem.line) }, `Line ${problem.line}`), ": "], problem.key && [h("code", {}, problem.key), ": "], rich(problem.reason)))),
       canChange && h("div", {}, h("h2", {}, "Your change"), isChanged ? showDiff(changes) : h("p", { class: "soft" }, "None yet. Edit the text.")),
       effect && h("div", { class: "stack" }, h("h2", {}, "What it does to clients"), effectText(effect)),
       canChange && h("form", { class: "stack", onsubmit: apply }, field("What is it for?", { name: "message", maxlength: 1000 }),
@@ -134,18 +135,6 @@ export async function network(view) {
   const prefix = view.parameters.get("prefix"), line = prefix ? area.value.split("\n").findIndex(text => text.includes("prefix") && text.includes(prefix)) : -1;
   if (line >= 0) goTo(line + 1);
   if (area.value !== base.text) await check();
-}
-
-/** Says what a change does to clients. */
-export function effectText(effect) {
-  const { leases_ended: ended, leases_not_renewed: refused, addresses_freed: freed } = effect;
-  return [
-    ended > 0 && h("p", {}, h("b", { class: "warn" }, `${count(ended, "client")} ${ended === 1 ? "loses its address" : "lose their addresses"}`), " at the next renewal, and get another one if one is free."),
-    refused > 0 && h("p", {}, h("b", { class: "warn" }, `${count(refused, "client")} more`), " must move, because their addresses are reserved for others now."),
-    effect.pools.slice(0, 10).map(pool => h("p", { class: "soft" }, `${pool.subnet}${pool.pool ? `, ${pool.pool}` : ""}: ${number(pool.leases_ended + pool.leases_not_renewed)}`)),
-    freed > 0 && h("p", {}, `${number(freed)} more addresses are free for new clients.`),
-    !ended && !refused && h("p", {}, "No client loses its address."),
-  ];
 }
 
 function conflict(rival, base, rebase) {

@@ -2,36 +2,36 @@
 
 import { get, may, path } from "./api.js";
 import { chart, spark } from "./chart.js";
+import { IN_USE, POOL_FILE, figure, plain, subnetHref } from "./columns.js";
 import { problemList } from "./deeds.js";
-import { code, h, show, table } from "./dom.js";
+import { code, h, show } from "./dom.js";
+import { List, listOf, timeColumn } from "./list.js";
 import { poolName, problemsOf } from "./problems.js";
-import { activity, count, day, number, now as present } from "./words.js";
+import { activity, day, number, now as present } from "./words.js";
 
 /** Pools on the first view. */
 const POOLS = 10;
+/** The most pools that one call returns. */
+const POOLS_MAX = 10_000;
 
 export async function now(view) {
   const shown = {};
-  let filter = "";
-  const draw = () => shown.cluster && show(view.region, page(shown, filter, typed => { filter = typed; pools(); }));
-  const pools = async () => {
-    shown.pools = await get(path("v1/pools", { limit: POOLS, search: filter }), view);
-    draw();
-  };
+  const draw = () => shown.cluster && show(view.region, page(shown, pools));
+  const pools = poolList(view, draw);
   view.every(2, async () => {
     [shown.cluster, shown.verdict] = await Promise.all([get("v1/cluster", view), get("v1/problems", view)]);
     view.title(shown.verdict.headline);
     view.problems(problemsOf(shown.verdict));
     draw();
   });
-  view.every(60, pools);
+  view.every(60, () => pools.refresh());
   view.every(10, async () => {
     shown.series = (await get("v1/series", view)).items;
     draw();
   });
 }
 
-function page({ cluster, pools, series, verdict }, filter, search) {
+function page({ cluster, series, verdict }, pools) {
   const { headline } = verdict, problems = problemsOf(verdict);
   const hasNetwork = cluster.config_revision > 0;
   return [
@@ -41,7 +41,7 @@ function page({ cluster, pools, series, verdict }, filter, search) {
     cluster.cluster && !hasNetwork && firstSteps(),
     cluster.cluster && h("div", { class: "two" }, members(cluster, series, hasNetwork), hasNetwork && answers(series)),
     hasNetwork && series && charts(series),
-    hasNetwork && pools && poolTable(pools, filter, search),
+    hasNetwork && pools.page && h("div", {}, pools.node(), h("p", { class: "soft after" }, pools.page.total > POOLS && !pools.query.sort && "Those that run out first are at the top. ", h("a", { href: "#pools" }, "All pools"))),
   ];
 }
 
@@ -53,7 +53,7 @@ function lead(problems, cluster, hasNetwork) {
 
 const firstSteps = () => h("div", { class: "note" }, h("h2", {}, "Which addresses may be given out?"),
   h("p", {}, "Fill in four fields. You see the configuration before anything is active."),
-  may("admin") && h("a", { class: "button primary", href: "#first" }, "Begin"),
+  may("network") && h("a", { class: "button primary", href: may("admin") ? "#first" : "#add-subnet" }, "Begin"),
   h("p", { class: "soft" }, "Moving from another server? ", h("code", {}, "leasehold import kea"), " and ", h("code", {}, "leasehold import isc-dhcpd"), " bring configuration, hosts and leases along."));
 
 /** Clients served a second, by the last intervals of a server. */
@@ -67,17 +67,16 @@ function rate(intervals) {
 const perSecond = value => value >= 10 || value === 0 ? number(value) : value < 0.1 ? "below 0.1" : value.toFixed(1);
 
 function members(cluster, series, hasNetwork) {
-  const row = member => {
-    const known = series?.find(item => item.member === member.id);
-    const isWrong = !member.contact || (member.role === "server" && ["isolated", "silent"].includes(member.mode));
-    return [
-      h("a", { href: "#cluster" }, member.name),
-      h("span", { class: isWrong ? "warn" : null }, activity(member, hasNetwork), member.leader && cluster.mode !== "isolated" && ", leads"),
-      member.role === "witness" ? "–" : !series ? "" : known?.intervals ? perSecond(rate(known.intervals)) : "?",
-    ];
+  const served = member => {
+    const intervals = member.role === "server" && series?.find(item => item.member === member.id)?.intervals;
+    return intervals ? rate(intervals) : null;
   };
-  return h("div", {}, h("h2", {}, "Members"),
-    table("Members", [["Name"], ["What it does"], ["Clients a second", "n"]], cluster.members.map(row)));
+  const isWrong = member => !member.contact || (member.role === "server" && ["isolated", "silent"].includes(member.mode));
+  return listOf({ label: "Members", heading: "Members", key: "members", isBrief: true, columns: [
+    plain("Name", "name", { classes: "any", cell: member => h("a", { href: "#cluster" }, member.name) }),
+    { head: "What it does", cell: member => h("span", { class: isWrong(member) && "warn" }, activity(member, hasNetwork), member.leader && cluster.mode !== "isolated" && ", leads") },
+    { head: "Clients a second", classes: "n", value: served, cell: member => member.role === "witness" ? "–" : !series ? "" : served(member) == null ? "?" : perSecond(served(member)) },
+  ] }, cluster.members);
 }
 
 /** What was answered in the last hour, by all servers. */
@@ -87,8 +86,8 @@ function answers(series) {
   const intervals = series.flatMap(item => item.intervals ?? []).filter(interval => interval.at >= since);
   const sum = key => intervals.reduce((total, interval) => total + interval[key], 0);
   const rows = [["DHCPACK: address given or renewed", "served"], ["DHCPOFFER", "offered"], ["DHCPNAK", "refused"], ["No address: your rules refuse it, or none is free", "unserved"]];
-  return h("div", {}, h("h2", {}, "Replies in the last hour"),
-    table("Replies in the last hour", [["Reply"], ["Messages", "n"]], rows.map(([name, key]) => [key === "unserved" ? h("a", { href: "#unserved" }, name) : name, number(sum(key))])));
+  const columns = [plain("Reply", "name", { cell: ({ name, key }) => key === "unserved" ? h("a", { href: "#unserved" }, name) : name }), figure("Messages", "messages")];
+  return listOf({ label: "Replies in the last hour", heading: "Replies in the last hour", key: "replies", isBrief: true, columns }, rows.map(([name, key]) => ({ name, key, messages: sum(key) })));
 }
 
 /** Adds up what all servers did in the same five minutes. */
@@ -110,27 +109,30 @@ function charts(series) {
     chart("Reply time, p99", values("slowest"), value => `${Number((value * 1000).toPrecision(2))} ms`));
 }
 
-function poolTable(pools, filter, search) {
-  const row = pool => {
-    const used = pool.size - pool.free, share = pool.size ? used / pool.size : 0;
-    const isNear = pool.free === 0 || (pool.full_at && pool.full_at - present() < 14 * 86_400);
-    return [
-      h("span", {}, h("a", { href: `#${path("subnet", { prefix: pool.subnet, vpn: pool.vpn })}` }, poolName(pool)), (pool.name || pool.network) && h("span", { class: "soft wide" }, ` ${pool.subnet}`), pool.vpn && h("span", { class: "soft" }, ` in VPN ${pool.vpn}`)),
-      code(pool.range),
-      [h("meter", { max: pool.size, value: used, "aria-label": `In use of ${pool.range}` }), `${Math.floor(share * 100)} %`],
-      number(pool.free),
-      spark(pool.day),
-      pool.growth == null ? h("span", { class: "soft" }, "not known yet") : `${pool.growth > 0 ? "+" : ""}${number(pool.growth)}`,
-      pool.free === 0 ? h("span", { class: "bad" }, "full") : pool.full_at ? h("span", { class: isNear && "warn" }, day(pool.full_at)) : h("span", { class: "soft" }, pool.growth == null ? "not known yet" : "not in sight"),
-    ];
+/** @param {{free: number, full_at: ?number, growth: ?number}} pool */
+function runsOut({ free, full_at, growth }) {
+  if (free === 0) return h("span", { class: "bad" }, "full");
+  if (full_at) return h("span", { class: full_at - present() < 14 * 86_400 && "warn" }, day(full_at));
+  return h("span", { class: "soft" }, growth == null ? "not known yet" : "not in sight");
+}
+
+/** The first view reads only the pools that it shows. Another order or page needs all of them.
+ * @param {import("./types.js").View} view
+ * @param {() => void} redraw */
+function poolList(view, redraw) {
+  const name = pool => [h("a", { href: subnetHref(pool.subnet, pool.vpn) }, poolName(pool)), (pool.name || pool.network) && h("span", { class: "soft wide" }, ` ${pool.subnet}`), pool.vpn && h("span", { class: "soft" }, ` in VPN ${pool.vpn}`)];
+  const columns = [
+    { head: "Subnet", classes: "any", value: poolName, cell: name }, plain("Pool", "range", { classes: "wide", cell: pool => code(pool.range) }), IN_USE, figure("Free", "free"),
+    { head: "Free, last day", classes: "wide", cell: pool => spark(pool.day) },
+    { ...figure("Growth a day", "growth", "n wide"), cell: ({ growth }) => growth == null ? h("span", { class: "soft" }, "not known yet") : `${growth > 0 ? "+" : ""}${number(growth)}` },
+    timeColumn("Runs out", pool => pool.free === 0 ? present() : pool.full_at, { classes: "n", cell: runsOut }),
+  ].map(column => ({ ...column, order: column.value && column.head }));
+  const load = async query => {
+    const needsAll = query.sort || query.after, { items, total } = await get(path("v1/pools", { limit: needsAll ? POOLS_MAX : query.limit, search: query.text }), view);
+    const page = new List({ label: "Pools", columns }, items).select({ ...query, text: null });
+    return needsAll || items.length === POOLS_MAX ? page : { items, total, next: total > items.length ? String(items.length) : null };
   };
-  const columns = [["Subnet"], ["Pool", "wide"], ["In use", "wide"], ["Free", "n"], ["Free, last day", "wide"], ["Growth a day", "n wide"], ["Runs out", "n"]];
-  const more = pools.total - pools.items.length;
-  return h("div", {}, h("div", { class: "head close" }, h("h2", {}, "Free addresses"),
-    (pools.total > POOLS || filter) && h("input", { type: "search", "aria-label": "Show only pools with this text", placeholder: "name or address", oninput: event => search(event.target.value) })),
-    table("Free addresses", columns, pools.items.map(row)),
-    h("p", { class: "soft after" }, more > 0 && `These run out first. ${count(more, "more pool")}. `, h("a", { href: "#pools" }, "All pools")),
-    !pools.items.length && h("p", { class: "soft" }, filter ? "No pool has this text." : "There is no pool."));
+  return new List({ label: "Free addresses", heading: "Free addresses", key: "pools", isBrief: true, size: POOLS, hint: "name or address", empty: "There is no pool.", columns, file: POOL_FILE, load, redraw });
 }
 
 /** A form for the first configuration. */

@@ -4,7 +4,7 @@
 import { prefixOf, toNumber } from "./addresses.js";
 import { call, get, path } from "./api.js";
 import { hostHref } from "./columns.js";
-import { attempt, goTo } from "./deeds.js";
+import { attempt, goTo, occupiedText } from "./deeds.js";
 import { ask, field, h, show } from "./dom.js";
 
 /** @type {(name: string) => string} */
@@ -41,17 +41,16 @@ export async function device(view) {
     event.preventDefault();
     const form = new FormData(/** @type {HTMLFormElement} */ (event.target)), old = form.get("old") ?? macs[0];
     const json = { ...host, mac: [...macs.filter(mac => mac !== old), String(form.get("mac")).trim()], "client-id": macs.length > 1 ? host["client-id"] : [] };
-    if (!await attempt(() => call("PUT", hostPath(name), { json }))) return;
-    /** @type {string[]} */
-    const waiting = [];
+    const outcome = await attempt(() => call("PUT", hostPath(name), { json }));
+    if (!outcome) return;
+    const freed = new Set();
     for (const ip of host.address ?? []) {
       const [lease] = (await get(path("v1/leases", { ip, vpn: host.vpn ?? "" }))).items;
       if (lease?.wait?.kind !== "ended_lease") continue;
       const { mac, client_id, cltt } = lease, vacate = () => call("POST", path(`v1/leases/${ip}/vacate`, { vpn: host.vpn }), { json: { mac, client_id, cltt } });
-      const isFree = form.has("gone") && (!old || mac === old) && await attempt(vacate) !== null;
-      if (!isFree) waiting.push(ip);
+      if (form.has("gone") && (!old || mac === old) && await attempt(vacate) !== null) freed.add(ip);
     }
-    goTo(hostHref(name), `${name} is the new device now. `, waiting.map(ip => ["It gets ", h("a", { href: `#${path("lease", { ip, vpn: host.vpn })}` }, ip), " when the old lease has expired. "]));
+    goTo(hostHref(name), `${name} is the new device now.`, occupiedText(outcome.occupied?.filter((/** @type {T.Json} */ { address }) => !freed.has(address))));
   };
   show(view.region,
     h("div", { class: "head" }, h("div", {}, h("a", { href: hostHref(name) }, name), h("h1", {}, "Replace the device"), h("p", {}, `The new device gets ${host.address ? `${host.address.join(", ")} and ` : ""}all settings of ${name}.`))),

@@ -16,7 +16,7 @@ const CHANGES = {
   file: { name: "Boot file", empty: "as its network says", read: host => host.boot?.file ?? "", write: (host, text) => ({ boot: { ...host.boot, file: text || undefined } }), effect: "Clients get it with their next message. Devices load it when they restart." },
   classes: { name: "Classes", empty: "none", read: host => (host.classes ?? []).join(" "), write: (host, text) => ({ classes: words(text) }), effect: "The settings of the classes count from the next message of each client." },
   note: { name: "Note", empty: "none", read: host => host.note ?? "", write: (host, text) => ({ note: text || undefined }), effect: "Clients notice nothing." },
-  block: { name: "Block them", value: "blocked", read: host => host.blocked ? "blocked" : "served", write: () => ({ blocked: true }), effect: "The next renewal of each client is refused. Then it gets no address." },
+  block: { name: "Block them", value: "blocked", read: host => host.blocked ? "blocked" : "served", write: () => ({ blocked: true }), effect: "Their leases end at once. The next renewal of each client is refused, and then it gets no address." },
   unblock: { name: "Unblock them", value: "served", read: host => host.blocked ? "blocked" : "served", write: () => ({ blocked: false }), effect: "Each client gets an address when it asks again." },
 };
 
@@ -65,7 +65,7 @@ export async function remove(hosts) {
     question: `Remove ${count(hosts.length, "host")}?`, deed: "Remove them",
     text: [
       h("p", {}, `${named(hosts)} ${hosts.length === 1 ? "is an ordinary client" : "are ordinary clients"} then.`),
-      reserved > 0 && h("p", {}, `${count(reserved, "of them has", "of them have")} a fixed address, and ${reserved === 1 ? "keeps" : "keep"} it only if it is in a pool.`),
+      reserved > 0 && h("p", {}, `${count(reserved, "of them has", "of them have")} a reserved address, whose lease ends. At its next renewal the client gets the address back if it is in a pool, and otherwise another one.`),
       blocked > 0 && h("p", {}, h("b", {}, `${count(blocked, "of them is", "of them are")} blocked, and can get an address again.`)),
     ],
   });

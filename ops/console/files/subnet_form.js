@@ -2,10 +2,9 @@
 
 /** @import * as T from "./types.js" */
 import { prefixOf, toText } from "./addresses.js";
-import { call, get, may, path, reader } from "./api.js";
-import { attempt, goTo } from "./deeds.js";
+import { call, get, may, mayIn, path, reader } from "./api.js";
+import { attempt, effectText, goTo } from "./deeds.js";
 import { ask, field, h, rich, show } from "./dom.js";
-import { effectText } from "./network.js";
 import { optionFields, valueText } from "./options.js";
 import { count } from "./words.js";
 
@@ -16,14 +15,12 @@ const USUAL_OPTIONS = ["routers", "domain-name-servers", "domain-name"];
 
 /** @type {(subnet: T.Json, query?: T.Json) => string} */
 export const subnetPath = ({ prefix, vpn }, query) => path(`v1/subnets/${encodeURIComponent(prefix)}`, { vpn, ...query });
-/** @type {(subnet: T.Json) => boolean} */
-export const mayChange = subnet => may("network") && (!reader.label || (subnet.labels ?? []).includes(reader.label));
 /** @type {(text: string) => string[]} */
 const items = text => text.replace(/\s*[-–]\s*/g, "-").split(/[\s,]+/).filter(Boolean);
 /** @type {(effect: T.Json) => number} */
 const ending = effect => effect.leases_ended + effect.leases_not_renewed;
 /** @type {(error: any) => string[]} */
-const reasons = error => error.problems?.length ? error.problems.map((/** @type {T.Json} */ { key, reason }) => key ? `${key}: ${reason}` : reason) : [error.message];
+const reasons = error => error.problems?.length ? error.problems.map((/** @type {T.Json} */ { key, reason }) => key ? `${key.replace(/^subnet\[\d+\]\.?/, "") || "subnet"}: ${reason}` : reason) : [error.message];
 /** @type {(outcome: T.Json) => any} */
 const warnings = outcome => outcome.warnings.map((/** @type {string} */ text) => h("p", { class: "warn" }, rich(text)));
 
@@ -104,7 +101,7 @@ function suggest({ target }) {
  * @param {T.Json} base the active settings
  * @param {T.Json} draft those that the fields begin with */
 export function subnetForm(region, context, base, draft = base) {
-  const { view, vpn, saved } = context, isNew = !base.version, canChange = mayChange(base), place = { prefix: base.prefix, vpn };
+  const { view, vpn, saved } = context, isNew = !base.version, canChange = mayIn("network", base), place = { prefix: base.prefix, vpn };
   const { nodes, read } = fieldsOf(draft, context, canChange), preview = h("div", { class: "stack", role: "status" });
   /** @type {(entry: T.Json, query: T.Json) => Promise<T.Json>} */
   const send = (json, query) => isNew ? call("POST", path("v1/subnets", query), { json }) : call("PUT", subnetPath(place, query), { json });
@@ -144,7 +141,7 @@ export function subnetForm(region, context, base, draft = base) {
     const entry = read(form), lost = await check();
     if (lost === undefined) return;
     if (lost > 0 && !new FormData(form).has("sure")) return preview.querySelector("input")?.focus();
-    const message = isNew ? `Add ${entry.prefix}` : `${entry.prefix}: ${differences(base, entry).map(({ keys }) => keys.at(-1)).join(", ")}`;
+    const message = isNew ? `Add ${entry.prefix}` : `${entry.prefix}: ${differences(base, entry).map(({ keys }) => keys.join(".").replace("options.", "")).join(", ")}`;
     try {
       const outcome = await send(entry, { max_leases_ended: lost, message });
       saved(entry, `Revision ${outcome.revision} is active at all members. `, h("a", { href: "#history" }, "History"), outcome.warnings.map((/** @type {string} */ text) => [h("br", {}), rich(text)]));
@@ -161,6 +158,7 @@ export function subnetForm(region, context, base, draft = base) {
   const form = /** @type {HTMLFormElement} */ (h("form", { class: "form", "aria-label": "Settings", oninput, onsubmit }, nodes, preview,
     canChange && h("p", { class: "row" }, h("button", { class: "primary" }, isNew ? "Add the subnet" : "Apply"),
       isNew ? h("a", { class: "button", href: "#subnets" }, "Cancel") : h("button", { type: "button", onclick: remove }, "Remove…"))));
-  region.replaceChildren(form);
+  const limit = may("network") && !canChange && h("p", { class: "note" }, `This subnet does not have the label ${reader.label}, so you cannot change it.`);
+  region.replaceChildren(h("div", { class: "stack" }, !isNew && h("h2", {}, "Settings"), limit, form));
   if (draft !== base) check();
 }

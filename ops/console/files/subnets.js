@@ -1,11 +1,11 @@
 /* Subnets: the lists of subnets, pools and leases, and the page of one subnet. */
 
 /** @import * as T from "./types.js" */
-import { get, may, path, reader } from "./api.js";
+import { get, may, mayIn, path, reader } from "./api.js";
 import { chart } from "./chart.js";
-import { IN_USE, SUBNETS, figure, filled, hostList, leaseList, plain, subnetHref } from "./columns.js";
+import { IN_USE, KEYS, POOL_FILE, SUBNETS, figure, filled, hostList, leaseList, plain, subnetHref } from "./columns.js";
 import { goTo } from "./deeds.js";
-import { done, h, show } from "./dom.js";
+import { code, done, h, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
 import { addressMap } from "./map.js";
 import { valueText } from "./options.js";
@@ -36,11 +36,12 @@ export async function subnets(view) {
 /** @param {T.View} view */
 export async function pools(view) {
   view.title("Pools");
-  const columns = [plain("Subnet", "subnet", { cell: pool => h("a", { class: "id", href: subnetHref(pool.subnet, pool.vpn) }, pool.subnet) }), plain("Name", "name", { classes: "wide any" }), plain("VPN (VRF)", "vpn"),
-    plain("Range", "range"), IN_USE, figure("Free", "free"), figure("Growth a day", "growth", "n wide"), timeColumn("Runs out", pool => pool.full_at, { classes: "n", cell: pool => pool.full_at && day(pool.full_at) })];
+  /** @type {T.Column[]} */
+  const columns = [plain("Subnet", "subnet", { cell: pool => h("a", { class: "id", href: subnetHref(pool.subnet, pool.vpn) }, pool.subnet) }), { head: "Name", classes: "any", value: pool => pool.name ?? pool.network }, plain("VPN (VRF)", "vpn"),
+    plain("Range", "range", { classes: "wide", cell: pool => code(pool.range) }), IN_USE, figure("Free", "free"), figure("Growth a day", "growth", "n wide"), timeColumn("Runs out", pool => pool.full_at, { classes: "n wide", cell: pool => pool.full_at && day(pool.full_at) })];
   view.every(REFRESH, async () => {
     const { items, total } = await get(path("v1/pools", { limit: POOLS_MAX }), view);
-    show(view.region, top("pools", "Pools"), listOf({ label: "Pools", columns: filled(columns, items), file: columns, empty: "No pool yet." }, items),
+    show(view.region, top("pools", "Pools"), listOf({ label: "Pools", columns: filled(columns, items), file: POOL_FILE, empty: "No pool yet." }, items),
       total > items.length && h("p", { class: "soft" }, `Of ${number(total)} pools, these run out first.`));
   });
 }
@@ -76,7 +77,7 @@ function heading(subnet) {
   const about = [subnet.name && subnet.prefix, subnet.vlan && `VLAN ${subnet.vlan}`, subnet.vpn && `VPN (VRF) ${subnet.vpn}`, subnet.network && `shared network ${subnet.network}`, subnet.labels.join(", "), subnet.note];
   const addHost = `#${path("host", { subnet: subnet.prefix, vpn: subnet.vpn })}`;
   return [h("div", {}, h("a", { href: "#subnets" }, "Subnets"), h("h1", {}, subnet.name ?? subnet.prefix), h("p", {}, about.filter(Boolean).join(" · "))),
-    h("div", { class: "row" }, may("operate") && h("a", { class: "button", href: addHost }, "Add a host"), may("admin") && h("a", { class: "button", href: `#${path("network", { prefix: subnet.prefix })}` }, "Edit as TOML"))];
+    h("div", { class: "row" }, mayIn("operate", subnet) && h("a", { class: "button", href: addHost }, "Add a host"), may("admin") && h("a", { class: "button", href: `#${path("network", { prefix: subnet.prefix })}` }, "Edit as TOML"))];
 }
 
 /** @param {T.Json} subnet */
@@ -84,7 +85,7 @@ function trend({ size, free, growth, day: hours }) {
   if (!size) return h("p", { class: "soft" }, "It has no pool, so only clients with a reservation get an address.");
   const points = [...hours, free].map((value, at) => ({ at: now() - (hours.length - at) * HOUR, value })), days = growth > 0 ? free / growth : Infinity;
   const forecast = growth == null ? "Its growth is known after a day." : days < YEARS_AHEAD * 365 ? `At ${number(growth)} more a day, it runs out on ${day(now() + days * DAY)}.` : "Its use does not grow.";
-  return [points.length > 1 && chart("Free addresses, last day", points, number), h("p", { class: free ? "soft" : "bad" }, free ? `${number(free)} of ${number(size)} are free. ${forecast}` : "No address is free.")];
+  return [points.length > 1 ? chart("Free addresses, last day", points, number) : h("h2", {}, "Free addresses"), h("p", { class: free ? "soft" : "bad" }, free ? `${number(free)} of ${number(size)} are free. ${forecast}` : "No address is free.")];
 }
 
 /** @param {T.View} view */
@@ -111,9 +112,9 @@ export async function subnet(view) {
   const drawSettings = async () => {
     const [entry, context] = await Promise.all([get(subnetPath(found), view), optionsOf(view)]);
     subnetForm(settings, { ...context, vpn, lease: found.lease, saved }, entry);
-    const key = (/** @type {T.Json} */ row) => ["mac", "client-id", "circuit-id", "remote-id", "subscriber-id", "relay-id", "match"].filter(name => row[name] ?? row[name.replace("-", "_")]).map(name => `${name} ${valueText(row[name] ?? row[name.replace("-", "_")])}`).join(" ");
-    const columns = [plain("Address", "address"), { head: "Identified by", classes: "any", value: key }, plain("Host name", "hostname", { classes: "wide" })];
-    show(reserved, entry.reservation && listOf({ label: "Reservations", heading: "Reservations in network.toml", key: "reserved", columns, size: 25 }, entry.reservation));
+    const key = (/** @type {T.Json} */ row) => [...KEYS, ["match", "Expression"]].map(([name, text]) => [text, valueText(row[name] ?? row[name.replace("-", "_")])]).filter(([, value]) => value).flat().join(" ");
+    const columns = [plain("Address", "address", { cell: row => code(row.address) }), { head: "Identified by", classes: "any", value: key }, plain("Host name", "hostname", { classes: "wide" })];
+    show(reserved, entry.reservation && listOf({ label: "Reservations", heading: "Reservations in network.toml", key: "reserved", isBrief: true, columns, size: 25 }, entry.reservation));
   };
   /** @type {(entry: T.Json, ...message: any[]) => Promise<void>} */
   const saved = async (_, ...message) => {

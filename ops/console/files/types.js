@@ -18,6 +18,7 @@
  * @property {Column[]} columns
  * @property {string} [key] tells the lists of one screen apart in its address
  * @property {string} [heading]
+ * @property {boolean} [isBrief] a summary of a few rows, whose filter and export are links beside the heading
  * @property {string} [hint] the placeholder of the filter
  * @property {string} [empty]
  * @property {number} [size] rows on a page

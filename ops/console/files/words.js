@@ -7,7 +7,8 @@ const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "
 /** Seconds since 1970. */
 export const now = () => Date.now() / 1000;
 
-export const number = value => Math.round(value).toLocaleString("en").replace("-", "−");
+/** `toLocaleString` would first load the data of a locale, which delays the first view. */
+export const number = value => String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ",").replace("-", "−");
 
 /** `count(2, "client")` is "2 clients". */
 export const count = (value, noun, plural = `${noun}s`) => `${number(value)} ${value === 1 ? noun : plural}`;
