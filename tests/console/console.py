@@ -70,7 +70,7 @@ def sign_in(browser, cluster):
     browser.driver.get(cluster.url)
     browser.fill("Token", "wrong")
     browser.press("Sign in")
-    browser.see("This member knows no such token.")
+    browser.see("This token is unknown.")
     browser.check("sign-in")
     browser.check_log(["401"])
     secret = (cluster.data / "authorization").read_text().split()[-1]
@@ -107,6 +107,7 @@ def look_at_now(browser):
     browser.check("now")
     browser.driver.execute_script(ORDINARY_DAY)
     browser.see("Harbour")
+    browser.check("now-day")
     browser.driver.refresh()
 
 
@@ -117,7 +118,6 @@ def find_a_client(browser):
     browser.see("In use by 02:00:00:00:00:07")
     browser.see("modem-7")
     browser.check("find")
-    browser.picture("find")
     browser.press("Make it a host")
     browser.heading("Add a host")
     browser.fill("Name", "kiosk")
@@ -154,6 +154,7 @@ def change_several_hosts(browser):
         browser.open("import")
         browser.find("File", ("input",)).send_keys(file.name)
         browser.see("line 3: mac:")
+        browser.check("import-wrong")
         browser.check_log(["400"])
     with tempfile.NamedTemporaryFile("w", suffix=".txt", encoding="utf-16") as file:
         file.write(modems.replace(",", "\t").replace("true", "TRUE"))
@@ -252,10 +253,11 @@ def change_the_network(browser):
     browser.tick("That is meant.")
     browser.check("network")
     browser.picture("network")
+    before = subnets.call(browser, "GET", "v1/config")["revision"]
     browser.change("Apply", result="is active at all members since")
     browser.press("History")
     browser.see("Fewer addresses")
-    browser.see("What revision 2 changed")
+    browser.see(f"What revision {before + 1} changed")
     browser.check("history")
     browser.press("1")
     browser.change("Go back to 1…", "Go back to 1", result="it has the text of 1")
@@ -320,7 +322,7 @@ def lose_the_leader(browser, cluster):
         browser.check("now-lost")
         browser.press("It will not come back: replace it")
         browser.heading("Replace dhcp-b")
-        browser.change("Make a token", result="leasehold cluster join --peer")
+        browser.change("Make a token", result="leasehold setup eth1 --join")
         browser.check("replace")
         # The others wait for three seconds before they commit the loss.
         browser.press("Cluster")
@@ -421,9 +423,9 @@ def main(program, folder=None):
     try:
         browser = Browser(folder)
         for step, arguments in (
-            (sign_in, [cluster]), (sign_in_by_link, [cluster]), (look_at_now, []), (compute, []), (use_the_keyboard, []), (find_a_client, []), (change_several_hosts, []), (change_the_network, []),
-            (two_people_change_the_network, [cluster]), (subnets.add_and_change_a_subnet, []), (subnets.look_through_lists, []),
-            (subnets.reserve_and_replace, []), (subnets.remove_a_subnet, []), (take_a_server_out_and_back, []), (lose_the_leader, [cluster]),
+            (sign_in, [cluster]), (sign_in_by_link, [cluster]), (look_at_now, []), (compute, []), (use_the_keyboard, []),
+            (subnets.add_and_change_a_subnet, []), (subnets.look_through_lists, []), (subnets.remove_a_subnet, []), (find_a_client, []), (subnets.reserve_and_replace, []),
+            (change_several_hosts, []), (change_the_network, []), (two_people_change_the_network, [cluster]), (take_a_server_out_and_back, []), (lose_the_leader, [cluster]),
             (stop_the_member, [cluster]), (sign_out, []),
         ):
             print(step.__name__.replace("_", " "), flush=True)

@@ -55,8 +55,10 @@ listen = "{HOST}:6780"
 
 
 @contextmanager
-def site(program, write):
-    """Runs a member with the files that `write` makes. Yields a signed-in browser, and the number of leases."""
+def site(program, write, found=None):
+    """Runs a member with the files that `write` makes. Yields a signed-in browser, and the number of leases.
+
+    `found` gets the browser, and founds the cluster instead of `leasehold cluster init`."""
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         write(folder)
@@ -65,7 +67,7 @@ def site(program, write):
             member = subprocess.Popen([program, "serve", "--config", folder / "member.toml"], stdout=log, stderr=log)
         browser = None
         try:
-            load(program, folder, browser := Browser())
+            load(program, folder, browser := Browser(), found)
             yield browser, (folder / "leases.csv").read_bytes().count(b"\n") - 1
         except Exception:
             print((folder / "log").read_text()[-3000:])
@@ -77,7 +79,7 @@ def site(program, write):
             member.wait()
 
 
-def load(program, folder, browser):
+def load(program, folder, browser, found):
     def run(*words):
         return subprocess.run([program, *words, "--data", folder / "data"], capture_output=True, text=True)
 
@@ -88,9 +90,14 @@ def load(program, folder, browser):
             return outcome if outcome.returncode == 0 else time.sleep(0.5)
         return browser.until(" ".join(map(str, words)), done).stdout
 
-    succeeds("cluster", "init")
+    if found:
+        browser.driver.get(succeeds("console").strip())
+        found(browser)
+    else:
+        succeeds("cluster", "init")
     succeeds("config", "apply", folder / "network.toml")
     succeeds("lease", "import", folder / "leases.csv")
+    browser.driver.get("about:blank")
     browser.driver.get(succeeds("console").strip())
     browser.see("Free addresses")
 

@@ -1,6 +1,7 @@
 """The tasks of a help desk, with the number of steps that each takes."""
 
 import csv
+import re
 import tempfile
 from contextlib import contextmanager
 from pathlib import Path
@@ -41,12 +42,12 @@ def column(browser, label, position=1):
     return [cell.text for cell in browser.driver.find_elements(By.CSS_SELECTOR, cells)]
 
 
-def export(browser, name):
-    """Exports the first list of the screen, and returns the file."""
+def export(browser, label):
+    """Exports a list, and returns the file."""
     with tempfile.TemporaryDirectory() as folder:
         browser.driver.execute_cdp_cmd("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": folder})
-        browser.press("Export CSV")
-        file = Path(folder) / f"{name}.csv"
+        browser.press(f"Export CSV: {label}")
+        file = Path(folder) / f"{re.sub('[^a-z0-9.]+', '-', label.lower())}.csv"
         browser.until(file.name, lambda: file.exists() and file.stat().st_size)
         return file.read_text(encoding="utf-8-sig")
 
@@ -104,7 +105,7 @@ def add_and_change_a_subnet(browser):
 def look_through_lists(browser):
     with task(browser, "export a list", 2):
         browser.press("Subnets")
-        rows = list(csv.DictReader(export(browser, "subnets").splitlines()))
+        rows = list(csv.DictReader(export(browser, "Subnets").splitlines()))
     assert [(row["Prefix"], row["Note"]) for row in rows] == [("10.30.0.0/24", "'=1+1;'@x"), ("10.77.0.0/16", "")]
     browser.press("Name")
     browser.until("sorted by name", lambda: column(browser, "Subnets", 2) == ["demo", "Lab"])
@@ -122,11 +123,10 @@ def look_through_lists(browser):
         browser.until("leases", lambda: column(browser, "Leases"))
     browser.see("head-end")
     browser.check("subnet")
-    browser.picture("subnet")
     browser.press("MAC")
     browser.until("sorted by MAC", lambda: column(browser, "Leases", 3)[:1] == ["02:00:00:00:00:00"])
-    macs = [row["MAC"] for row in csv.DictReader(export(browser, "leases").splitlines())]
-    assert macs == sorted(macs) and len(macs) >= 50, macs
+    macs = [row["MAC"] for row in csv.DictReader(export(browser, "Leases").splitlines())]
+    assert macs == sorted(macs) and len(macs) == 50, macs
 
     # A change that ends leases needs a tick.
     browser.fill("Pools", "10.77.250.10-10.77.250.11")
@@ -174,7 +174,7 @@ def reserve_and_replace(browser):
     stored = call(browser, "GET", host)
     assert stored["options"] == {"domain-name": "lab.example"}
     with tempfile.NamedTemporaryFile("w", suffix=".csv") as file:
-        file.write(export(browser, "hosts"))
+        file.write(export(browser, "Hosts"))
         file.flush()
         browser.open("import")
         browser.find("File", ("input",)).send_keys(file.name)
