@@ -156,13 +156,13 @@ class Browser:
                 self.driver.save_screenshot(f"{self.folder}/{name}{size}{'-dark' if scheme == 'dark' else ''}.png")
         self.look()
 
-    def picture(self, name):
+    def picture(self, name, height_max=1000):
         """Takes a picture for the documentation: the whole page, sharp on good screens."""
         if "UPDATE_DOCS" not in os.environ:
             return
         self.look(1120, 600, scale=1.5)
         height = self.driver.execute_script("return document.querySelector('footer').getBoundingClientRect().top + scrollY")
-        self.look(1120, min(int(height), 1000), scale=1.5)
+        self.look(1120, min(int(height), height_max), scale=1.5)
         PICTURES.mkdir(exist_ok=True)
         self.driver.save_screenshot(str(PICTURES / f"{name}.png"))
         self.look()

@@ -162,13 +162,13 @@ def first_run(browser, folder):
 def find_devices(browser, campus):
     for client in (campus.printer, campus.phone, campus.laptop, campus.console):
         client.lease()
-    for text in ("brother", "NC-8300", "24:04", "001b.a9", "PRINTER"):
+    for text in ("PRINTER", "NC-8300", "24:04", "001b.a9", "brother"):
         search(browser, text, campus.printer.address)
     browser.see("Brother industries")
     browser.see("Brother NC-8300h")
     browser.see("With the same Remote ID")
     browser.check("client")
-    browser.picture("find")
+    browser.picture("find", 935)
     search(browser, "iphone", campus.phone.address)
     browser.press("Make it a host")
     assert browser.find("Name", ("input",)).get_attribute("value") == "Zoë’s iPhone"

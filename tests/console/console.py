@@ -331,6 +331,7 @@ def lose_the_leader(browser, cluster):
         os.kill(leader, signal.SIGCONT)
     browser.heading("all in contact")
     browser.see("dhcp-b was out of contact for")
+    browser.until("no problem is left", lambda: not browser.driver.find_element(By.ID, "count").is_displayed())
     browser.picture("cluster")
 
 
