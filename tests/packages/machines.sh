@@ -66,7 +66,7 @@ connect() {
 boot() {
   mkdir "$work/$1"
   systemd-nspawn --quiet --register=no --keep-unit --boot --directory="$tree" --volatile=overlay \
-    --hostname="dhcp-$1" --network-namespace-path="/run/netns/$lab-$1" \
+    --hostname="dhcp-$1" --network-namespace-path="/run/netns/$lab-$1" --capability=CAP_NET_ADMIN \
     --bind-ro="$packages:/packages" --bind="$work/$1:/exchange" </dev/null >"$work/$1.out" 2>&1 &
   local nspawn=$!
   for _ in {1..600}; do

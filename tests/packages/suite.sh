@@ -175,6 +175,8 @@ printf '[relay]\nservers = ["192.168.5.1"]\n[[interface]]\nname = "eth1"\nguard 
 on witness cp /exchange/relay.toml /etc/leasehold
 on witness systemctl start leasehold-relay
 until_true on witness leasehold-relay status
+has_guard() { ip netns exec "$lab-witness" nft list tables | grep -q leasehold; }
+until_true has_guard
 
 check "a cluster that is gone comes back from a backup"
 on a sh -c 'cd /exchange && echo secret >password && leasehold cluster backup backup --password-file password'
