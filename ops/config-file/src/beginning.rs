@@ -21,7 +21,7 @@ pub fn check_beginning(
     if text.len() < BEGINNINGS_MIN * BEGINNING_LEN {
         return Ok(());
     }
-    let beginning = &text[..text.floor_char_boundary(BEGINNING_LEN)];
+    let beginning = (BEGINNING_LEN..).find_map(|end| text.get(..end)).unwrap_or(text);
     let beginning = beginning.rfind('\n').map_or(beginning, |end| &beginning[..=end]);
     let problems = Problems::of_beginning(beginning);
     if let Some(table) = parse(beginning, &problems) {

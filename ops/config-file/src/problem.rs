@@ -82,8 +82,9 @@ pub fn shortened(text: &str) -> Cow<'_, str> {
     if text.len() <= MESSAGE_LEN_MAX {
         return text.into();
     }
-    let start = &text[..text.floor_char_boundary(MESSAGE_LEN_MAX / 8)];
-    let end = &text[text.ceil_char_boundary(text.len() - MESSAGE_LEN_MAX / 2)..];
+    let start = (0..=MESSAGE_LEN_MAX / 8).rev().find_map(|len| text.get(..len)).unwrap_or_default();
+    let end =
+        (text.len() - MESSAGE_LEN_MAX / 2..).find_map(|at| text.get(at..)).unwrap_or_default();
     format!("{start}…{end}").into()
 }
 
