@@ -215,7 +215,8 @@ pub(super) fn refusal(error: EditError, label: Option<String>) -> ApiError {
         EditError::NotFound(what) => {
             // The kind of each object is the name of its command.
             let command = what.trim_start_matches("global ").split(' ').next().unwrap_or_default();
-            ApiError::NotFound { what: format!("{what}; `leasehold {command} list` shows all") }
+            let of = if command == "pool" { " SUBNET" } else { "" };
+            ApiError::NotFound { what: format!("{what}; `leasehold {command} list{of}` shows all") }
         }
         EditError::Wrong(reason) => ApiError::BadRequest { reason },
         EditError::Taken(reason) => ApiError::NotNow { reason },
