@@ -233,6 +233,19 @@ fn a_pool_over_a_relay_agent_or_a_requestor_gets_a_warning() {
 }
 
 #[test]
+fn a_limited_token_cannot_move_a_pool_out_of_a_vpn_over_a_relay_agent() {
+    let called = Called::new();
+    let in_vpn = "[[subnet]]\nprefix = '10.7.0.0/24'\nvpn = 'red'\npools = ['10.7.0.1-10.7.0.9']";
+    called.configure(&format!("{SITES}{in_vpn}\nlabels = ['north']"), 1);
+    let secret = called.secret_of(json!({"name": "north", "role": "network", "label": "north"}));
+    called.member.recent.relay_sources.add(Ipv4Addr::new(10, 7, 0, 7), 0);
+    let global =
+        json!({"prefix": "10.7.0.0/24", "pools": ["10.7.0.1-10.7.0.9"], "labels": ["north"]});
+    let (status, answer) = called.send_with(&secret, "PUT /v1/subnets/10.7.0.0?vpn=red", &global);
+    assert!(status == 403 && answer.to_string().contains("sends from 10.7.0.7"), "{answer}");
+}
+
+#[test]
 fn no_change_is_made_in_spite_of_a_dry_run() {
     let called = Called::configured();
     for route in routes().into_iter().filter(|route| route.permission > Some(Permission::Read)) {
@@ -244,7 +257,7 @@ fn no_change_is_made_in_spite_of_a_dry_run() {
             _ => "POST",
         };
         // The calls that have a dry run refuse this spelling as unknown.
-        called.refused(&format!("{method} {path}?dryRun=true"), Value::Null, 400, "");
+        called.refused(&format!("{method} {path}?dryRun=true"), json!([]), 400, "dry");
         if !route.operation.has_query {
             let call = format!("{method} {path}?a=b&dry_run=true");
             called.refused(&call, Value::Null, 400, "dry_run: this call does not have it");

@@ -43,12 +43,8 @@ impl SideEffects {
     }
 
     async fn cut_off_relay(&self, api: &Api, new: &Settings) -> Option<String> {
-        let has_same_pools = api.backend.read(|view| {
-            let pools = |settings: &Settings| {
-                Vec::from_iter(settings.subnets.iter().flat_map(|subnet| subnet.pools.clone()))
-            };
-            pools(&view.globals().settings) == pools(new)
-        });
+        let has_same_pools =
+            api.backend.read(|view| view.globals().settings.pools().eq(new.pools()));
         if has_same_pools || !new.packet_rules.permitted_relays.is_empty() {
             return None;
         }
