@@ -138,7 +138,7 @@ pub enum FrameError {
         /// The limit in octets.
         len_max: usize,
     },
-    /// The size in a frame is too short for a DHCP message, which has at least 240 octets.
+    /// The size in a frame is too short for a message: 240 octets in DHCPv4, and 4 in DHCPv6.
     #[error("frame of {len} octets cannot hold a message")]
     TooShort {
         /// The size in the frame, in octets.

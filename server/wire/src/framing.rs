@@ -15,13 +15,18 @@ pub enum Framing {
     /// [D-04] Size in two octets and two unused ones, neither of them counted
     /// (draft-dtv-dhc-dhcpv4-bulk-leasequery-00 section 7.1).
     FourOctet,
+    /// [Y-12] Size in two octets before a DHCPv6 message (RFC 5460 section 5.1).
+    Dhcp6,
 }
+
+/// The length of a DHCPv6 message without options: its type and transaction identifier.
+const DHCP6_LEN_MIN: usize = 4;
 
 impl Framing {
     /// Returns the number of octets before each message.
     pub const fn prefix_len(self) -> usize {
         match self {
-            Self::TwoOctet => 2,
+            Self::TwoOctet | Self::Dhcp6 => 2,
             Self::FourOctet => 4,
         }
     }
@@ -41,7 +46,7 @@ impl Framing {
         buffer.resize(start + self.prefix_len(), 0);
         let answer = write(buffer);
         let len = buffer.len().saturating_sub(start + self.prefix_len());
-        if let Err(error) = check_len(len, MESSAGE_LEN_MAX) {
+        if let Err(error) = check_len(self, len, MESSAGE_LEN_MAX) {
             buffer.truncate(start);
             return Err(error);
         }
@@ -89,7 +94,7 @@ impl Framer {
         // memory.
         let Some(size) = ahead.first_chunk::<2>() else { return Ok(None) };
         let len = usize::from(u16::from_be_bytes(*size));
-        check_len(len, self.frame_len_max)?;
+        check_len(self.framing, len, self.frame_len_max)?;
         // [D-06] The unused octets are ignored.
         if ahead.len() < prefix_len + len {
             return Ok(None);
@@ -106,8 +111,9 @@ impl Framer {
     }
 }
 
-fn check_len(len: usize, len_max: usize) -> Result<(), FrameError> {
-    if len < FIXED_LEN {
+fn check_len(framing: Framing, len: usize, len_max: usize) -> Result<(), FrameError> {
+    let len_min = if framing == Framing::Dhcp6 { DHCP6_LEN_MIN } else { FIXED_LEN };
+    if len < len_min {
         return Err(FrameError::TooShort { len });
     }
     if len > len_max {

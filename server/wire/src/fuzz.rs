@@ -10,7 +10,13 @@ use crate::{
 pub type Target = (&'static str, fn(&[u8]) -> bool);
 
 /// The targets, by the name of their corpus in `tests/fuzz/corpus`.
-pub const TARGETS: &[Target] = &[("decode", decode), ("option82", option82), ("framing", framing)];
+pub const TARGETS: &[Target] = &[
+    ("decode", decode),
+    ("option82", option82),
+    ("framing", framing),
+    ("decode6", crate::v6::fuzz::decode),
+    ("option_text6", crate::v6::fuzz::option_text),
+];
 
 /// Decodes a datagram. If it is refused, the offset must be within it. Otherwise all accessors must
 /// work, and it must be the same after being encoded and decoded again.

@@ -1,6 +1,7 @@
 //! # server-wire: datagram ↔ message
 //!
-//! Decodes DHCP messages of clients, relay agents and requestors, and writes the replies.
+//! Decodes DHCP messages of clients, relay agents and requestors, and writes the replies. The
+//! names at the top of the crate are those of DHCPv4; DHCPv6 is in [`v6`].
 //!
 //! [`Message::decode`] borrows the datagram and indexes its options. Only this function joins
 //! repeated options and handles the option overload. A message is either refused completely or can
@@ -26,9 +27,11 @@ pub mod error;
 pub mod framing;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
+mod option_table;
 mod pair_query;
 pub mod reader;
 mod v4;
+pub mod v6;
 
 pub use error::{DecodeError, DecodeReason, FrameError, NotWritten, TextError};
 pub use framing::{Framer, Framing};

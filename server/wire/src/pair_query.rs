@@ -8,7 +8,7 @@
 //! | 8 | a random number, which the answer repeats |
 //! | 8 | the member id of the server that asks |
 //! | 8 | its epoch |
-//! | 4 | its server identifier |
+//! | 4 | its server identifier, or without IPv4 a hash of its name and key |
 
 use std::net::Ipv4Addr;
 

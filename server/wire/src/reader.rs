@@ -1,6 +1,6 @@
 //! A reader of octets that never reads beyond their end.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// Reads big-endian values in order. At the end of the octets, every call returns `None` and leaves
 /// the position unchanged.
@@ -71,6 +71,11 @@ impl<'a> Reader<'a> {
     /// Returns the next four octets as an address.
     pub fn address(&mut self) -> Option<Ipv4Addr> {
         self.array::<4>().map(|octets| Ipv4Addr::from(*octets))
+    }
+
+    /// Returns the next 16 octets as an address.
+    pub fn address6(&mut self) -> Option<Ipv6Addr> {
+        self.array::<16>().map(|octets| Ipv6Addr::from(*octets))
     }
 }
 

@@ -448,7 +448,7 @@ fn parse_route(text: &str) -> Result<ClasslessRoute, TextError> {
 
 /// Returns the configuration text for this value, or hexadecimal if no text produces the same
 /// octets.
-fn print_structure(structure: &Structure, value: &[u8]) -> Vec<String> {
+pub(crate) fn print_structure(structure: &Structure, value: &[u8]) -> Vec<String> {
     let is_same = |texts: &Vec<String>| {
         let words: Vec<&str> = texts.iter().map(String::as_str).collect();
         let mut again = Vec::with_capacity(value.len());
@@ -457,7 +457,7 @@ fn print_structure(structure: &Structure, value: &[u8]) -> Vec<String> {
     (structure.read)(value).filter(is_same).unwrap_or_else(|| vec![hexadecimal(value)])
 }
 
-fn parse_structure(
+pub(crate) fn parse_structure(
     structure: &Structure,
     values: &[&str],
     out: &mut Vec<u8>,

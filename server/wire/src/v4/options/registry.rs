@@ -6,6 +6,7 @@
 
 use super::format::Format;
 use crate::error::DecodeReason;
+use crate::option_table::table;
 
 /// The code octet of an option.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -79,24 +80,6 @@ pub(crate) fn check_received(code: OptionCode, value: &[u8]) -> Result<(), Decod
         Some(definition) => definition.format.check_received(value),
         None => Ok(()),
     }
-}
-
-macro_rules! table {
-    ($($code:literal $constant:ident $name:literal $format:ident $source:literal)*) => {
-        impl OptionCode {
-            $(#[doc = concat!("`", $name, "`, ", $source, ".")]
-            pub const $constant: Self = Self($code);)*
-        }
-
-        static DEFINITIONS: [OptionDefinition; [$($code),*].len()] = [
-            $(OptionDefinition {
-                code: OptionCode($code),
-                name: $name,
-                format: Format::$format,
-                source: $source,
-            }),*
-        ];
-    };
 }
 
 table! {
