@@ -15,7 +15,7 @@
 //!   applies a stored log finds changes that do not.
 
 use self::record::{inherit, remember, renew, unpromised};
-use crate::cluster::partner_down::{finite_lease_seconds_max, waits_for_unseen};
+use crate::cluster::partner_down::{finite_lease_seconds_max, waits_for_unseen_in};
 use crate::leases::binding::BindingEvent;
 use crate::leases::held_since::Ending;
 use crate::leases::reuse;
@@ -23,21 +23,24 @@ use crate::log::checksum::Mixer;
 use crate::log::command::{Bind, Command, Outcome, Refusal};
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Batch, Binding, BindingState, Checksum, ClientKey, Event, Globals, HeldSince, LogTime,
-    MemberId, MemberRecord, Ownership, Proposal, ReservationKey, Reserved, Role, Session, Settings,
-    Timestamp, VpnAddress, VpnRange,
+    Batch, Binding, BindingState, Checksum, Claim, ClientKey, ConfiguredKeys, Event, Globals,
+    HeldSince, Layout, LeaseKey, LogTime, MemberId, Ownership, Proposal, ReservationKey, Role,
+    Session, Settings, Timestamp,
 };
 
 mod config_preview;
 mod configure;
 mod dns_names;
+mod dual_stack;
 mod epoch;
 mod events;
+mod hold;
 mod hosts;
 mod import;
 mod mclt;
 mod members;
 mod merge;
+mod moves;
 mod record;
 mod resume;
 mod vacate;
@@ -85,27 +88,20 @@ fn time_of_entry(globals: &Globals, proposed: LogTime) -> LogTime {
 /// The reason for which the promise would be refused.
 // [AV-Q3] Only the owner hands out a free address. Any server may give a reserved address to its
 // client.
-pub fn may_bind(
+pub fn may_promise(
     view: &impl LedgerView,
     sender: MemberId,
-    address: VpnAddress,
-    client: &ClientKey,
-    key: Option<&ReservationKey>,
+    claim: Claim<'_>,
 ) -> Result<BindingEvent, Refusal> {
-    let globals = view.globals();
-    let reservation = Reserved::of(view, address);
-    if reservation.is_some_and(|reservation| !reservation.has_key(key)) {
-        return Err(Refusal::ReservedForAnother);
-    }
-    if reservation.is_none() && !globals.settings.in_pool(address) {
-        return Err(Refusal::NoPool);
-    }
+    let (globals, address) = (view.globals(), claim.address);
+    let reservation = Layout::of(view).admit(claim)?;
     if let Some(binding) = view.binding(address) {
         match binding.state {
             BindingState::Free => {}
             BindingState::Declined => return Err(Refusal::Declined),
-            _ if binding.client == *client
-                || reservation.is_some_and(|reservation| reservation.passes(binding, key)) =>
+            _ if claim.continues(binding)
+                || reservation.is_some_and(|reservation| reservation.passes(binding, claim))
+                    && !claim.has_other_interface(binding) =>
             {
                 return epoch::may_renew(globals, binding).map(|()| BindingEvent::Renew);
             }
@@ -118,7 +114,10 @@ pub fn may_bind(
         Some(Ownership::Owned(_)) => Err(Refusal::NotOwner),
         Some(Ownership::Reserved) => match reservation {
             // A lost member may have promised it to another device on the same line.
-            Some(reserved) if waits_for_unseen(globals) && !reserved.is_one_device() => {
+            Some(reserved)
+                if waits_for_unseen_in(globals, address.vpn)
+                    && !reserved.is_one_device(claim.ipv6.is_some()) =>
+            {
                 Err(Refusal::UnseenPromises)
             }
             Some(_) => Ok(BindingEvent::Allocate),
@@ -127,6 +126,20 @@ pub fn may_bind(
         Some(Ownership::Disowned { .. }) => Err(Refusal::Disowned),
         None => Err(Refusal::NoPool),
     }
+}
+
+/// [`may_promise`] for an IPv4 address.
+///
+/// # Errors
+/// The reason for which the promise would be refused.
+pub fn may_bind(
+    view: &impl LedgerView,
+    sender: MemberId,
+    address: LeaseKey,
+    client: &ClientKey,
+    key: Option<&ReservationKey>,
+) -> Result<BindingEvent, Refusal> {
+    may_promise(view, sender, Claim::ipv4(address, client, key))
 }
 
 /// The ledger while one log entry is applied.
@@ -213,6 +226,16 @@ impl<T: LedgerTable> Applying<'_, T> {
                 let count = self.table.globals_mut().tokens.remove(&hashes, self.index);
                 Ok(Outcome::Done { count })
             }
+            Command::Register(registration) => {
+                self.check_session(sender, session)?;
+                let begin = self.table.globals().wall_clock.wall_of(self.now);
+                let holding = registration.into_holding(begin, sender);
+                self.table.record_event(Event::AddressRegistered(holding));
+                Ok(Outcome::Done { count: 1 })
+            }
+            Command::SetSalt(salt) => {
+                Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
+            }
             Command::SetLegacyOutput(is_on) => {
                 self.table.globals_mut().has_legacy_output = is_on;
                 Ok(Outcome::Done { count: 1 })
@@ -241,8 +264,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     }
 
     fn bind(&mut self, sender: MemberId, bind: Bind) -> Applied {
-        let event =
-            may_bind(self.table, sender, bind.address, &bind.client, bind.reservation.as_ref())?;
+        let event = may_promise(self.table, sender, bind.claim())?;
         self.promise(sender, bind, event)
     }
 
@@ -250,9 +272,14 @@ impl<T: LedgerTable> Applying<'_, T> {
     fn promise(&mut self, sender: MemberId, mut bind: Bind, event: BindingEvent) -> Applied {
         let until = self.now.lease_end(bind.lease_seconds);
         let (address, cltt, index) = (bind.address, self.now, self.index);
-        self.request_names(address, &bind.client, std::mem::take(&mut bind.names));
+        let machine = dual_stack::Machine::new(&bind.client, &bind.hardware, &bind.details);
+        self.request_names(address, machine, std::mem::take(&mut bind.names));
         let continues = self.continues(&bind);
-        let same_record = |b: &Binding| b.client == bind.client && b.hardware == bind.hardware;
+        let same_record = |b: &Binding| {
+            b.client == bind.client
+                && b.hardware == bind.hardware
+                && b.details.is_same_lease(&bind.details)
+        };
         let until = if self.table.binding(address).is_some_and(same_record) {
             // The record is changed in place: renewals are the most frequent command, and a new
             // record costs more.
@@ -283,7 +310,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         Ok(Outcome::Bound { until, cltt })
     }
 
-    fn has_open_holding(&self, address: VpnAddress) -> bool {
+    fn has_open_holding(&self, address: LeaseKey) -> bool {
         self.table.binding(address).is_some_and(Binding::has_open_holding)
     }
 
@@ -292,7 +319,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     // [AV-I3] As for a merged release: it ends only the promise for which it was made.
     fn end_for_client(
         &mut self,
-        address: VpnAddress,
+        address: LeaseKey,
         client: &ClientKey,
         base_index: u64,
         event: BindingEvent,
@@ -324,7 +351,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// Ends a promise before its time: for an operator, a new configuration or a partner-down.
     /// `until` stays, because the client uses the address until then. An infinite promise would
     /// never be over, so its `until` becomes the longest finite lease from now.
-    fn reset(&mut self, address: VpnAddress) -> Applied {
+    fn reset(&mut self, address: LeaseKey) -> Applied {
         let (index, now) = (self.index, self.now);
         let is_endless = |binding: &Binding| binding.until == Timestamp::NEVER;
         let seconds_max = match self.table.binding(address).is_some_and(is_endless) {
@@ -346,7 +373,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         self.ended(address, was_held, reset)
     }
 
-    fn ended(&mut self, address: VpnAddress, was_held: bool, ended: Option<bool>) -> Applied {
+    fn ended(&mut self, address: LeaseKey, was_held: bool, ended: Option<bool>) -> Applied {
         if ended != Some(true) {
             return Err(Refusal::NoSuchBinding);
         }
@@ -357,11 +384,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         Ok(Outcome::Done { count: 1 })
     }
 
-    fn each(
-        &mut self,
-        addresses: &[VpnAddress],
-        one: fn(&mut Self, VpnAddress) -> bool,
-    ) -> Outcome {
+    fn each(&mut self, addresses: &[LeaseKey], one: fn(&mut Self, LeaseKey) -> bool) -> Outcome {
         let mut count = 0;
         for address in addresses.iter().filter(|address| one(self, **address)).collect::<Vec<_>>() {
             count += 1;
@@ -374,7 +397,7 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     /// Ends a promise or a quarantine whose time is over.
     // [AV-Q6] The log's time decides: no member's clock ends a promise.
-    fn expire(&mut self, address: VpnAddress) -> bool {
+    fn expire(&mut self, address: LeaseKey) -> bool {
         let (index, now) = (self.index, self.now);
         let was_held = self.has_open_holding(address);
         let expired = self.table.amend(address, |binding| {
@@ -396,16 +419,22 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// Makes an ended binding `Free`, so that another client may get the address.
     // [AV-Q4] Every server must have settled the end or have no authority left, and the client's
     // promise must be over.
-    fn free(&mut self, address: VpnAddress) -> bool {
+    fn free(&mut self, address: LeaseKey) -> bool {
         let (index, now) = (self.index, self.now);
         let Some(binding) = self.table.binding(address) else { return false };
         let settled = reuse::settled_everywhere(self.table.globals(), binding.end_index);
         if binding.until > now || !settled {
             return false;
         }
+        if waits_for_unseen_in(self.table.globals(), address.vpn) {
+            return false;
+        }
         if binding.state.is_ended() && binding.has_open_holding() {
             self.lease_ended(address);
             self.set_ending(address, Ending::Published);
+        }
+        if self.hold_for_line(address) {
+            return false;
         }
         let freed = self.table.amend(address, |binding| {
             let freed = binding.advance(BindingEvent::Free, now);
@@ -417,96 +446,16 @@ impl<T: LedgerTable> Applying<'_, T> {
         freed == Some(true)
     }
 
-    /// Takes free space from its owner: the first step of a move.
-    // [AV-Q5] The owner may do it, because only the owner has the list of its offers. For an owner
-    // whose authority is over, any member may do it.
-    fn disown(&mut self, sender: MemberId, session: Session, range: VpnRange) -> Applied {
-        let globals = self.table.globals();
-        let mine = self.check_session(sender, session).is_ok();
-        let owned: Vec<_> = globals
-            .ownership
-            .within(range)
-            .filter_map(|(part, ownership)| match ownership {
-                Ownership::Owned(owner) => Some((part, owner)),
-                _ => None,
-            })
-            .filter(|(_, owner)| {
-                let over =
-                    globals.members.get(owner).is_none_or(|m| reuse::authority_over(globals, m));
-                over || (mine && *owner == sender)
-            })
-            .collect();
-        if owned.is_empty() {
-            return Err(Refusal::NotOwner);
-        }
-        let count = owned.len() as u64;
-        for (part, owner) in owned {
-            let ownership = Ownership::Disowned { last: Some(owner), index: self.index };
-            self.table.globals_mut().ownership.set(part, Some(ownership));
-        }
-        Ok(Outcome::Done { count })
-    }
-
-    /// Gives disowned space to `owner`: the second step of a move. Without an owner, it is for
-    /// addresses that are reserved or in no pool any more.
-    // [AV-Q5] The last owner must have settled the first step. If any server might have promised
-    // the address, all servers must have settled it.
-    fn grant(&mut self, range: VpnRange, owner: Option<MemberId>) -> Applied {
-        let globals = self.table.globals();
-        if let Some(owner) = owner
-            && !globals.members.get(&owner).is_some_and(MemberRecord::serves)
-        {
-            return Err(Refusal::NotServer);
-        }
-        let ready: Vec<VpnRange> = globals
-            .ownership
-            .within(range)
-            .filter(|(_, ownership)| match ownership {
-                Ownership::Disowned { last: Some(last), index } => {
-                    reuse::settled_by(globals, *last, *index)
-                }
-                Ownership::Disowned { last: None, index } => {
-                    reuse::settled_everywhere(globals, *index)
-                }
-                _ => false,
-            })
-            .map(|(part, _)| part)
-            .collect();
-        if ready.is_empty() {
-            return Err(Refusal::NotSettled);
-        }
-        let mut count = 0;
-        for part in ready {
-            count += self.give(part, owner);
-        }
-        Ok(Outcome::Done { count })
-    }
-
-    /// Gives one disowned range to `owner`; without an owner, only its reserved addresses and those
-    /// outside pools change. Returns the number of parts that changed.
-    fn give(&mut self, range: VpnRange, owner: Option<MemberId>) -> u64 {
-        let parts = configure::parts(&self.table.globals().settings, self.table.hosts(), range);
-        let mut count = 0;
-        for (part, kind) in parts {
-            let ownership = match (kind, owner) {
-                (configure::Kind::Reserved, None) => Some(Ownership::Reserved),
-                (configure::Kind::Outside, None) => None,
-                (configure::Kind::Pool, Some(owner)) => Some(Ownership::Owned(owner)),
-                _ => continue,
-            };
-            self.table.globals_mut().ownership.set(part, ownership);
-            count += 1;
-        }
-        count
-    }
-
     fn configure(&mut self, replaces_revision: u64, settings: Settings) -> Applied {
         if self.table.globals().settings.revision != replaces_revision {
             return Err(Refusal::RevisionChanged);
         }
-        hosts::leaves_room(&settings, self.table.hosts())?;
+        let (spaces, keys) = ConfiguredKeys::plan(self.table.globals(), &settings);
+        keys.check(&spaces, &settings)?;
+        let hosts = self.table.hosts();
+        hosts::leaves_room(Layout { settings: &settings, spaces: &spaces, keys: &keys, hosts })?;
         let caller = settings.change.caller.as_str().into();
-        configure::configure(self, settings);
+        configure::configure(self, settings, spaces, keys);
         let revision = self.table.globals().settings.revision;
         self.table.record_event(Event::ConfigChanged { revision, caller });
         Ok(Outcome::Done { count: 1 })

@@ -28,38 +28,49 @@ mod hosts;
 mod leases;
 mod log;
 mod settings;
+mod spaces;
 mod testing;
 mod types;
 pub mod view;
 
-pub use apply::{ConfigPreview, apply, may_adopt, may_announce_import, may_bind, may_import};
+pub use apply::{
+    ConfigPreview, apply, may_adopt, may_announce_import, may_bind, may_import, may_promise,
+};
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
 pub use cluster::partner_down::{
-    Assertion, LossyRecovery, PartnerDown, lease_seconds_max, waits_for_unseen,
+    Assertion, LossyRecovery, PartnerDown, lease_seconds_max, unseen_until, valid_seconds_max,
+    waits_for_unseen, waits_for_unseen_in,
 };
 pub use cluster::resumed::{Displaced, Resumed};
 pub use cluster::tokens::{SecretHash, TOKENS_LEN_MAX, Token, TokenRole, Tokens};
 pub use hosts::reserved::{Reserved, reserved_in, rival_of_hosts};
 pub use hosts::revisions::HostRevision;
-pub use hosts::{Host, HostChange, HostKey, HostTable, ReplacedHost, label_hash};
+pub use hosts::scope::HostScope;
+pub use hosts::{Host, Host6, HostChange, HostKey, HostTable, LeaseKeys, ReplacedHost, label_hash};
 pub use leases::announced_import::AnnouncedImport;
 pub use leases::binding::{
     Binding, BindingEvent, BindingState, TRANSITIONS, Transition, relay_sub_option,
 };
+pub use leases::claim::{Claim, Claim6};
+pub use leases::details::{Details, REPLY_SECONDS, VALID_SECONDS_MIN};
+pub use leases::details6::{Details6, Device6};
 pub use leases::dns_names::{
-    ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameEntry, NameTable, RequestedNames,
+    ClientDnsNames, DnsNames, DnsResult, MAYBE_IN_DNS_LEN_MAX, NameCounts, NameEntry, NameTable,
+    NamedAddress6, RequestedNames,
 };
 pub use leases::held_since::HeldSince;
 pub use leases::holding::{Holding, WallClock};
+pub use leases::layout::{KeyUse, Layout};
 pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
 pub use leases::ownership::{Ownership, OwnershipMap};
 pub use leases::past::{BindingKey, PastUnreadable, PastView};
+pub use leases::registration::Registration;
 pub use leases::reuse::{
-    authority_end, authority_over, settled_by, settled_everywhere, unsettled_servers,
+    authority_end, authority_over, may_grant, settled_by, settled_everywhere, unsettled_servers,
 };
-pub use leases::waits::{Wait, WaitKind, cluster_waits, wait_of};
+pub use leases::waits::{Wait, WaitKind, cluster_waits, ipv6_wait, wait_of};
 pub use log::batch::{Batch, Proposal};
 pub use log::checksum::Checksum;
 pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};
@@ -69,31 +80,45 @@ pub use log::merge::{
     Merge, Merged, RunningTime, merged_sequence,
 };
 pub use settings::classes::{
-    Class, Condition, FAILS, Field, HOLDS, LeaseTimeOverrides, Part, Question, Step, Test,
+    Class, ClassFamily, Condition, FAILS, Field, HOLDS, LeaseTimeOverrides, Part, Question, Step,
+    Test,
 };
 pub use settings::client_rules::{
     Authoritative, Boot, BootpService, ClientRules, MessageRates, PacketRules, VendorClass,
 };
-pub use settings::conditionals::Conditional;
+pub use settings::conditionals::{Conditional, Conditional6};
 pub use settings::description::SubnetDescription;
-pub use settings::dns::{DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, NameRules, TakeOver};
+pub use settings::dns::{
+    DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, IP6_ARPA, NameRules, TakeOver, ip6_arpa_name,
+};
 pub use settings::leasequery::{
     ActiveLeasequerySettings, AuthenticationProtocol, DraftNumbers, LeasequeryDialect,
-    LeasequeryKind, LeasequerySecret, LeasequerySettings, RequestorSettings,
+    LeasequeryKind, LeasequerySecret, LeasequerySettings, RequestorSettings, RequestorSettings6,
 };
 pub use settings::pools::{Allocation, PoolRules};
 pub use settings::reservations::{Reservation, ReservationKey};
 pub use settings::revisions::{ConfigChange, ConfigRevision};
+pub use settings::v6::client_rules::{ClientRules6, IdentifyBy, MacSource};
+pub use settings::v6::lifetimes::{LifetimeOverrides, Lifetimes};
+pub use settings::v6::pools::{AddressPool6, PoolRules6, PrefixPool};
+pub use settings::v6::{Class6, ClassLimits6, OptionValue6, Reservation6, Settings6, Subnet6};
 pub use settings::{
     AddressRange, AutoPartnerDown, LeasePart, LeaseTimes, OptionValue, Prefix, Sending, Settings,
     Subnet,
 };
+pub use spaces::configured::ConfiguredKeys;
+pub use spaces::overlap::{clear_parts, is_clear, overlapping_bindings, waiting_keys};
+pub use spaces::salt::Salt;
+pub use spaces::{Space, Spaces, has_reserved_identifier};
 pub use testing::invariants;
 pub use testing::reference_table::{ReferencePast, ReferenceTable};
+pub use types::client6::{IaType, Identity6};
 pub use types::identity::{ClientKey, HardwareAddress, MemberId, Session};
 pub use types::log_time::{LogTime, Timestamp};
 pub use types::octets::Octets;
+pub use types::prefix6::{Prefix6, Range6};
+pub use types::relay_path::{PathHop, RelayPath};
 pub use types::stable_hash::stable_hash_64;
 pub use types::version::Version;
-pub use types::vpn::{Vpn, VpnAddress, VpnNumber, VpnRange};
+pub use types::vpn::{KeyRange, LeaseKey, Vpn, VpnAddress, VpnNumber, VpnRange};
 pub use view::{LedgerTable, LedgerView};

@@ -6,10 +6,11 @@
 //! `storage`. [`contract::check`] compares the answers of both.
 
 use crate::{
-    Binding, Checksum, ClassNumber, ClientKey, ConfigRevision, Event, Globals, HardwareAddress,
-    Holding, Host, HostRevision, HostTable, Line, LineCounts, LogTime, MemberId, NameEntry,
-    NameTable, Timestamp, VpnAddress, VpnNumber, VpnRange,
+    Binding, Checksum, Claim, ClassNumber, ClientKey, ConfigRevision, Event, Globals,
+    HardwareAddress, Holding, Host, HostRevision, HostTable, KeyRange, LeaseKey, Line, LineCounts,
+    LogTime, MemberId, NameEntry, NameTable, Prefix6, REPLY_SECONDS, Timestamp, VpnNumber,
 };
+use std::net::Ipv6Addr;
 use std::sync::Arc;
 
 pub use crate::testing::contract;
@@ -25,7 +26,7 @@ pub trait LedgerView {
     fn globals(&self) -> &Globals;
 
     /// The record of an address, if it was ever given out.
-    fn binding(&self, address: VpnAddress) -> Option<&Binding>;
+    fn binding(&self, address: LeaseKey) -> Option<&Binding>;
 
     /// All records of this client, the held ones first.
     fn bindings_of_client<'a>(
@@ -45,7 +46,22 @@ pub trait LedgerView {
         remote_id: &'a [u8],
     ) -> impl Iterator<Item = &'a Binding> + 'a;
 
-    /// How many addresses of this VPN the clients of this line have.
+    /// All IPv6 records with this DUID, the held ones first.
+    fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a;
+
+    /// The record of exactly this IPv6 address or delegated prefix.
+    fn binding6(&self, vpn: VpnNumber, prefix: Prefix6) -> Option<&Binding> {
+        let binding = self.binding(self.globals().spaces.key_of(vpn, prefix)?)?;
+        (binding.ipv6()?.prefix == prefix).then_some(binding)
+    }
+
+    /// The records whose prefixes contain this address. At most one of them is not `Free`.
+    fn bindings_around(&self, vpn: VpnNumber, address: Ipv6Addr) -> impl Iterator<Item = &Binding> {
+        let lengths = self.globals().spaces.lengths();
+        lengths.filter_map(move |len| self.binding6(vpn, Prefix6::new(address, len)))
+    }
+
+    /// How many addresses of this VPN or IPv6 space the clients of this line have.
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts;
 
     /// Announces that the records of these keys will be read next. A large table waits for the
@@ -53,32 +69,35 @@ pub trait LedgerView {
     fn prefetch(&self, _client: &ClientKey, _hardware: &HardwareAddress, _remote: Option<&[u8]>) {}
 
     /// The records in order of their newest change and their address, beginning after `after`.
-    fn bindings_changed_after(
-        &self,
-        after: (u64, VpnAddress),
-    ) -> impl Iterator<Item = &Binding> + '_;
+    fn bindings_changed_after(&self, after: (u64, LeaseKey))
+    -> impl Iterator<Item = &Binding> + '_;
 
     /// The records in order of address, beginning at `first`.
-    fn bindings_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_;
+    fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_;
+
+    /// The records of this range, in order.
+    fn bindings_in(&self, range: KeyRange) -> impl Iterator<Item = &Binding> + '_ {
+        self.bindings_from(range.first_address()).take_while(move |it| range.contains(it.address))
+    }
 
     /// The number of active promises that count towards the address limit of this class.
     fn held_in_class(&self, class: ClassNumber) -> u64;
 
     /// The lowest address of `range` that `owner` may give to a new client: it owns the address,
     /// and no client has it.
-    fn next_free(&self, owner: MemberId, range: VpnRange) -> Option<VpnAddress>;
+    fn next_free(&self, owner: MemberId, range: KeyRange) -> Option<LeaseKey>;
 
     /// The number of addresses of `range` that `owner` may give to new clients.
-    fn free_count(&self, owner: MemberId, range: VpnRange) -> u64;
+    fn free_count(&self, owner: MemberId, range: KeyRange) -> u64;
 
     /// Promises and quarantines that are over by the log's time and still without a committed end,
     /// at most `limit`.
-    fn due(&self, limit: usize) -> Vec<VpnAddress>;
+    fn due(&self, limit: usize) -> Vec<LeaseKey>;
 
     /// Ended bindings whose promise is over by the log's time, oldest end first, at most `limit`. A
     /// promise that was ended early is listed only after its `until`: before that it cannot be
     /// freed, and would take the place of others.
-    fn ended(&self, limit: usize) -> Vec<VpnAddress>;
+    fn ended(&self, limit: usize) -> Vec<LeaseKey>;
 
     /// The DNS names of all addresses. Names of promises that a member made while isolated are
     /// missing until the promises are merged.
@@ -93,9 +112,14 @@ pub trait LedgerView {
         None
     }
 
+    /// The same for the valid lifetime of an IPv6 lease [AV-S6].
+    fn valid_limit_seconds(&self) -> Option<u32> {
+        self.lease_limit_seconds().map(|seconds| seconds.saturating_sub(REPLY_SECONDS))
+    }
+
     /// False if a promise of the address to this client would be refused for a reason that
     /// [`crate::may_bind`] does not check. The server then offers another address.
-    fn may_offer(&self, _address: VpnAddress, _client: &ClientKey, _now: Timestamp) -> bool {
+    fn may_offer(&self, _claim: Claim<'_>, _now: Timestamp) -> bool {
         true
     }
 
@@ -111,7 +135,7 @@ pub trait LedgerView {
     }
 
     /// True if the address has no binding, or one in state `Free`.
-    fn is_free(&self, address: VpnAddress) -> bool {
+    fn is_free(&self, address: LeaseKey) -> bool {
         self.binding(address).is_none_or(|b| b.state == crate::BindingState::Free)
     }
 }
@@ -124,16 +148,12 @@ pub trait LedgerTable: LedgerView {
     /// Stores a record in place of the earlier one for its address.
     fn put(&mut self, binding: Binding);
 
-    /// Changes a record in place. `change` must not alter the address, the client or the hardware
-    /// address, because indexes depend on them. Returns none if there is no record.
-    fn amend<R>(
-        &mut self,
-        address: VpnAddress,
-        change: impl FnOnce(&mut Binding) -> R,
-    ) -> Option<R>;
+    /// Changes a record in place. `change` must not alter the address, the client, its DUID or its
+    /// hardware address, because indexes depend on them. Returns none if there is no record.
+    fn amend<R>(&mut self, address: LeaseKey, change: impl FnOnce(&mut Binding) -> R) -> Option<R>;
 
     /// Stores the DNS names of an address, or removes them.
-    fn set_names(&mut self, address: VpnAddress, entry: Option<NameEntry>);
+    fn set_names(&mut self, address: LeaseKey, entry: Option<NameEntry>);
 
     /// Stores an event. Members keep it, and the holding that has ended with it, for some days.
     fn record_event(&mut self, event: Event);

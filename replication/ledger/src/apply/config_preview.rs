@@ -1,47 +1,68 @@
 //! Shows an operator what a new configuration will do to leases and addresses, before it is
 //! applied.
 
-use super::configure::{ConfigEnds, Kind, parts};
+use super::configure::ConfigEnds;
 use crate::hosts::reserved::reserved_for;
 use crate::view::LedgerView;
-use crate::{Binding, Reservation, ReservationKey, Settings, VpnAddress, VpnRange};
+use crate::{
+    Binding, ConfiguredKeys, KeyRange, KeyUse, Layout, LeaseKey, Reservation, ReservationKey,
+    Settings,
+};
+use std::collections::BTreeSet;
 
 /// The effect of a new configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfigPreview {
     /// The ranges in which every active lease ends; ascending and disjoint.
-    pub ended: Vec<VpnRange>,
+    pub ended: Vec<KeyRange>,
     /// The addresses that are reserved now and were not before. Their leases are renewed only for
     /// the clients of the reservations.
-    pub reserved: Vec<VpnAddress>,
+    pub reserved: Vec<LeaseKey>,
     /// The number of addresses that new clients can get now, and could not get before.
     pub freed: u64,
+    /// Like `ended`, for IPv6. The other fields above are about IPv4 only.
+    pub ended6: Vec<KeyRange>,
+    /// The keys whose leases must be over before new IPv6 pools or reservations can be used [AV-S3].
+    pub overlapped6: Vec<KeyRange>,
 }
 
 impl ConfigPreview {
     /// Compares new settings with those in force.
     pub fn new(view: &impl LedgerView, after: &Settings) -> ConfigPreview {
         let (before, hosts) = (&view.globals().settings, view.hosts());
-        let ConfigEnds { reservations, ranges } = ConfigEnds::new(view, after);
-        let is_in_range = |address: &VpnAddress| {
+        let (spaces, keys) = ConfiguredKeys::plan(view.globals(), after);
+        let layout = Layout { settings: after, spaces: &spaces, keys: &keys, hosts };
+        let ConfigEnds { reservations, mut ranges, leases } = ConfigEnds::new(view, layout);
+        ranges.sort_unstable();
+        let is_in_range = |address: &LeaseKey| {
             let next = ranges.partition_point(|range| range.last_address() < *address);
             ranges.get(next).is_some_and(|range| range.contains(*address))
         };
         let single = reservations.into_iter().filter(|address| !is_in_range(address));
-        let mut ended: Vec<VpnRange> = single.map(VpnRange::one).collect();
+        let mut ended: Vec<KeyRange> = single.map(KeyRange::one).collect();
         ended.extend(ranges);
-        ended.sort_by_key(VpnRange::first_address);
+        ended.sort_by_key(KeyRange::first_address);
         let reserved = after.reservations().map(|(address, _)| address);
         let reserved = reserved.filter(|address| reserved_for(before, hosts, *address).is_none());
-        let free = |settings, range| {
-            let parts = parts(settings, hosts, range).into_iter();
-            parts.filter(|(_, kind)| *kind == Kind::Pool).map(|(part, _)| part)
-        };
-        let freed = after.pools().flat_map(|pool| free(after, pool)).map(|part| {
-            let known: u64 = free(before, part).map(|part| part.size()).sum();
+        let (mut ended6, ended): (Vec<_>, _) =
+            ended.into_iter().partition(|it| spaces.is_ipv6(it.vpn));
+        ended6.extend(leases.into_iter().map(KeyRange::one));
+        let known: BTreeSet<KeyRange> = view.globals().configured_keys.all().collect();
+        let new = keys.all().filter(|range| !known.contains(range));
+        let overlapped6 = new.flat_map(|range| spaces.overlapping(range));
+        let overlapped6 = overlapped6.filter(|it| view.bindings_in(*it).next().is_some()).collect();
+        let free = |layout: Layout<'_>, range| layout.parts_for(range, KeyUse::Pool);
+        let freed = after.pools().flat_map(|pool| free(layout, pool)).map(|part| {
+            let known: u64 = free(Layout::of(view), part).map(|part| part.size()).sum();
             part.size() - known
         });
-        ConfigPreview { ended, reserved: reserved.collect(), freed: freed.sum() }
+        ConfigPreview {
+            ended,
+            reserved: reserved.collect(),
+            freed: freed.sum(),
+            ended6: KeyRange::union(ended6),
+            overlapped6: KeyRange::union(overlapped6),
+        }
     }
 }
 
@@ -52,9 +73,9 @@ impl Reservation {
     pub fn may_name_holder(&self, binding: &Binding) -> bool {
         let has = |code, value: &[u8]| binding.relay_sub_option(code) == Some(value);
         match &self.key {
-            ReservationKey::Hardware(_) | ReservationKey::ClientIdentifier(_) => {
-                self.names_holder(binding)
-            }
+            ReservationKey::Hardware(_)
+            | ReservationKey::ClientIdentifier(_)
+            | ReservationKey::Duid(_) => self.names_holder(binding),
             ReservationKey::CircuitId(value) => has(1, value),
             ReservationKey::RemoteId(value) => has(2, value),
             ReservationKey::SubscriberId(value) => has(6, value),
@@ -113,8 +134,8 @@ mod tests {
             .prop_map(|(pool, reserved)| settings(pool, &reserved.into_iter().collect::<Vec<_>>()))
     }
 
-    fn held(table: &ReferenceTable) -> Vec<VpnAddress> {
-        let bindings = table.bindings_from(VpnAddress::FIRST);
+    fn held(table: &ReferenceTable) -> Vec<LeaseKey> {
+        let bindings = table.bindings_from(LeaseKey::FIRST);
         bindings.filter(|b| b.state == BindingState::Active).map(|b| b.address).collect()
     }
 
@@ -140,7 +161,7 @@ mod tests {
             };
             commit(&mut table, configure(0, &before));
             for number in 0..16 {
-                let address = VpnAddress::global(at(number));
+                let address = LeaseKey::global(at(number));
                 let reservation = before.reservation_of(address).map(|r| r.key.clone());
                 let hardware = match &reservation {
                     Some(ReservationKey::Hardware(hardware)) => *hardware,
@@ -153,9 +174,7 @@ mod tests {
                     lease_seconds: 600,
                     reservation,
                     giaddr: Ipv4Addr::UNSPECIFIED,
-                    relay_agent_information: Vec::new().into(),
-                    host_name: Vec::new().into(),
-                    vendor_class_identifier: Vec::new().into(),
+                    details: crate::Details::default(),
                     classes: Default::default(),
                     names: RequestedNames::Unsaid,
                 })));
@@ -164,10 +183,10 @@ mod tests {
             prop_assert!(preview.ended.is_sorted_by(|a, b| a.last_address() < b.first_address()));
             let mut expected = held(&table);
             expected.retain(|address| !preview.ended.iter().any(|range| range.contains(*address)));
-            let can_get = |settings: &Settings, address: &VpnAddress| {
+            let can_get = |settings: &Settings, address: &LeaseKey| {
                 settings.in_pool(*address) && settings.reservation_of(*address).is_none()
             };
-            let addresses = (0..16).map(|number| VpnAddress::global(at(number)));
+            let addresses = (0..16).map(|number| LeaseKey::global(at(number)));
             let freed = addresses.filter(|a| can_get(&after, a) && !can_get(&before, a)).count();
             prop_assert_eq!(preview.freed, freed as u64);
             commit(&mut table, configure(1, &after));

@@ -4,90 +4,23 @@
 //! until the servers have settled them: a range that leaves a pool, a reservation that ends or gets
 //! another client, a pool address that becomes reserved.
 
-use super::Applying;
+use super::{Applying, hold};
 use crate::BindingState;
 use crate::hosts::reserved::reserved_for;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    EventId, Globals, HostTable, MemberId, Ownership, Prefix, Reservation, Settings, Version,
-    VpnAddress, VpnNumber, VpnRange, reserved_in, waits_for_unseen,
+    Binding, ConfiguredKeys, EventId, HostTable, KeyRange, KeyUse, Layout, LeaseKey, MemberId,
+    Ownership, Prefix, Settings, Spaces, Version, VpnNumber, clear_parts, waits_for_unseen_in,
 };
 use std::collections::BTreeSet;
 
-/// The use of an address in the settings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// The address is in a pool and not reserved.
-    Pool,
-    /// The address is reserved, inside or outside a pool.
-    Reserved,
-    /// The address is neither reserved nor in a pool.
-    Outside,
-}
-
-/// Cuts a range into parts of one kind each, in order.
-pub(crate) fn parts(
-    settings: &Settings,
-    hosts: &HostTable,
-    range: VpnRange,
-) -> Vec<(VpnRange, Kind)> {
-    let (mut next, last) = (u64::from(u32::from(range.first)), u64::from(u32::from(range.last)));
-    let mut parts = Vec::new();
-    let mut push = |first: u64, last: u64, kind| {
-        if first <= last {
-            // Both ends lie inside `range`, so they fit in 32 bits.
-            parts.push((range.part((first as u32).into(), (last as u32).into()), kind));
-        }
-    };
-    let reserved = |first, end| reserved_within(settings, hosts, range, first, end);
-    for pool in settings.pools_near(range).filter_map(|pool| pool.intersection(&range)) {
-        let (start, end) = (u64::from(u32::from(pool.first)), u64::from(u32::from(pool.last)) + 1);
-        push_between(next, start, reserved(next, start), Kind::Outside, &mut push);
-        push_between(start, end, reserved(start, end), Kind::Pool, &mut push);
-        next = end;
-    }
-    push_between(next, last + 1, reserved(next, last + 1), Kind::Outside, &mut push);
-    parts
-}
-
-/// Pushes the parts of `[first, end)`: its reserved addresses, and the rest as `kind`.
-fn push_between(
-    first: u64,
-    end: u64,
-    reserved: impl Iterator<Item = u64>,
-    kind: Kind,
-    push: &mut impl FnMut(u64, u64, Kind),
-) {
-    let mut next = first;
-    for reserved in reserved {
-        if reserved > next {
-            push(next, reserved - 1, kind);
-        }
-        push(reserved, reserved, Kind::Reserved);
-        next = reserved + 1;
-    }
-    if next < end {
-        push(next, end - 1, kind);
-    }
-}
-
-fn reserved_within(
-    settings: &Settings,
-    hosts: &HostTable,
-    range: VpnRange,
-    first: u64,
-    end: u64,
-) -> impl Iterator<Item = u64> {
-    // `first` and `end - 1` lie inside `range`, so they fit in 32 bits. An empty part contains no
-    // reservations.
-    let part = (first < end).then(|| range.part((first as u32).into(), ((end - 1) as u32).into()));
-    part.into_iter()
-        .flat_map(move |range| reserved_in(settings, hosts, range))
-        .map(|address| u64::from(u32::from(address.ip)))
-}
-
 /// Puts new settings in force.
-pub(super) fn configure<T: LedgerTable>(applying: &mut Applying<'_, T>, mut settings: Settings) {
+pub(super) fn configure<T: LedgerTable>(
+    applying: &mut Applying<'_, T>,
+    mut settings: Settings,
+    spaces: Spaces,
+    keys: ConfiguredKeys,
+) {
     let before = &applying.table.globals().settings;
     settings.revision = before.revision + 1;
     // [AV-Q12] An isolated member may still use an older MCLT, so waits use the largest one. Before
@@ -99,12 +32,15 @@ pub(super) fn configure<T: LedgerTable>(applying: &mut Applying<'_, T>, mut sett
     };
     let has_new_mclt = may_fall && settings.mclt_seconds != before.mclt_seconds;
     let has_new_places = has_other_places(before, &settings);
-    let ends = ConfigEnds::new(applying.table, &settings);
+    let has_shorter_holds = hold::has_shorter_holds(&before.ipv6, &settings.ipv6);
+    let hosts = applying.table.hosts();
+    let after = Layout { settings: &settings, spaces: &spaces, keys: &keys, hosts };
+    let ends = ConfigEnds::new(applying.table, after);
     let globals = applying.table.globals_mut();
     if has_new_mclt {
         globals.mclt_index = applying.index;
     }
-    for vpn in settings.subnets.iter().map(|subnet| &subnet.vpn) {
+    for vpn in settings.vpns() {
         // Two identifiers may have the same number. The identifier that is configured now replaces
         // the earlier one.
         if let Some(identifier) = vpn.identifier()
@@ -119,13 +55,19 @@ pub(super) fn configure<T: LedgerTable>(applying: &mut Applying<'_, T>, mut sett
     let urls = settings.hooks.iter().map(|hook| hook.url.clone());
     globals.hooks = urls.map(|url| (url.clone(), taken(&url))).collect();
     let revision = settings.as_revision();
-    globals.settings = settings;
+    (globals.settings, globals.spaces, globals.configured_keys) = (settings, spaces, keys);
     applying.table.keep_revision(revision);
     for address in ends.reservations {
         end_reservation(applying, address);
     }
     for range in ends.ranges {
         retire(applying, range);
+    }
+    for key in ends.leases {
+        let _ = applying.reset(key);
+    }
+    if has_shorter_holds {
+        applying.shorten_holds();
     }
     set_aside_new_reservations(applying, has_new_places);
     adopt_pools(applying);
@@ -144,29 +86,45 @@ fn has_other_places(before: &Settings, after: &Settings) -> bool {
 /// operator both use this type, so they cannot differ.
 pub(super) struct ConfigEnds {
     /// The addresses whose reservation is gone or has another client.
-    pub(super) reservations: Vec<VpnAddress>,
+    pub(super) reservations: Vec<LeaseKey>,
     /// The ranges that are neither in a pool nor reserved any more, ascending.
-    pub(super) ranges: Vec<VpnRange>,
+    pub(super) ranges: Vec<KeyRange>,
+    /// The leases of IPv6 addresses that have left their pool. Their keys may stay in another one.
+    pub(super) leases: Vec<LeaseKey>,
 }
 
 impl ConfigEnds {
-    pub(super) fn new(view: &impl LedgerView, after: &Settings) -> ConfigEnds {
-        let (before, hosts) = (&view.globals().settings, view.hosts());
-        let mut reservations = reservations_that_end(before, after);
-        if has_other_places(before, after) {
-            reservations.extend(host_addresses_that_end(before, after, hosts));
+    pub(super) fn new(view: &impl LedgerView, after: Layout<'_>) -> ConfigEnds {
+        let before = Layout::of(view);
+        let ends = |key: &LeaseKey| before.reservation(*key) != after.reservation(*key);
+        let mut reservations: Vec<LeaseKey> = before.reservations().filter(ends).collect();
+        if has_other_places(before.settings, after.settings) {
+            reservations.extend(host_addresses_that_end(
+                before.settings,
+                after.settings,
+                after.hosts,
+            ));
         }
-        ConfigEnds { reservations, ranges: pool_parts_that_end(before, after, hosts) }
+        let (ranges, leases) =
+            (pool_parts_that_end(before, after), addresses_that_end(view, after));
+        ConfigEnds { reservations, ranges, leases }
     }
 }
 
-/// Returns the addresses whose reservation is gone or has another client now.
-fn reservations_that_end(before: &Settings, after: &Settings) -> Vec<VpnAddress> {
-    let stays = |address: VpnAddress, known: &Reservation| {
-        after.reservation_of(address).is_some_and(|r| r.key == known.key)
+fn addresses_that_end(view: &impl LedgerView, after: Layout<'_>) -> Vec<LeaseKey> {
+    let stay: BTreeSet<_> = after.settings.ipv6.pool_ranges().collect();
+    let gone = view.globals().settings.ipv6.pool_ranges().filter(|pool| !stay.contains(pool));
+    let keys = gone.flat_map(|(vpn, range, len)| after.spaces.keys_of_pool(vpn, range, len));
+    let keys = keys.filter(|keys| after.spaces.get(keys.vpn).is_some_and(|it| it.has_addresses()));
+    let ends = |binding: &&Binding| {
+        binding.state == BindingState::Active
+            && binding.ipv6().is_some_and(|lease| {
+                !after.settings.ipv6.in_pool(lease.vpn(), lease.prefix)
+                    && after.reserved_prefix(binding.address) != Some(lease.prefix)
+            })
     };
-    let ended = before.reservations().filter(|(address, known)| !stays(*address, known));
-    ended.map(|(address, _)| address).collect()
+    let bindings = KeyRange::union(keys.collect()).into_iter().flat_map(|it| view.bindings_in(it));
+    bindings.filter(ends).map(|binding| binding.address).collect()
 }
 
 /// Returns the addresses that were reserved for hosts and are not any more. An address is reserved
@@ -175,45 +133,41 @@ fn host_addresses_that_end(
     before: &Settings,
     after: &Settings,
     hosts: &HostTable,
-) -> Vec<VpnAddress> {
-    let ends = |address: &VpnAddress| {
+) -> Vec<LeaseKey> {
+    let ends = |address: &LeaseKey| {
         let reserved = |settings| reserved_for(settings, hosts, *address).is_some();
         reserved(before) && !reserved(after)
     };
     hosts.addresses().filter(ends).collect()
 }
 
-fn pool_parts_that_end(before: &Settings, after: &Settings, hosts: &HostTable) -> Vec<VpnRange> {
-    let stay: BTreeSet<VpnRange> = after.pools().collect();
-    let mut ended = Vec::new();
-    for pool in before.pools().filter(|pool| !stay.contains(pool)) {
-        let gone = parts(after, hosts, pool).into_iter().filter(|(_, kind)| *kind == Kind::Outside);
-        ended.extend(gone.map(|(part, _)| part));
-    }
-    ended
+fn pool_parts_that_end(before: Layout<'_>, after: Layout<'_>) -> Vec<KeyRange> {
+    let stay: BTreeSet<KeyRange> = after.pools().collect();
+    let gone = before.pools().filter(|pool| !stay.contains(pool));
+    gone.flat_map(|pool| after.parts_for(pool, KeyUse::Outside)).collect()
 }
 
 // [AV-Q5] A reservation that is taken away is an end and waits as in AV-Q4. This also holds for an
 // address without a binding: an isolated member may still give it to its old client.
-pub(super) fn end_reservation<T: LedgerTable>(applying: &mut Applying<'_, T>, address: VpnAddress) {
+pub(super) fn end_reservation<T: LedgerTable>(applying: &mut Applying<'_, T>, address: LeaseKey) {
     let _ = applying.reset(address);
     let ownership = Ownership::Disowned { last: None, index: applying.index };
-    let one = VpnRange::one(address);
+    let one = KeyRange::one(address);
     applying.table.globals_mut().ownership.set(one, Some(ownership));
 }
 
 /// Ends the promises of a range that is in no pool any more, and takes the range from its owners.
-fn retire<T: LedgerTable>(applying: &mut Applying<'_, T>, range: VpnRange) {
-    let active: Vec<VpnAddress> = applying
+fn retire<T: LedgerTable>(applying: &mut Applying<'_, T>, range: KeyRange) {
+    let active: Vec<LeaseKey> = applying
         .table
-        .bindings_from(range.first_address())
-        .take_while(|binding| binding.address <= range.last_address())
+        .bindings_in(range)
         .filter(|binding| binding.state == BindingState::Active)
         .map(|binding| binding.address)
         .collect();
     for address in active {
         let _ = applying.reset(address);
     }
+    applying.end_holds(range);
     disown_where(applying, range, |ownership| ownership != Ownership::Reserved);
 }
 
@@ -221,22 +175,20 @@ fn set_aside_new_reservations<T: LedgerTable>(applying: &mut Applying<'_, T>, wi
     let (settings, hosts) = (&applying.table.globals().settings, applying.table.hosts());
     let of_hosts = with_hosts.then(|| hosts.addresses()).into_iter().flatten();
     let of_hosts = of_hosts.filter(|a| reserved_for(settings, hosts, *a).is_some());
-    let reserved: Vec<VpnAddress> =
-        settings.reservations().map(|(address, _)| address).chain(of_hosts).collect();
+    let reserved: Vec<LeaseKey> =
+        Layout::of(&*applying.table).reservations().chain(of_hosts).collect();
     for address in reserved {
         set_aside(applying, address);
     }
 }
 
 /// Takes a newly reserved address from its owner. If it has none, it is reserved at once.
-pub(super) fn set_aside<T: LedgerTable>(applying: &mut Applying<'_, T>, address: VpnAddress) {
-    let one = VpnRange::one(address);
+pub(super) fn set_aside<T: LedgerTable>(applying: &mut Applying<'_, T>, address: LeaseKey) {
+    let one = KeyRange::one(address);
+    applying.end_holds(one);
     match applying.table.globals().ownership.of(address) {
         // The address was in no pool and not reserved, so no member of this epoch promised it.
-        None => {
-            let ownership = new_ownership(applying, Ownership::Reserved);
-            applying.table.globals_mut().ownership.set(one, Some(ownership));
-        }
+        None => first_ownership(applying, one, Ownership::Reserved),
         // [AV-Q5] A reservation for an address in a pool begins with `Disown`.
         Some(Ownership::Owned(_)) => disown_where(applying, one, |_| true),
         Some(Ownership::Disowned { .. } | Ownership::Reserved) => {}
@@ -245,7 +197,7 @@ pub(super) fn set_aside<T: LedgerTable>(applying: &mut Applying<'_, T>, address:
 
 fn disown_where<T: LedgerTable>(
     applying: &mut Applying<'_, T>,
-    range: VpnRange,
+    range: KeyRange,
     which: impl Fn(Ownership) -> bool,
 ) {
     let index = applying.index;
@@ -272,40 +224,20 @@ pub(super) fn adopt_pools<T: LedgerTable>(applying: &mut Applying<'_, T>) {
     if servers.is_empty() {
         return;
     }
-    let orphans: Vec<VpnRange> = globals
-        .settings
+    let layout = Layout::of(&*applying.table);
+    let orphans: Vec<KeyRange> = layout
         .pools()
-        .flat_map(|pool| without_owner(globals, pool))
-        .flat_map(|gap| parts(&globals.settings, applying.table.hosts(), gap))
-        .filter(|(_, kind)| *kind == Kind::Pool)
-        .map(|(part, _)| part)
+        .flat_map(|pool| pool.without(globals.ownership.within(pool).map(|(part, _)| part)))
+        .flat_map(|gap| layout.parts_for(gap, KeyUse::Pool))
         .collect();
     for orphan in orphans {
         share_out(applying, orphan, &servers);
     }
 }
 
-fn without_owner(globals: &Globals, range: VpnRange) -> Vec<VpnRange> {
-    let mut gaps = Vec::new();
-    let mut next = u64::from(u32::from(range.first));
-    let mut gap = |first: u64, end: u64| {
-        if first < end {
-            // Both ends lie inside `range`, so they fit in 32 bits.
-            let (first, last) = (first as u32, (end - 1) as u32);
-            gaps.push(range.part(first.into(), last.into()));
-        }
-    };
-    for (part, _) in globals.ownership.within(range) {
-        gap(next, u32::from(part.first).into());
-        next = u64::from(u32::from(part.last)) + 1;
-    }
-    gap(next, u64::from(u32::from(range.last)) + 1);
-    gaps
-}
-
 fn share_out<T: LedgerTable>(
     applying: &mut Applying<'_, T>,
-    range: VpnRange,
+    range: KeyRange,
     servers: &[MemberId],
 ) {
     let (first, size) = (u64::from(u32::from(range.first)), range.size());
@@ -316,18 +248,27 @@ fn share_out<T: LedgerTable>(
         if from < to {
             // Both ends lie inside `range`, so they fit in 32 bits.
             let part = range.part((from as u32).into(), ((to - 1) as u32).into());
-            let ownership = new_ownership(applying, Ownership::Owned(*server));
-            applying.table.globals_mut().ownership.set(part, Some(ownership));
+            first_ownership(applying, part, Ownership::Owned(*server));
         }
     }
 }
 
-/// Returns `ownership` for an address that had no owner. After a lossy recovery, the lost members
+/// Sets `ownership` for an address that had no owner. After a lossy recovery, the lost members
 /// may have configured the address too, and promised it to a client. It is then disowned until such
 /// promises are over.
-fn new_ownership<T: LedgerTable>(applying: &Applying<'_, T>, ownership: Ownership) -> Ownership {
-    match waits_for_unseen(applying.table.globals()) {
-        true => Ownership::Disowned { last: None, index: applying.index },
-        false => ownership,
+// [AV-S3] So is a prefix, until nothing of another length overlaps it.
+fn first_ownership<T: LedgerTable>(
+    applying: &mut Applying<'_, T>,
+    range: KeyRange,
+    ownership: Ownership,
+) {
+    let ready = match waits_for_unseen_in(applying.table.globals(), range.vpn) {
+        true => Vec::new(),
+        false => clear_parts(applying.table, range),
+    };
+    let owners = &mut applying.table.globals_mut().ownership;
+    for part in range.without(ready.iter().copied()) {
+        owners.set(part, Some(Ownership::Disowned { last: None, index: applying.index }));
     }
+    ready.into_iter().for_each(|part| owners.set(part, Some(ownership)));
 }

@@ -7,8 +7,9 @@ use crate::cluster::partner_down::{
 };
 use crate::view::LedgerTable;
 use crate::{
-    Assertion, Binding, BindingState, ContactLoss, Event, Globals, MemberId, Outcome, Ownership,
-    PartnerDown, Refusal, Role, Version, VpnRange, waits_for_unseen,
+    Assertion, Binding, BindingState, ContactLoss, Event, Globals, KeyRange, MemberId, Outcome,
+    Ownership, PartnerDown, REPLY_SECONDS, Refusal, Role, Timestamp, Version, valid_seconds_max,
+    waits_for_unseen_in,
 };
 
 /// Checks whether the client of this binding, or its last client, may still get the address.
@@ -18,8 +19,9 @@ use crate::{
 /// saw.
 pub(super) fn may_renew(globals: &Globals, binding: &Binding) -> Result<(), Refusal> {
     let ended = binding.state != BindingState::Active;
-    let unseen = ended && waits_for_unseen(globals)
-        || renews_only_its_own(globals) && !promised_in_this_epoch(globals, binding);
+    let unseen = ended && waits_for_unseen_in(globals, binding.address.vpn)
+        || renews_only_its_own(globals, binding.address.vpn)
+            && !promised_in_this_epoch(globals, binding);
     if unseen { Err(Refusal::UnseenPromises) } else { Ok(()) }
 }
 
@@ -62,10 +64,25 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             None => at,
         };
+        // [AV-S8]
+        let ipv6_wait_until = match assertion.lossy.and(valid_seconds_max(globals)) {
+            Some(valid) => at
+                .lease_end(valid.saturating_add(globals.settings.margin_seconds))
+                .plus_seconds(REPLY_SECONDS),
+            None => Timestamp(0),
+        };
         let PartnerDown { survivor, known_index, set_aside, ended, lossy, .. } = assertion;
         let lacks_entries = lossy.is_some();
-        let asserted =
-            Assertion { at, index, survivor, known_index, lossy, wait_until, lacks_entries };
+        let asserted = Assertion {
+            at,
+            index,
+            survivor,
+            known_index,
+            lossy,
+            wait_until,
+            lacks_entries,
+            ipv6_wait_until,
+        };
         globals.assertion = Some(asserted.follows(globals.assertion, at));
         self.table.record_event(Event::PartnerDown(survivor));
         set_aside.into_iter().for_each(|range| self.set_aside(range));
@@ -77,9 +94,9 @@ impl<T: LedgerTable> Applying<'_, T> {
     }
 
     /// Disowns a range until every server has settled this entry or has no authority left.
-    fn set_aside(&mut self, range: VpnRange) {
+    pub(super) fn set_aside(&mut self, range: KeyRange) {
         let ownership = Ownership::Disowned { last: None, index: self.index };
-        let parts: Vec<VpnRange> =
+        let parts: Vec<KeyRange> =
             self.table.globals().ownership.within(range).map(|(part, _)| part).collect();
         for part in parts {
             self.table.globals_mut().ownership.set(part, Some(ownership));

@@ -6,8 +6,8 @@ use crate::leases::reuse;
 use crate::log::command::Bind;
 use crate::view::LedgerTable;
 use crate::{
-    BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, MemberId, MemberRecord, Outcome,
-    Session, VpnAddress,
+    BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, LeaseKey, MemberId, MemberRecord,
+    Outcome, Session,
 };
 
 impl<T: LedgerTable> Applying<'_, T> {
@@ -20,7 +20,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.lease_ended(bind.address);
             return false;
         }
-        let stays = known.has_holder(&bind.client, &bind.hardware, &bind.relay_agent_information);
+        let stays = known.has_holder(&bind.client, &bind.hardware, &bind.details);
         if !stays {
             let holding = Holding::of(known, self.now, &self.table.globals().wall_clock);
             self.table.record_event(Event::LeaseEnded(holding, LeaseEnd::Moved));
@@ -29,14 +29,14 @@ impl<T: LedgerTable> Applying<'_, T> {
     }
 
     /// Records that the client of this address got it just now.
-    pub(super) fn began(&mut self, address: VpnAddress) {
+    pub(super) fn began(&mut self, address: LeaseKey) {
         let Some(binding) = self.table.binding(address) else { return };
         let holding = Holding::of(binding, binding.until, &self.table.globals().wall_clock);
         self.table.record_event(Event::LeaseBegan(holding));
     }
 
     /// Records that the client of this address had it until now.
-    pub(super) fn lease_ended(&mut self, address: VpnAddress) {
+    pub(super) fn lease_ended(&mut self, address: LeaseKey) {
         let Some(binding) = self.table.binding(address) else { return };
         let (end, why) = match binding.state {
             BindingState::Released => (self.now, LeaseEnd::Released),
@@ -52,7 +52,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// Keeps an expiry out of the history and the events, if a lost server may be renewing the lease.
     /// It is published when the address becomes free or is promised again. Returns true if it waits.
     // [AV-J3] An end that a merge may take back is not published.
-    pub(super) fn withhold_end(&mut self, address: VpnAddress) -> bool {
+    pub(super) fn withhold_end(&mut self, address: LeaseKey) -> bool {
         let globals = self.table.globals();
         let may_renew = |(id, server): (MemberId, &MemberRecord)| {
             let has_served = server.session != Session(0) && !globals.draining.contains(&id);
@@ -65,7 +65,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         waits
     }
 
-    pub(super) fn set_ending(&mut self, address: VpnAddress, ending: Ending) {
+    pub(super) fn set_ending(&mut self, address: LeaseKey, ending: Ending) {
         self.table.amend(address, |it| it.held_since = it.held_since.with_ending(ending));
     }
 

@@ -2,11 +2,12 @@
 
 use super::configure::{end_reservation, set_aside};
 use super::{Applied, Applying};
-use crate::hosts::reserved::{reserved_for, rival_of_hosts};
+use crate::hosts::reserved::rival_of_hosts;
 use crate::view::LedgerTable;
 use crate::{
-    BindingState, ConfigChange, Event, Host, HostChange, HostRevision, HostTable, Outcome, Refusal,
-    ReplacedHost, Reserved, Settings, VpnAddress,
+    BindingState, ConfigChange, Event, Globals, Host, HostChange, HostRevision, HostTable,
+    KeyRange, Layout, LeaseKey, LeaseKeys, Outcome, Refusal, ReplacedHost, Reserved, Settings,
+    Spaces,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -38,6 +39,11 @@ impl<T: LedgerTable> Applying<'_, T> {
         let times = before.keys().filter_map(|name| self.table.hosts().get(name)?.lease_seconds);
         if let Some(longest) = times.filter(|seconds| *seconds < u32::MAX).max() {
             let known = &mut self.table.globals_mut().host_lease_seconds_max;
+            *known = longest.max(*known);
+        }
+        let parts = before.keys().filter_map(|name| self.table.hosts().get(name)?.ipv6.as_ref());
+        if let Some(longest) = parts.filter_map(|part| part.valid_seconds).max() {
+            let known = &mut self.table.globals_mut().host_valid_seconds_max;
             *known = longest.max(*known);
         }
         let (count, change) = (before.len() as u64, Arc::new(change));
@@ -80,11 +86,22 @@ impl<T: LedgerTable> Applying<'_, T> {
             wanted.insert(name, host.map(Arc::new));
         }
         has_no_reservation(&self.table.globals().settings, &table_of(&wanted))?;
+        // New spaces count only if no host is refused.
+        let mut spaces = None;
         for (name, host) in wanted {
             let Some(host) = host else { continue };
-            has_room(&self.table.globals().settings, self.table.hosts(), &host)?;
-            let host = Host { changed_index: self.index, ..Arc::unwrap_or_clone(host) };
+            let globals = self.table.globals();
+            has_room(&globals.settings, self.table.hosts(), &host)?;
+            let mut host = Host { changed_index: self.index, ..Arc::unwrap_or_clone(host) };
+            if host.ipv6.is_some() {
+                let spaces = spaces.get_or_insert_with(|| globals.spaces.clone());
+                set_lease_keys(&mut host, spaces, globals)?;
+                has_room6(Layout { spaces, ..Layout::of(&*self.table) }, &host)?;
+            }
             self.table.set_host(&name, Some(Arc::new(host)));
+        }
+        if let Some(spaces) = spaces {
+            self.table.globals_mut().spaces = spaces;
         }
         Ok(())
     }
@@ -95,15 +112,18 @@ impl<T: LedgerTable> Applying<'_, T> {
         let mut addresses = BTreeSet::new();
         for (name, host) in before {
             let now = self.table.hosts().get(name);
-            addresses.extend(host.iter().chain(now).flat_map(|host| host.vpn_addresses()));
+            for host in host.iter().chain(now) {
+                addresses.extend(host.vpn_addresses().chain(host.lease_keys()));
+            }
         }
         for address in addresses {
-            let settings = &self.table.globals().settings;
-            let old = reserved_for(settings, &hosts, address);
-            match (old, Reserved::of(&*self.table, address)) {
+            let after = Layout::of(&*self.table);
+            let before = Layout { hosts: &hosts, ..after };
+            let is_same = before.reserved_prefix(address) == after.reserved_prefix(address);
+            match (before.reserved(address), after.reserved(address)) {
                 (None, None) => {}
                 (None, Some(_)) => set_aside(self, address),
-                (Some(old), Some(new)) if self.keeps_client(address, old, new) => {}
+                (Some(old), Some(new)) if is_same && self.keeps_client(address, old, new) => {}
                 // [AV-Q5] An isolated member may still give the address to its old client.
                 (Some(_), _) => end_reservation(self, address),
             }
@@ -114,12 +134,10 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// client that holds the address.
     // [AV-I2] An isolated member may give the address of a single device to it. So another device
     // gets the address only when every server knows that.
-    fn keeps_client(&self, address: VpnAddress, old: Reserved<'_>, new: Reserved<'_>) -> bool {
-        let stays_safe = new.is_one_device() || !old.is_one_device();
-        let has_all = match old {
-            Reserved::Host(old) => old.keys.iter().all(|key| new.has_key(Some(key))),
-            Reserved::Reservation(old) => new.has_key(Some(&old.key)),
-        };
+    fn keeps_client(&self, address: LeaseKey, old: Reserved<'_>, new: Reserved<'_>) -> bool {
+        let is_ipv6 = self.table.globals().spaces.is_ipv6(address.vpn);
+        let stays_safe = new.is_one_device(is_ipv6) || !old.is_one_device(is_ipv6);
+        let has_all = old.keys_in(is_ipv6).all(|key| new.has_key(Some(key)));
         let held = self.table.binding(address).filter(|b| b.state == BindingState::Active);
         has_all && stays_safe || held.is_some_and(|binding| new.names_holder(binding))
     }
@@ -136,7 +154,17 @@ fn is_replaced(replaces: ReplacedHost, known: Option<&Host>) -> Result<(), Refus
 }
 
 /// Checks that no host has the address or the key of a reservation.
-pub(super) fn leaves_room(settings: &Settings, hosts: &HostTable) -> Result<(), Refusal> {
+pub(super) fn leaves_room(layout: Layout<'_>) -> Result<(), Refusal> {
+    let Layout { settings, spaces, keys, hosts } = layout;
+    for key in keys.reservations.keys() {
+        if let Some(host) = hosts.with_lease_key(*key) {
+            return Err(taken(layout, *key, host));
+        }
+    }
+    let mut overlapped = keys.all().flat_map(|range| spaces.overlapping(range));
+    if overlapped.any(|range| hosts.lease_keys_in(range).next().is_some()) {
+        return Err(Refusal::Overlaps);
+    }
     if settings.reservations().any(|(address, _)| hosts.with_address(address).is_some()) {
         return Err(Refusal::HostAddressTaken);
     }
@@ -156,11 +184,47 @@ fn has_room(settings: &Settings, hosts: &HostTable, host: &Host) -> Result<(), R
     if hosts.rival(host).is_some() {
         return Err(Refusal::HostKeyTaken);
     }
-    let is_taken = |address: VpnAddress| {
+    let is_taken = |address: LeaseKey| {
         hosts.with_address(address).is_some() || settings.reservation_of(address).is_some()
     };
     match host.vpn_addresses().any(is_taken) {
         true => Err(Refusal::HostAddressTaken),
         false => Ok(()),
+    }
+}
+
+fn set_lease_keys(host: &mut Host, spaces: &mut Spaces, globals: &Globals) -> Result<(), Refusal> {
+    let is_vpn = |number| globals.vpns.contains_key(&number);
+    let keys: Option<_> = host.leases6().map(|lease| spaces.add(host.vpn, lease, is_vpn)).collect();
+    if let Some(own) = &mut host.ipv6 {
+        own.lease_keys = LeaseKeys(keys.ok_or(Refusal::WrongKey)?);
+    }
+    Ok(())
+}
+
+/// Checks that the host's IPv6 addresses and prefixes overlap nothing but pools of their own length.
+fn has_room6(layout: Layout<'_>, host: &Host) -> Result<(), Refusal> {
+    let is_used = |range: KeyRange| {
+        layout.pools_near(range).next().is_some()
+            || !layout.reserved_in(range).is_empty()
+            || host.lease_keys().any(|own| range.contains(own))
+    };
+    for key in host.lease_keys() {
+        if layout.reserved(key).is_some() || host.lease_keys().filter(|own| *own == key).count() > 1
+        {
+            return Err(taken(layout, key, host));
+        }
+        if layout.spaces.overlapping(KeyRange::one(key)).any(is_used) {
+            return Err(Refusal::Overlaps);
+        }
+    }
+    Ok(())
+}
+
+/// The reason why a host cannot have a key that is reserved already.
+fn taken(layout: Layout<'_>, key: LeaseKey, host: &Host) -> Refusal {
+    match host.leases6().any(|own| Some(own) == layout.reserved_prefix(key)) {
+        true => Refusal::HostAddressTaken,
+        false => Refusal::SharedKey,
     }
 }

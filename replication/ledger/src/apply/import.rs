@@ -6,8 +6,9 @@ use crate::leases::binding::BindingEvent;
 use crate::log::command::ImportedLease;
 use crate::view::LedgerTable;
 use crate::{
-    AnnouncedImport, BindingState, Globals, MemberId, Outcome, Refusal, Reserved, Timestamp,
-    VpnRange, settled_everywhere, unsettled_servers, waits_for_unseen,
+    AnnouncedImport, BindingState, Globals, KeyRange, Layout, MemberId, Outcome, Refusal,
+    Timestamp, is_clear, settled_everywhere, unsettled_servers, waits_for_unseen,
+    waits_for_unseen_in,
 };
 
 /// Checks that the servers could settle an announcement soon. Otherwise it would only keep addresses
@@ -30,7 +31,7 @@ pub fn may_announce_import(globals: &Globals) -> Result<(), Refusal> {
 /// # Errors
 /// [`Refusal::NotSettled`] if they are not announced, or a server may not know that.
 // [AV-Q11] A server that has settled the announcement has no journal record from before it.
-pub fn may_import(globals: &Globals, ranges: &[VpnRange]) -> Result<(), Refusal> {
+pub fn may_import(globals: &Globals, ranges: &[KeyRange]) -> Result<(), Refusal> {
     let announced = globals.imports.iter().find(|import| import.ranges == ranges);
     let is_settled = announced.is_some_and(|import| settled_everywhere(globals, import.index));
     if is_settled { Ok(()) } else { Err(Refusal::NotSettled) }
@@ -46,8 +47,11 @@ pub(super) fn drop_old_announcements(table: &mut impl LedgerTable) {
 
 impl<T: LedgerTable> Applying<'_, T> {
     /// Announces addresses. If they are announced already, that announcement stays longer.
-    pub(super) fn announce_import(&mut self, ranges: Vec<VpnRange>) -> Applied {
+    pub(super) fn announce_import(&mut self, ranges: Vec<KeyRange>) -> Applied {
         may_announce_import(self.table.globals())?;
+        if ranges.iter().any(|range| waits_for_unseen_in(self.table.globals(), range.vpn)) {
+            return Err(Refusal::UnseenPromises);
+        }
         let (index, until) = (self.index, self.now.plus_seconds(AnnouncedImport::SECONDS));
         let imports = &mut self.table.globals_mut().imports;
         if let Some(known) = imports.iter_mut().find(|known| known.ranges == ranges) {
@@ -93,11 +97,18 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     fn import_lease(&mut self, sender: MemberId, lease: ImportedLease) -> bool {
         let ImportedLease { bind, seen_seconds_ago, is_declined } = lease;
-        let (address, client, now) = (bind.address, bind.client.clone(), self.now);
+        let (address, claim, now) = (bind.address, bind.claim(), self.now);
+        let Ok(reserved) = Layout::of(&*self.table).find(claim) else { return false };
+        // [AV-S3] An import needs no owner, so no grant has checked this.
+        if !is_clear(self.table, KeyRange::one(address)) {
+            return false;
+        }
         let until = now.lease_end(bind.lease_seconds);
         let is_held = match self.table.binding(address).filter(|b| b.state != BindingState::Free) {
             Some(known)
-                if known.client != client || known.state != BindingState::Active || is_declined =>
+                if !claim.continues(known)
+                    || known.state != BindingState::Active
+                    || is_declined =>
             {
                 return false;
             }
@@ -106,11 +117,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let cltt = Timestamp(now.0.saturating_sub(u64::from(seen_seconds_ago) * 1000));
         let mut binding = unpromised(bind, sender, self.index, cltt);
         renew(&mut binding, BindingEvent::Allocate, until, cltt);
-        let is_here = match Reserved::of(&*self.table, address) {
-            Some(reserved) => reserved.fits_holder(&binding),
-            None => self.table.globals().settings.in_pool(address),
-        };
-        if !is_here {
+        if reserved.is_some_and(|reserved| !reserved.fits_holder(&binding)) {
             return false;
         }
         if is_held {

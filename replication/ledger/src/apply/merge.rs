@@ -1,8 +1,10 @@
 //! Merges journal records by the table in section 4 of docs/develop/promises.md.
 
 mod holdings;
+mod prefixes;
 
 use self::holdings::Span;
+use super::dual_stack::Machine;
 use super::record::after_former;
 use super::{Applied, Applying};
 use crate::cluster::partner_down::promised_in_this_epoch;
@@ -10,8 +12,8 @@ use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Binding, BindingState, CommittedBinding, Conflict, Event, Globals, HeldSince, Holding,
-    JournalKind, JournalRecord, LeaseEnd, Merge, Merged, Octets, Outcome, Ownership, Refusal,
-    Reserved, RunningTime, Timestamp, waits_for_unseen,
+    JournalKind, JournalRecord, Layout, LeaseEnd, Merge, Merged, Outcome, Ownership, Refusal,
+    Reserved, RunningTime, Timestamp, Version, waits_for_unseen_in,
 };
 
 /// A journal record with its times converted to the log's time.
@@ -67,16 +69,18 @@ impl Arrived {
 impl<T: LedgerTable> Applying<'_, T> {
     // [AV-I5] Each record is merged once and in order. A number that was merged before changes
     // nothing, and a record that leaves a gap is refused.
-    pub(super) fn merge(&mut self, merge: Merge) -> Applied {
-        let members = &mut self.table.globals_mut().members;
-        let member = members.get_mut(&merge.record.member).ok_or(Refusal::NoSuchMember)?;
+    pub(super) fn merge(&mut self, mut merge: Merge) -> Applied {
+        let id = merge.record.member;
+        let member = self.table.globals().members.get(&id).ok_or(Refusal::NoSuchMember)?;
         if merge.record.sequence <= member.merged_sequence {
             return Ok(Outcome::Merged(Merged::Known));
         }
         if merge.follows > member.merged_sequence {
             return Err(Refusal::MergeGap);
         }
-        member.merged_sequence = merge.record.sequence;
+        merge.record.address = self.key_here(&merge.record)?;
+        let member = self.table.globals_mut().members.entry(id);
+        member.and_modify(|member| member.merged_sequence = merge.record.sequence);
         let arrived = Arrived::at(self.table.globals(), merge);
         let merged = match arrived.record.kind {
             JournalKind::Promise => self.merge_promise(arrived),
@@ -95,6 +99,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 if self.has_open_holding(address) {
                     self.lease_ended(address);
                 }
+                self.clear_around(address);
                 self.put_merged(arrived, None, BindingEvent::Allocate);
                 Merged::Active
             }
@@ -119,15 +124,20 @@ impl<T: LedgerTable> Applying<'_, T> {
         let binding = self.table.binding(record.address).filter(|b| b.state != BindingState::Free);
         if let Some(binding) = binding {
             let reservation = Reserved::of(&*self.table, record.address);
-            let theirs = binding.client == record.client
-                || reservation.is_some_and(|r| r.passes(binding, record.reservation.as_ref()));
+            let theirs = record.claim().continues(binding)
+                || reservation.is_some_and(|r| r.passes(binding, record.claim()));
             return match (theirs, over) {
                 (true, _) => Meeting::Own,
                 (false, true) => Meeting::Over,
                 (false, false) if overtakes(globals, binding) => Meeting::Free,
+                (false, false) if follows_on(&*self.table, binding, arrived) => Meeting::Free,
                 (false, false) => Meeting::Foreign,
             };
         }
+        if let Some(meeting) = self.meeting_around(record.address, over) {
+            return meeting;
+        }
+        let vpn = record.address.vpn;
         match globals.ownership.of(record.address) {
             Some(Ownership::Owned(owner)) if owner == record.member => Meeting::Free,
             // The address is disowned and not granted yet. Only its last owner can have promised
@@ -137,7 +147,9 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             Some(Ownership::Reserved) if is_reserved_for(&*self.table, record) => Meeting::Free,
             // After a lossy recovery or a resumption: no client was promised the address since.
-            _ if waits_for_unseen(globals) || globals.resumed_now().is_some() => Meeting::Free,
+            _ if waits_for_unseen_in(globals, vpn) || globals.resumed_in(vpn).is_some() => {
+                Meeting::Free
+            }
             _ if over => Meeting::Over,
             _ => Meeting::Foreign,
         }
@@ -177,7 +189,8 @@ impl<T: LedgerTable> Applying<'_, T> {
         let (span, kept_of_holding) = (arrived.span, continued.map(|_| kept));
         if newer {
             let names = std::mem::take(&mut arrived.record.names);
-            self.request_names(arrived.record.address, &arrived.record.client, names);
+            let JournalRecord { address, client, hardware, details, .. } = &arrived.record;
+            self.request_names(*address, Machine::new(client, hardware, details), names);
         }
         let until = arrived.until.max(kept);
         let mut binding = match before {
@@ -217,9 +230,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             changed_index: self.index,
             promised_by: record.member,
             giaddr: record.giaddr,
-            relay_agent_information: record.relay_agent_information,
-            host_name: record.host_name,
-            vendor_class_identifier: record.vendor_class_identifier,
+            details: record.details,
             classes: record.classes,
         }
     }
@@ -235,7 +246,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         }
         let before = match known {
             Some(binding)
-                if binding.state == BindingState::Active && binding.client == record.client =>
+                if binding.state == BindingState::Active && record.claim().continues(binding) =>
             {
                 Some(binding.clone())
             }
@@ -260,6 +271,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             // The client got and gave up the address during one isolation. The binding is stored as
             // ended, and becomes free in two steps like every other.
             None => {
+                self.clear_around(address);
                 let mut binding = self.binding_of(arrived);
                 binding.advance(BindingEvent::Allocate, self.now);
                 binding
@@ -285,7 +297,7 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     fn keep_conflict(&mut self, arrived: &Arrived) {
         let record = &arrived.record;
-        let committed = self.table.binding(record.address).map(CommittedBinding::from_binding);
+        let committed = self.rival(record.address).map(CommittedBinding::from_binding);
         let conflict = Conflict {
             at: self.now,
             index: self.index,
@@ -298,6 +310,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             until: arrived.until,
             cltt: arrived.cltt,
             committed,
+            ipv6: record.details.to_ipv6(),
         };
         self.table.globals_mut().keep_conflict(conflict);
     }
@@ -307,7 +320,6 @@ impl<T: LedgerTable> Applying<'_, T> {
 /// record lacks stay as they were.
 fn updated(before: Binding, arrived: Arrived) -> Binding {
     let Arrived { record, cltt, .. } = arrived;
-    let or = |new: Octets, known: Octets| if new.is_empty() { known } else { new };
     let relayed = !record.giaddr.is_unspecified();
     Binding {
         client: record.client,
@@ -317,9 +329,7 @@ fn updated(before: Binding, arrived: Arrived) -> Binding {
         cltt: cltt.max(before.cltt.plus_millis(1)),
         promised_by: record.member,
         giaddr: if relayed { record.giaddr } else { before.giaddr },
-        relay_agent_information: or(record.relay_agent_information, before.relay_agent_information),
-        host_name: or(record.host_name, before.host_name),
-        vendor_class_identifier: or(record.vendor_class_identifier, before.vendor_class_identifier),
+        details: record.details.or(Some(&before.details)),
         classes: record.classes,
         ..before
     }
@@ -329,14 +339,31 @@ fn updated(before: Binding, arrived: Arrived) -> Binding {
 /// Promises and declines of the new epoch are not replaced.
 fn overtakes(globals: &Globals, binding: &Binding) -> bool {
     let stands = matches!(binding.state, BindingState::Active | BindingState::Declined);
-    let is_outdated = globals.resumed_now().is_some_and(|it| binding.cltt <= it.outdated_until);
+    let vpn = binding.address.vpn;
+    let is_outdated = globals.resumed_in(vpn).is_some_and(|it| binding.cltt <= it.outdated_until);
     is_outdated
-        || waits_for_unseen(globals) && !(stands && promised_in_this_epoch(globals, binding))
+        || waits_for_unseen_in(globals, vpn)
+            && !(stands && promised_in_this_epoch(globals, binding))
+}
+
+/// True if the member promised a reserved address after the end of a lease that it never saw. Any
+/// server may promise such an address, so an older record of another one may be merged first.
+fn follows_on(view: &impl LedgerView, binding: &Binding, arrived: &Arrived) -> bool {
+    const SINCE: Version = Version(7);
+    let (globals, record) = (view.globals(), &arrived.record);
+    let was_permitted = match globals.ownership.of(record.address) {
+        Some(Ownership::Disowned { last: None, .. }) => record.reservation.is_some(),
+        Some(Ownership::Reserved) => is_reserved_for(view, record),
+        _ => false,
+    };
+    globals.version >= SINCE
+        && was_permitted
+        && binding.changed_index > record.base_index
+        && binding.until <= arrived.since
 }
 
 fn is_reserved_for(view: &impl LedgerView, record: &JournalRecord) -> bool {
-    let reservation = Reserved::of(view, record.address);
-    reservation.is_some_and(|reservation| reservation.has_key(record.reservation.as_ref()))
+    matches!(Layout::of(view).admit(record.claim()), Ok(Some(_)))
 }
 
 #[cfg(test)]

@@ -3,14 +3,14 @@
 use crate::leases::binding::BindingEvent;
 use crate::log::command::Bind;
 use crate::view::LedgerView;
-use crate::{Binding, BindingState, HeldSince, MemberId, Octets, Timestamp, VpnAddress};
+use crate::{Binding, BindingState, HeldSince, LeaseKey, MemberId, Timestamp};
 
 /// Returns the CLTT for a record that replaces that of the address's former client. A merge or an
 /// import brings a time in the past, and the log's time may have stood still since.
 // [AV-I6] The CLTT of an address grows, so the reply of a lagging member never looks like the newest.
 pub(super) fn after_former(
     view: &impl LedgerView,
-    address: VpnAddress,
+    address: LeaseKey,
     cltt: Timestamp,
 ) -> Timestamp {
     let former = view.binding(address).filter(|_| view.globals().version >= HeldSince::SINCE);
@@ -32,9 +32,7 @@ pub(super) fn unpromised(bind: Bind, promised_by: MemberId, index: u64, at: Time
         changed_index: index,
         promised_by,
         giaddr: bind.giaddr,
-        relay_agent_information: bind.relay_agent_information,
-        host_name: bind.host_name,
-        vendor_class_identifier: bind.vendor_class_identifier,
+        details: bind.details,
         classes: bind.classes,
     }
 }
@@ -51,14 +49,7 @@ pub(super) fn renew(binding: &mut Binding, event: BindingEvent, until: Timestamp
 
 /// Updates the client's details. Options that the message lacks stay as they were.
 pub(super) fn remember(binding: &mut Binding, bind: Bind, promised_by: MemberId, index: u64) {
-    let keep = |known: &mut Octets, new: Octets| {
-        if !new.is_empty() && *known != new {
-            *known = new;
-        }
-    };
-    keep(&mut binding.relay_agent_information, bind.relay_agent_information);
-    keep(&mut binding.host_name, bind.host_name);
-    keep(&mut binding.vendor_class_identifier, bind.vendor_class_identifier);
+    binding.details.update(bind.details);
     binding.classes = bind.classes;
     if !bind.giaddr.is_unspecified() {
         binding.giaddr = bind.giaddr;
@@ -70,14 +61,8 @@ pub(super) fn remember(binding: &mut Binding, bind: Bind, promised_by: MemberId,
 /// Continues the earlier record of a client that renews with another hardware address. For a
 /// reservation, the client identifier may also be another one.
 pub(super) fn inherit(binding: &mut Binding, earlier: Binding) {
-    let or = |new: &mut Octets, known: Octets| {
-        if new.is_empty() {
-            *new = known;
-        }
-    };
-    or(&mut binding.relay_agent_information, earlier.relay_agent_information);
-    or(&mut binding.host_name, earlier.host_name);
-    or(&mut binding.vendor_class_identifier, earlier.vendor_class_identifier);
+    let newer = std::mem::replace(&mut binding.details, earlier.details);
+    binding.details.update(newer);
     if binding.giaddr.is_unspecified() {
         binding.giaddr = earlier.giaddr;
     }

@@ -1,13 +1,12 @@
 //! Applies a resumption, and the adoption of leases that follows it.
 
 use super::{Applied, Applying};
-use crate::cluster::partner_down::finite_lease_seconds_max;
+use crate::cluster::partner_down::{finite_lease_seconds_max, unseen_until};
 use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Bind, Binding, BindingState, ClientKey, CommittedBinding, Conflict, Displaced, Event, Holding,
-    MemberId, Outcome, Refusal, Reserved, Resumed, Session, Timestamp, VpnAddress,
-    waits_for_unseen,
+    Bind, Binding, BindingState, Claim, ClientKey, CommittedBinding, Conflict, Displaced, Event,
+    Holding, KeyRange, Layout, MemberId, Outcome, Refusal, Resumed, Session, Timestamp, is_clear,
 };
 
 /// Checks whether a client that uses this address may adopt it.
@@ -15,18 +14,15 @@ use crate::{
 /// # Errors
 /// [`Refusal::HeldByAnother`] if the client must give it up. Other refusals say nothing about that.
 // [AV-W4] Only the record of a client that was not heard since a lossy recovery gives way.
-pub fn may_adopt(
-    view: &impl LedgerView,
-    address: VpnAddress,
-    client: &ClientKey,
-) -> Result<(), Refusal> {
-    let globals = view.globals();
-    let resumed = globals.resumed_now().ok_or(Refusal::NoSuchBinding)?;
-    if Reserved::of(view, address).is_some() {
+pub fn may_adopt(view: &impl LedgerView, claim: Claim<'_>) -> Result<(), Refusal> {
+    let (globals, Claim { address, client, .. }) = (view.globals(), claim);
+    let resumed = globals.resumed_in(address.vpn).ok_or(Refusal::NoSuchBinding)?;
+    if Layout::of(view).find(claim)?.is_some() {
         return Err(Refusal::ReservedForAnother);
     }
-    if !globals.settings.in_pool(address) {
-        return Err(Refusal::NoPool);
+    // [AV-S3] An adoption needs no owner, so no grant has checked this.
+    if !is_clear(view, KeyRange::one(address)) {
+        return Err(Refusal::Overlaps);
     }
     let Some(known) = view.binding(address) else { return Ok(()) };
     let is_displaced = globals.displaced_at(address).is_some_and(|it| it.client == *client);
@@ -36,7 +32,7 @@ pub fn may_adopt(
         // The host that has answered the probe is this client.
         BindingState::Declined if known.client == ClientKey::stranger_at(address) => Ok(()),
         BindingState::Declined => Err(Refusal::Declined),
-        _ if known.client == *client || is_displaced => Ok(()),
+        _ if claim.continues(known) || is_displaced => Ok(()),
         _ if is_outdated && resumed.displaced.len() < Resumed::DISPLACED_LEN_MAX => Ok(()),
         BindingState::Active => Err(Refusal::HeldByAnother),
         _ => Err(Refusal::NotYetFree),
@@ -46,7 +42,7 @@ pub fn may_adopt(
 /// Forgets the displaced leases of a resumption that is over.
 pub(super) fn forget_displaced(table: &mut impl LedgerTable) {
     let now = table.globals().log_time.at;
-    let is_over = |resumed: &Resumed| resumed.until <= now && !resumed.displaced.is_empty();
+    let is_over = |resumed: &Resumed| resumed.last_until() <= now && !resumed.displaced.is_empty();
     if table.globals().resumed.as_ref().is_some_and(is_over) {
         table.globals_mut().resumed.iter_mut().for_each(|resumed| resumed.displaced.clear());
     }
@@ -57,7 +53,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     pub(super) fn resume(&mut self, base_index: u64) -> Applied {
         let (at, base_index) = (self.now, base_index.min(self.index));
         let globals = self.table.globals_mut();
-        let waits = waits_for_unseen(globals);
+        let waits = unseen_until(globals, true).is_some();
         if globals.assertion.is_some_and(|assertion| assertion.index > base_index) {
             return Err(Refusal::EpochChanged);
         }
@@ -65,10 +61,12 @@ impl<T: LedgerTable> Applying<'_, T> {
         let until = at.lease_end(globals.settings.mclt_max_seconds.saturating_add(margin));
         let longest = at.lease_end(finite_lease_seconds_max(globals).saturating_add(margin));
         let (outdated_until, displaced) = (Timestamp(0), Default::default());
-        let mut resumed = Resumed { at, base_index, until, outdated_until, displaced };
+        let mut resumed =
+            Resumed { at, base_index, until, outdated_until, displaced, ipv6_until: Timestamp(0) };
         if let Some(earlier) = globals.resumed.take() {
             resumed.base_index = base_index.max(earlier.base_index);
-            if at < earlier.until {
+            if at < earlier.last_until() {
+                resumed.ipv6_until = earlier.ipv6_until;
                 resumed.until = until.max(earlier.until);
                 resumed.outdated_until = earlier.outdated_until;
                 resumed.displaced = earlier.displaced;
@@ -80,7 +78,9 @@ impl<T: LedgerTable> Applying<'_, T> {
             resumed.until =
                 resumed.until.max(if is_finite { assertion.wait_until } else { longest });
             resumed.outdated_until = assertion.at;
+            resumed.ipv6_until = resumed.ipv6_until.max(assertion.ipv6_wait_until);
             assertion.wait_until = at;
+            assertion.ipv6_wait_until = Timestamp(0);
         }
         globals.resumed = Some(resumed);
         Ok(Outcome::Done { count: 1 })
@@ -88,9 +88,9 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     pub(super) fn adopt(&mut self, sender: MemberId, bind: Bind) -> Applied {
         let address = bind.address;
-        may_adopt(self.table, address, &bind.client)?;
+        may_adopt(self.table, bind.claim())?;
         let known = self.table.binding(address).filter(|known| known.state != BindingState::Free);
-        if known.is_some_and(|known| known.client == bind.client) {
+        if known.is_some_and(|known| bind.claim().continues(known)) {
             return self.promise(sender, bind, BindingEvent::Renew);
         }
         let runs =
@@ -132,6 +132,7 @@ impl<T: LedgerTable> Applying<'_, T> {
             until,
             cltt,
             committed: self.table.binding(address).map(CommittedBinding::from_binding),
+            ipv6: loser.details.to_ipv6(),
         };
         self.table.globals_mut().keep_conflict(conflict);
     }

@@ -4,7 +4,7 @@ use super::{Applied, Applying};
 use crate::cluster::partner_down::finite_lease_seconds_max;
 use crate::leases::binding::BindingEvent;
 use crate::view::LedgerTable;
-use crate::{BindingState, ClientKey, Outcome, Refusal, Timestamp, VpnAddress};
+use crate::{BindingState, ClientKey, LeaseKey, Outcome, Refusal, Timestamp};
 
 /// The most vacated addresses that the ledger remembers.
 const VACATED_LEN_MAX: usize = 4096;
@@ -13,7 +13,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     // [AV-W1] Only the promise that the sender saw ends. The second step of AV-Q4 still follows.
     pub(super) fn vacate(
         &mut self,
-        address: VpnAddress,
+        address: LeaseKey,
         client: &ClientKey,
         cltt: Timestamp,
     ) -> Applied {
@@ -41,7 +41,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     }
 
     /// Remembers until when a device may use the address, if it is there after all.
-    fn remember_vacated(&mut self, address: VpnAddress, told: Timestamp) {
+    fn remember_vacated(&mut self, address: LeaseKey, told: Timestamp) {
         let now = self.now;
         let globals = self.table.globals_mut();
         let longest = now.plus_seconds(finite_lease_seconds_max(globals));

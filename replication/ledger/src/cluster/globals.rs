@@ -2,9 +2,9 @@
 //! and stored as a whole.
 
 use crate::{
-    AnnouncedImport, Assertion, BucketMap, Checksum, Conflict, EventId, LogTime, MemberId, Octets,
-    OwnershipMap, Resumed, Session, Settings, Timestamp, Tokens, Version, VpnAddress, VpnNumber,
-    WallClock,
+    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, EventId, LeaseKey,
+    LogTime, MemberId, Octets, OwnershipMap, Resumed, Session, Settings, Spaces, Timestamp, Tokens,
+    Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -128,10 +128,16 @@ pub struct Globals {
     pub mclt_index: u64,
     /// The longest finite lease time that a host ever had, in seconds. Waits count with it.
     pub host_lease_seconds_max: u32,
+    /// The same for valid lifetimes of IPv6 [AV-S8].
+    pub host_valid_seconds_max: u32,
     /// Addresses whose promise or quarantine was ended before its time, with that time [AV-W1].
-    pub vacated: BTreeMap<VpnAddress, Timestamp>,
+    pub vacated: BTreeMap<LeaseKey, Timestamp>,
     /// The newest resumption [AV-W3].
     pub resumed: Option<Resumed>,
+    /// The parts of IPv6 that have keys [AV-S1].
+    pub spaces: Spaces,
+    /// The IPv6 pools and reservations of `settings`, as keys.
+    pub configured_keys: ConfiguredKeys,
 }
 
 impl Globals {
@@ -148,7 +154,7 @@ impl Globals {
     }
 
     /// True if a device may still use this address, although its promise was ended.
-    pub fn was_vacated(&self, address: VpnAddress) -> bool {
+    pub fn was_vacated(&self, address: LeaseKey) -> bool {
         self.vacated.get(&address).is_some_and(|until| *until > self.log_time.at)
     }
 
@@ -159,6 +165,11 @@ impl Globals {
             self.conflict_events.pop_front();
         }
         self.conflict_events.push_back(conflict);
+    }
+
+    /// The DUID with which all servers answer: the configured one, else one of this cluster.
+    pub fn server_duid(&self) -> Octets {
+        self.settings.ipv6.server_duid.clone().unwrap_or_else(|| self.spaces.salt().duid().into())
     }
 
     /// The servers in contact, ascending.

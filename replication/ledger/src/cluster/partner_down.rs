@@ -22,7 +22,7 @@
 //! This module does not check whether the others are really down. Before the assertion, every path
 //! to them is tried and the operator confirms it.
 
-use crate::{Binding, Globals, MemberId, Timestamp, VpnAddress, VpnRange};
+use crate::{Binding, Globals, KeyRange, LeaseKey, MemberId, Settings, Timestamp, VpnNumber};
 use serde::{Deserialize, Serialize};
 
 /// The first command of a new epoch.
@@ -36,10 +36,10 @@ pub struct PartnerDown {
     pub known_index: u64,
     /// Ranges that the survivor owns only by entries that were not known to be committed, or that
     /// it may not use for another reason.
-    pub set_aside: Vec<VpnRange>,
+    pub set_aside: Vec<KeyRange>,
     /// Promises that exist only by entries that were not known to be committed, or that the
     /// survivor tried to end.
-    pub ended: Vec<VpnAddress>,
+    pub ended: Vec<LeaseKey>,
     /// Set if the survivor may lack committed entries: the cluster was not a pair, or may not have
     /// been one.
     pub lossy: Option<LossyRecovery>,
@@ -74,9 +74,17 @@ pub struct Assertion {
     /// True if this assertion or an earlier one was lossy. Members of an earlier epoch may then
     /// have committed promises that are missing here.
     pub lacks_entries: bool,
+    /// The end of the wait for IPv6, if that is later than `wait_until` [AV-S8].
+    pub ipv6_wait_until: Timestamp,
 }
 
 impl Assertion {
+    /// The end of the wait for IPv6. It includes that of IPv4, which has the MCLT and the longest
+    /// lease that the operator has stated.
+    pub fn last_wait_until(&self) -> Timestamp {
+        self.wait_until.max(self.ipv6_wait_until)
+    }
+
     /// This assertion, with the part of an earlier one's wait that is not over at `now`. A later
     /// partner-down does not end the promises that the first survivor never saw.
     pub(crate) fn follows(mut self, earlier: Option<Assertion>, now: Timestamp) -> Assertion {
@@ -85,12 +93,15 @@ impl Assertion {
         // index counts.
         self.known_index = self.known_index.min(earlier.known_index);
         self.lacks_entries |= earlier.lacks_entries;
-        let Some(unseen) = earlier.lossy.filter(|_| now < earlier.wait_until) else { return self };
+        let Some(unseen) = earlier.lossy.filter(|_| now < earlier.last_wait_until()) else {
+            return self;
+        };
         if !self.lossy.is_some_and(|lossy| lossy.authority_over) {
             // Promises since the first assertion are known.
             self.at = earlier.at;
         }
         self.wait_until = self.wait_until.max(earlier.wait_until);
+        self.ipv6_wait_until = self.ipv6_wait_until.max(earlier.ipv6_wait_until);
         self.lossy = Some(match self.lossy {
             Some(lossy) => LossyRecovery {
                 lease_seconds_max: lossy.lease_seconds_max.max(unseen.lease_seconds_max),
@@ -102,11 +113,23 @@ impl Assertion {
     }
 }
 
-/// True while promises of full length may exist that the survivor never saw.
+/// True while promises of full length may exist that the survivor never saw. IPv6 may wait
+/// longer: see [`waits_for_unseen_in`].
 pub fn waits_for_unseen(globals: &Globals) -> bool {
-    globals.assertion.is_some_and(|assertion| {
-        assertion.lossy.is_some() && globals.log_time.at < assertion.wait_until
-    })
+    unseen_until(globals, false).is_some()
+}
+
+/// The same for the keys of this VPN or IPv6 space.
+pub fn waits_for_unseen_in(globals: &Globals, vpn: VpnNumber) -> bool {
+    unseen_until(globals, globals.spaces.is_ipv6(vpn)).is_some()
+}
+
+/// The end of that wait for one family, while it lasts.
+// [AV-S8] A prefix lifetime of 30 days must not stop the reuse of IPv4 addresses.
+pub fn unseen_until(globals: &Globals, is_ipv6: bool) -> Option<Timestamp> {
+    let assertion = globals.assertion.as_ref().filter(|assertion| assertion.lossy.is_some())?;
+    let until = if is_ipv6 { assertion.last_wait_until() } else { assertion.wait_until };
+    (globals.log_time.at < until).then_some(until)
 }
 
 /// True if the binding's newest promise was made in this epoch.
@@ -116,15 +139,29 @@ pub(crate) fn promised_in_this_epoch(globals: &Globals, binding: &Binding) -> bo
 
 /// True if the survivor may renew only promises of this epoch. Its authority had run out, so others
 /// may have promised its addresses, and these promises may still run.
-pub(crate) fn renews_only_its_own(globals: &Globals) -> bool {
+pub(crate) fn renews_only_its_own(globals: &Globals, vpn: VpnNumber) -> bool {
     let over = |lossy: LossyRecovery| lossy.authority_over;
-    waits_for_unseen(globals) && globals.assertion.and_then(|a| a.lossy).is_some_and(over)
+    waits_for_unseen_in(globals, vpn) && globals.assertion.and_then(|a| a.lossy).is_some_and(over)
 }
 
 /// The longest lease that these settings permit, in seconds; 0xffffffff is infinity. Promises to
 /// BOOTP clients, which never end, do not count.
 pub fn lease_seconds_max(globals: &Globals) -> u32 {
     configured_lease_seconds(globals).max().unwrap_or(0)
+}
+
+/// The longest valid lifetime that these settings permit. None without an IPv6 subnet.
+pub fn valid_seconds_max(globals: &Globals) -> Option<u32> {
+    let Settings { ipv6, classes, .. } = &globals.settings;
+    let of_subnets = ipv6.subnets.iter().map(|subnet| subnet.lifetimes.valid_seconds).max()?;
+    let pools = ipv6.subnets.iter().flat_map(|subnet| &subnet.pools).map(|pool| &pool.rules);
+    let pools = pools.chain(ipv6.prefix_pools.iter().map(|pool| &pool.rules));
+    let of_some = pools.clone().flat_map(|rules| &rules.conditionals);
+    let of_some = of_some.chain(ipv6.subnets.iter().flat_map(|subnet| &subnet.conditionals));
+    let others =
+        pools.map(|rules| rules.lifetimes).chain(classes.iter().map(|it| it.ipv6.lifetimes));
+    let others = others.chain(of_some.map(|when| when.lifetimes)).filter_map(|it| it.valid_seconds);
+    others.chain([of_subnets, globals.host_valid_seconds_max]).max()
 }
 
 /// The longest finite lease that these settings permit, in seconds, but at least the largest MCLT.

@@ -4,7 +4,7 @@
 //! clients are the newer record: one that renews an address adopts it, and a free address is probed
 //! before it is offered. The rules are AV-W3 to AV-W5.
 
-use crate::{ClientKey, Globals, Timestamp, VpnAddress};
+use crate::{ClientKey, Globals, LeaseKey, Timestamp, VpnNumber};
 use std::collections::BTreeMap;
 
 /// The newest resumption.
@@ -16,10 +16,12 @@ pub struct Resumed {
     pub base_index: u64,
     /// The time at which the waits would have ended.
     pub until: Timestamp,
+    /// The same for IPv6, if that is later [AV-S8].
+    pub ipv6_until: Timestamp,
     /// A promise up to this time may have been given up unseen. 0 if no entries are missing.
     pub outdated_until: Timestamp,
     /// The running leases whose addresses other clients have adopted.
-    pub displaced: BTreeMap<VpnAddress, Displaced>,
+    pub displaced: BTreeMap<LeaseKey, Displaced>,
 }
 
 /// A lease from before a lossy recovery, whose address another client has adopted.
@@ -36,19 +38,29 @@ impl Resumed {
     pub const DISPLACED_LEN_MAX: usize = 65_536;
     /// The longest promise of an address whose displaced lease still runs, in seconds.
     pub const CONTESTED_SECONDS: u32 = 300;
+
+    pub(crate) fn last_until(&self) -> Timestamp {
+        self.until.max(self.ipv6_until)
+    }
 }
 
 impl Globals {
     /// The resumption, while promises may run that it has not waited for. `None` during the wait of a
     /// later lossy recovery.
     pub fn resumed_now(&self) -> Option<&Resumed> {
-        let resumed = self.resumed.as_ref().filter(|resumed| self.log_time.at < resumed.until);
-        resumed.filter(|_| !crate::waits_for_unseen(self))
+        self.resumed_in(VpnNumber::GLOBAL)
+    }
+
+    /// The same for the keys of this VPN or IPv6 space.
+    pub fn resumed_in(&self, vpn: VpnNumber) -> Option<&Resumed> {
+        let resumed = self.resumed.as_ref()?;
+        let until = if self.spaces.is_ipv6(vpn) { resumed.last_until() } else { resumed.until };
+        (self.log_time.at < until && !crate::waits_for_unseen_in(self, vpn)).then_some(resumed)
     }
 
     /// The displaced lease of this address, while it runs.
-    pub fn displaced_at(&self, address: VpnAddress) -> Option<&Displaced> {
-        let displaced = self.resumed_now()?.displaced.get(&address);
+    pub fn displaced_at(&self, address: LeaseKey) -> Option<&Displaced> {
+        let displaced = self.resumed_in(address.vpn)?.displaced.get(&address);
         displaced.filter(|displaced| self.log_time.at < displaced.until)
     }
 }

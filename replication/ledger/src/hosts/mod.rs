@@ -19,13 +19,15 @@
 
 pub(crate) mod reserved;
 pub(crate) mod revisions;
+pub(crate) mod scope;
 
 use crate::{
-    Boot, ClientKey, HardwareAddress, Octets, OptionValue, Prefix, ReservationKey, Subnet,
-    VpnAddress, VpnNumber, VpnRange, stable_hash_64,
+    Boot, ClientKey, HardwareAddress, HostScope, KeyRange, LeaseKey, Octets, OptionValue,
+    OptionValue6, Prefix, Prefix6, ReservationKey, Subnet, VpnAddress, VpnNumber, VpnRange,
+    stable_hash_64,
 };
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::ops::Bound::{Excluded, Unbounded};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -37,7 +39,7 @@ pub struct Host {
     pub name: Box<str>,
     /// The VPN of the client.
     pub vpn: VpnNumber,
-    /// The subnet on whose link the host counts. None if it counts in the whole VPN.
+    /// The subnet on whose link the host counts. See [`Host::scopes`].
     pub subnet: Option<Prefix>,
     /// The keys of the client. A client with one of them is this host.
     pub keys: Box<[ReservationKey]>,
@@ -63,6 +65,38 @@ pub struct Host {
     pub labels: Box<[Box<str>]>,
     /// The log index of the newest change.
     pub changed_index: u64,
+    /// Its reservations and options for DHCPv6. Most hosts have none.
+    pub ipv6: Option<Box<Host6>>,
+}
+
+/// The part of a host that only DHCPv6 uses. Its DUIDs are among [`Host::keys`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Host6 {
+    /// The IPv6 subnet on whose link the host counts. See [`Host::scopes`].
+    pub subnet: Option<Prefix6>,
+    /// The valid lifetime, in seconds. The preferred one is half of it.
+    pub valid_seconds: Option<u32>,
+    /// Addresses that are reserved for the client, at most one in each subnet.
+    pub addresses: Box<[Ipv6Addr]>,
+    /// Prefixes that are reserved for the client: in a pool of their own length, or outside all
+    /// pools.
+    pub prefixes: Box<[Prefix6]>,
+    /// Options for this client, sorted by code. They take precedence over all others.
+    pub options: Box<[OptionValue6]>,
+    /// The same options as the operator wrote them.
+    pub options_source: Box<str>,
+    /// The keys of its addresses and prefixes. `apply` sets them.
+    pub lease_keys: LeaseKeys,
+}
+
+/// Keys that follow from other fields of a host. So they do not count when hosts are compared.
+#[derive(Clone, Debug, Default, Eq, serde::Serialize, serde::Deserialize)]
+pub struct LeaseKeys(pub(crate) Box<[LeaseKey]>);
+
+impl PartialEq for LeaseKeys {
+    fn eq(&self, _: &LeaseKeys) -> bool {
+        true
+    }
 }
 
 impl Host {
@@ -84,12 +118,25 @@ impl Host {
             note: Box::default(),
             labels: Box::default(),
             changed_index: 0,
+            ipv6: None,
         }
     }
 
     /// The addresses in the VPN of the host.
     pub fn vpn_addresses(&self) -> impl Iterator<Item = VpnAddress> + '_ {
         self.addresses.iter().map(|ip| VpnAddress { vpn: self.vpn, ip: *ip })
+    }
+
+    /// The reserved IPv6 addresses, each as a /128, and the reserved prefixes.
+    pub fn leases6(&self) -> impl Iterator<Item = Prefix6> + '_ {
+        self.ipv6.iter().flat_map(|own| {
+            own.addresses.iter().copied().map(Prefix6::single).chain(own.prefixes.iter().copied())
+        })
+    }
+
+    /// The keys of [`Host::leases6`], if the host is in a ledger.
+    pub fn lease_keys(&self) -> impl Iterator<Item = LeaseKey> + '_ {
+        self.ipv6.iter().flat_map(|own| own.lease_keys.0.iter().copied())
     }
 
     /// True if it has this label.
@@ -99,7 +146,24 @@ impl Host {
 
     /// True if the host has its address in this subnet.
     pub fn counts_in(&self, subnet: &Subnet) -> bool {
-        self.subnet.is_none_or(|own| own == subnet.prefix)
+        self.subnet.map_or_else(|| self.subnet6().is_none(), |own| own == subnet.prefix)
+    }
+
+    /// The IPv6 subnet that the host names.
+    pub fn subnet6(&self) -> Option<Prefix6> {
+        self.ipv6.as_ref()?.subnet
+    }
+
+    /// The subnets that the host names, or else its whole VPN.
+    pub fn scopes(&self) -> impl Iterator<Item = HostScope> + use<> {
+        let named = [self.subnet.map(HostScope::from), self.subnet6().map(HostScope::from)];
+        named.into_iter().flatten().chain((named == [None, None]).then_some(HostScope::Vpn))
+    }
+
+    /// Each key in each scope.
+    fn scoped_keys(&self) -> impl Iterator<Item = (HostKey<'_>, HostScope)> {
+        let keys = self.keys.iter().filter_map(HostKey::of);
+        keys.flat_map(|key| self.scopes().map(move |scope| (key, scope)))
     }
 
     fn has_key(&self, key: HostKey<'_>) -> bool {
@@ -144,10 +208,12 @@ pub enum HostKey<'a> {
     SubscriberId(&'a [u8]),
     /// The Relay Agent Identifier.
     RelayId(&'a [u8]),
+    /// The DUID.
+    Duid(&'a [u8]),
 }
 
 /// The number of kinds of keys.
-const KINDS_LEN: usize = 6;
+const KINDS_LEN: usize = 7;
 
 impl<'a> HostKey<'a> {
     /// The key of a reservation. None for an expression.
@@ -160,6 +226,7 @@ impl<'a> HostKey<'a> {
             ReservationKey::RemoteId(value) => HostKey::RemoteId(octets(value)),
             ReservationKey::SubscriberId(value) => HostKey::SubscriberId(octets(value)),
             ReservationKey::RelayId(value) => HostKey::RelayId(octets(value)),
+            ReservationKey::Duid(value) => HostKey::Duid(octets(value)),
             ReservationKey::Matching(_) => return None,
         })
     }
@@ -178,11 +245,12 @@ impl<'a> HostKey<'a> {
             HostKey::RemoteId(octets) => (3, octets),
             HostKey::SubscriberId(octets) => (4, octets),
             HostKey::RelayId(octets) => (5, octets),
+            HostKey::Duid(octets) => (6, octets),
         }
     }
 
     /// Other keys may have the same hash.
-    fn hash(self) -> u64 {
+    pub fn hash(self) -> u64 {
         let (kind, octets) = self.parts();
         stable_hash_64(octets.iter().copied()) ^ kind as u64
     }
@@ -194,15 +262,16 @@ impl<'a> HostKey<'a> {
 struct KeyPlace {
     hash: u64,
     vpn: VpnNumber,
-    subnet: Option<Prefix>,
+    /// See [`HostScope::number`].
+    scope: u64,
     /// Keeps different keys with the same hash apart.
     number: u32,
 }
 
 impl KeyPlace {
     /// All positions of keys with this hash, for clients of this VPN and subnet.
-    fn all(hash: u64, vpn: VpnNumber, subnet: Option<Prefix>) -> RangeInclusive<KeyPlace> {
-        let at = |number| KeyPlace { hash, vpn, subnet, number };
+    fn all(hash: u64, vpn: VpnNumber, scope: HostScope) -> RangeInclusive<KeyPlace> {
+        let at = |number| KeyPlace { hash, vpn, scope: scope.number(), number };
         at(0)..=at(u32::MAX)
     }
 }
@@ -215,6 +284,7 @@ pub struct HostTable {
     /// How many keys of each kind there are.
     kinds: [u64; KINDS_LEN],
     by_address: BTreeMap<VpnAddress, Arc<Host>>,
+    by_lease_key: BTreeMap<LeaseKey, Arc<Host>>,
     /// The hosts with a host name, by its [`label_hash`] and the hash of their own name.
     by_label: BTreeMap<(u64, u64), Arc<Host>>,
 }
@@ -259,16 +329,22 @@ impl HostTable {
     ) -> impl Iterator<Item = &'t Arc<Host>> + use<'t, 'k> {
         let (kind, _) = key.parts();
         let hash = key.hash();
-        let first = KeyPlace { hash, vpn: VpnNumber::GLOBAL, subnet: None, number: 0 };
+        let first = KeyPlace { hash, vpn: VpnNumber::GLOBAL, scope: 0, number: 0 };
         let range = (self.kinds[kind] > 0).then(|| self.by_key.range(first..));
         let places = range.into_iter().flatten().take_while(move |(place, _)| place.hash == hash);
+        // A host with two subnets has two places.
+        let places = places.filter(|(place, host)| {
+            host.scopes().next().is_some_and(|it| it.number() == place.scope)
+        });
         places.map(|(_, host)| host).filter(move |host| host.has_key(key))
     }
 
     /// The host with this key for the clients of this VPN and subnet.
-    fn at(&self, key: HostKey<'_>, vpn: VpnNumber, subnet: Option<Prefix>) -> Option<&Arc<Host>> {
-        let hosts = self.by_key.range(KeyPlace::all(key.hash(), vpn, subnet));
-        hosts.map(|(_, host)| host).find(|host| host.has_key(key))
+    fn at(&self, key: HostKey<'_>, vpn: VpnNumber, scope: HostScope) -> Option<&Arc<Host>> {
+        let hosts = self.by_key.range(KeyPlace::all(key.hash(), vpn, scope));
+        hosts
+            .map(|(_, host)| host)
+            .find(|host| host.has_key(key) && host.scopes().any(|it| it == scope))
     }
 
     /// The host of a client with these keys, the most important key first. `link` has the subnets
@@ -278,22 +354,32 @@ impl HostTable {
         &self,
         vpn: VpnNumber,
         keys: &[Option<HostKey<'_>>],
-        link: impl Iterator<Item = Prefix> + Clone,
+        link: impl Iterator<Item: Into<HostScope>> + Clone,
     ) -> Option<&Host> {
         if self.is_empty() {
             return None;
         }
         let known = keys.iter().flatten().filter(|key| self.kinds[key.parts().0] > 0);
         known.into_iter().find_map(|key| {
-            let here = link.clone().filter_map(|subnet| self.at(*key, vpn, Some(subnet)));
-            let here = here.min_by_key(|host| host.subnet);
-            here.or_else(|| self.at(*key, vpn, None)).map(|host| &**host)
+            let here = link.clone().filter_map(|subnet| self.at(*key, vpn, subnet.into()));
+            let here = here.min_by_key(|host| (host.subnet, host.subnet6()));
+            here.or_else(|| self.at(*key, vpn, HostScope::Vpn)).map(|host| &**host)
         })
     }
 
     /// The host that this address is reserved for, also if the address is in no subnet.
     pub fn with_address(&self, address: VpnAddress) -> Option<&Arc<Host>> {
         self.by_address.get(&address)
+    }
+
+    /// The host that has an IPv6 address or prefix with this key.
+    pub fn with_lease_key(&self, key: LeaseKey) -> Option<&Arc<Host>> {
+        self.by_lease_key.get(&key)
+    }
+
+    /// The IPv6 keys of this range that hosts have, ascending.
+    pub fn lease_keys_in(&self, range: KeyRange) -> impl Iterator<Item = LeaseKey> + '_ {
+        self.by_lease_key.range(range.first_address()..=range.last_address()).map(|(key, _)| *key)
     }
 
     /// The hosts whose host names begin with a label of this [`label_hash`].
@@ -314,17 +400,24 @@ impl HostTable {
 
     /// Another host that has a key of this one for the same clients.
     pub fn rival(&self, host: &Host) -> Option<&Arc<Host>> {
-        let keys = host.keys.iter().filter_map(HostKey::of);
-        keys.filter_map(|key| self.at(key, host.vpn, host.subnet))
-            .find(|other| other.name != host.name)
+        self.rivals(host).next()
+    }
+
+    /// All such hosts. One may come several times.
+    pub fn rivals<'t, 'h>(
+        &'t self,
+        host: &'h Host,
+    ) -> impl Iterator<Item = &'t Arc<Host>> + use<'t, 'h> {
+        let others = host.scoped_keys().filter_map(|(key, scope)| self.at(key, host.vpn, scope));
+        others.filter(|other| other.name != host.name)
     }
 
     /// Replaces the host with this name, or removes it. Only implementations of
     /// [`crate::LedgerTable`] call this, for `apply`.
     pub fn set(&mut self, name: &str, host: Option<Arc<Host>>) {
         if let Some(old) = self.by_name.remove(name) {
-            for key in old.keys.iter().filter_map(HostKey::of) {
-                let all = KeyPlace::all(key.hash(), old.vpn, old.subnet);
+            for (key, scope) in old.scoped_keys() {
+                let all = KeyPlace::all(key.hash(), old.vpn, scope);
                 let place = self.by_key.range(all).find(|(_, host)| host.name == old.name);
                 if let Some(place) = place.map(|(place, _)| *place) {
                     self.by_key.remove(&place);
@@ -334,13 +427,16 @@ impl HostTable {
             for address in old.vpn_addresses() {
                 self.by_address.remove(&address);
             }
+            for key in old.lease_keys() {
+                self.by_lease_key.remove(&key);
+            }
             if let Some(place) = label_place(&old) {
                 self.by_label.remove(&place);
             }
         }
         let Some(host) = host else { return };
-        for key in host.keys.iter().filter_map(HostKey::of) {
-            let all = KeyPlace::all(key.hash(), host.vpn, host.subnet);
+        for (key, scope) in host.scoped_keys() {
+            let all = KeyPlace::all(key.hash(), host.vpn, scope);
             let last = self.by_key.range(all.clone()).next_back();
             // Different keys seldom have the same hash, so there are always numbers left.
             let number = last.map_or(0, |(place, _)| place.number.wrapping_add(1));
@@ -350,6 +446,7 @@ impl HostTable {
         for address in host.vpn_addresses() {
             self.by_address.insert(address, Arc::clone(&host));
         }
+        self.by_lease_key.extend(host.lease_keys().map(|key| (key, Arc::clone(&host))));
         self.by_label.extend(label_place(&host).map(|place| (place, Arc::clone(&host))));
         self.by_name.insert(name.into(), host);
     }

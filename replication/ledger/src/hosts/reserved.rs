@@ -2,8 +2,8 @@
 //! host.
 
 use crate::{
-    Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, LedgerView, Reservation,
-    ReservationKey, Settings, Subnet, VpnAddress, VpnRange,
+    Binding, Claim, ClientKey, HardwareAddress, Host, HostKey, HostTable, KeyRange, Layout,
+    LeaseKey, LedgerView, Reservation, Reservation6, ReservationKey, Settings, Subnet,
 };
 use std::sync::Arc;
 
@@ -12,30 +12,50 @@ use std::sync::Arc;
 pub enum Reserved<'a> {
     /// The client of this reservation.
     Reservation(&'a Reservation),
+    /// The client of this IPv6 reservation.
+    Reservation6(&'a Reservation6),
     /// This host.
     Host(&'a Host),
 }
 
 impl<'a> Reserved<'a> {
     /// The client that the address is reserved for. None if it is for nobody.
-    pub fn of(view: &'a impl LedgerView, address: VpnAddress) -> Option<Reserved<'a>> {
-        reserved_for(&view.globals().settings, view.hosts(), address)
+    pub fn of(view: &'a impl LedgerView, address: LeaseKey) -> Option<Reserved<'a>> {
+        Layout::of(view).reserved(address)
+    }
+
+    /// All keys of the client.
+    pub fn keys(&self) -> &'a [ReservationKey] {
+        match self {
+            Reserved::Reservation(reservation) => std::slice::from_ref(&reservation.key),
+            Reserved::Reservation6(reservation) => std::slice::from_ref(&reservation.key),
+            Reserved::Host(host) => &host.keys,
+        }
+    }
+
+    /// The keys that a client of this family can have.
+    pub(crate) fn keys_in(&self, is_ipv6: bool) -> impl Iterator<Item = &'a ReservationKey> {
+        self.keys().iter().filter(move |key| match key {
+            ReservationKey::Duid(_) => is_ipv6,
+            ReservationKey::ClientIdentifier(_) => !is_ipv6,
+            _ => true,
+        })
     }
 
     /// True if the key is one of the client's.
     pub fn has_key(&self, key: Option<&ReservationKey>) -> bool {
-        match self {
-            Reserved::Reservation(reservation) => key == Some(&reservation.key),
-            Reserved::Host(host) => key.is_some_and(|key| host.keys.contains(key)),
-        }
+        key.is_some_and(|key| self.keys().contains(key))
     }
 
-    /// A key of the client.
+    /// A key of the client in DHCPv4.
     pub fn key(&self) -> Option<&'a ReservationKey> {
-        match self {
-            Reserved::Reservation(reservation) => Some(&reservation.key),
-            Reserved::Host(host) => host.keys.first(),
-        }
+        self.keys_in(false).next()
+    }
+
+    /// [`Reserved::key_of`] for the holder of this binding.
+    pub fn key_of_holder(&self, binding: &Binding) -> Option<&'a ReservationKey> {
+        let own = self.keys().iter().find(|key| names_holder(key, binding));
+        own.or_else(|| self.key_of(&binding.client, &binding.hardware))
     }
 
     /// The key by which a client gets the address: that of the reservation, or the key of the host
@@ -48,6 +68,7 @@ impl<'a> Reserved<'a> {
     ) -> Option<&'a ReservationKey> {
         match self {
             Reserved::Reservation(reservation) => Some(&reservation.key),
+            Reserved::Reservation6(reservation) => Some(&reservation.key),
             Reserved::Host(host) => {
                 let own = host.keys.iter().find(|key| key.names_client(client, hardware));
                 own.or_else(|| host.keys.iter().find(|key| !key.names_device()))
@@ -58,42 +79,31 @@ impl<'a> Reserved<'a> {
     /// True if the client with this key may take the address from the holder of this binding,
     /// because both are one machine. The hardware addresses and client identifiers of a host belong
     /// to one machine. Another device on the line of the host is another machine.
-    pub fn passes(&self, binding: &Binding, key: Option<&ReservationKey>) -> bool {
+    pub fn passes(&self, binding: &Binding, claim: Claim<'_>) -> bool {
+        let key = claim.reservation;
         let is_machine = match self {
-            Reserved::Reservation(_) => true,
+            Reserved::Reservation(_) | Reserved::Reservation6(_) => true,
             Reserved::Host(_) => key.is_some_and(ReservationKey::names_device),
         };
-        is_machine && self.has_key(key) && self.names_holder(binding)
+        is_machine && self.has_key(key) && self.names_holder(binding) && claim.is_for(binding)
     }
 
     /// True if the holder of this binding is the client.
     pub fn names_holder(&self, binding: &Binding) -> bool {
-        match self {
-            Reserved::Reservation(reservation) => reservation.names_holder(binding),
-            Reserved::Host(host) => host.keys.iter().any(|key| names_holder(key, binding)),
-        }
+        self.keys().iter().any(|key| names_holder(key, binding))
     }
 
     /// True if the holder of this binding is the client, or on its line as the stored option 82 has
     /// it.
     pub fn fits_holder(&self, binding: &Binding) -> bool {
-        let is_line = |key: &ReservationKey| is_line_of(key, binding);
-        self.names_holder(binding)
-            || match self {
-                Reserved::Reservation(reservation) => is_line(&reservation.key),
-                Reserved::Host(host) => host.keys.iter().any(is_line),
-            }
+        self.names_holder(binding) || self.keys().iter().any(|key| is_line_of(key, binding))
     }
 
     /// True if the address is for one device, whichever member gives it out. The key of a line may
     /// fit several devices, and a host may have several keys.
-    pub fn is_one_device(&self) -> bool {
-        match self {
-            Reserved::Reservation(reservation) => reservation.key.names_device(),
-            Reserved::Host(host) => {
-                host.keys.len() == 1 && host.keys.iter().all(ReservationKey::names_device)
-            }
-        }
+    pub fn is_one_device(&self, is_ipv6: bool) -> bool {
+        let mut keys = self.keys_in(is_ipv6);
+        keys.next().is_some_and(ReservationKey::names_device) && keys.next().is_none()
     }
 }
 
@@ -103,6 +113,7 @@ impl<'a> Reserved<'a> {
 pub(crate) fn names_holder(key: &ReservationKey, binding: &Binding) -> bool {
     match key {
         ReservationKey::Hardware(reserved) => *reserved == binding.hardware,
+        ReservationKey::Duid(duid) => binding.ipv6().is_some_and(|lease| *lease.duid() == **duid),
         key => key.names_client(&binding.client, &binding.hardware),
     }
 }
@@ -120,11 +131,11 @@ fn is_line_of(key: &ReservationKey, binding: &Binding) -> bool {
     binding.relay_sub_option(code) == Some(&octets[..])
 }
 
-/// As [`Reserved::of`], for other settings than those of the view.
+/// As [`Reserved::of`], for an IPv4 address.
 pub(crate) fn reserved_for<'a>(
     settings: &'a Settings,
     hosts: &'a HostTable,
-    address: VpnAddress,
+    address: LeaseKey,
 ) -> Option<Reserved<'a>> {
     let subnet = settings.subnet_of(address)?;
     if let Some(reservation) = subnet.reservation_of(address.ip) {
@@ -147,7 +158,7 @@ impl Reservation {
 pub fn rival_of_hosts<'a>(
     settings: &'a Settings,
     hosts: &HostTable,
-) -> Option<(VpnAddress, &'a Reservation)> {
+) -> Option<(LeaseKey, &'a Reservation)> {
     let subnets = settings.subnets.iter().filter(|_| !hosts.is_empty());
     let mut all = subnets.flat_map(|subnet| subnet.reservations.iter().map(move |r| (subnet, r)));
     let (subnet, found) = all.find(|(subnet, r)| r.rival(subnet, hosts).is_some())?;
@@ -158,10 +169,10 @@ pub fn rival_of_hosts<'a>(
 pub fn reserved_in(
     settings: &Settings,
     hosts: &HostTable,
-    range: VpnRange,
-) -> impl Iterator<Item = VpnAddress> {
+    range: KeyRange,
+) -> impl Iterator<Item = LeaseKey> {
     let mut of_settings = settings.reserved_in(range).peekable();
-    let counts = |address: &VpnAddress| {
+    let counts = |address: &LeaseKey| {
         settings.subnet_of(*address).is_some_and(|subnet| {
             hosts.with_address(*address).is_some_and(|host| host.counts_in(subnet))
         })

@@ -8,7 +8,7 @@
 //! out these addresses, and the log decides who was first. Scattered leases would otherwise cut the
 //! map of owners into a range for each.
 
-use crate::{ImportedLease, Timestamp, Version, VpnAddress, VpnRange};
+use crate::{ImportedLease, KeyRange, LeaseKey, Timestamp, Version};
 
 /// Addresses that no server gives to a new client without a quorum, because an import may take them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,7 +18,7 @@ pub struct AnnouncedImport {
     /// The log time at which the announcement is dropped, if no import has followed.
     pub until: Timestamp,
     /// The addresses, as [`AnnouncedImport::ranges_of`] returns them.
-    pub ranges: Vec<VpnRange>,
+    pub ranges: Vec<KeyRange>,
 }
 
 impl AnnouncedImport {
@@ -31,19 +31,19 @@ impl AnnouncedImport {
     pub const COUNT_MAX: usize = 32;
 
     /// Returns the addresses of these leases as ranges that ascend and do not touch.
-    pub fn ranges_of(leases: &[ImportedLease]) -> Vec<VpnRange> {
-        let mut addresses: Vec<VpnAddress> = leases.iter().map(|it| it.bind.address).collect();
+    pub fn ranges_of(leases: &[ImportedLease]) -> Vec<KeyRange> {
+        let mut addresses: Vec<LeaseKey> = leases.iter().map(|it| it.bind.address).collect();
         addresses.sort_unstable();
-        let touch = |one: &VpnAddress, next: &VpnAddress| {
+        let touch = |one: &LeaseKey, next: &LeaseKey| {
             one.vpn == next.vpn && next.to_bits() - one.to_bits() <= 1
         };
         let range =
-            |run: &[VpnAddress]| VpnRange { last: run[run.len() - 1].ip, ..VpnRange::one(run[0]) };
+            |run: &[LeaseKey]| KeyRange { last: run[run.len() - 1].ip, ..KeyRange::one(run[0]) };
         addresses.chunk_by(touch).map(range).collect()
     }
 
     /// True if the address is announced.
-    pub fn contains(&self, address: VpnAddress) -> bool {
+    pub fn contains(&self, address: LeaseKey) -> bool {
         let position = self.ranges.partition_point(|range| range.last_address() < address);
         self.ranges.get(position).is_some_and(|range| range.contains(address))
     }

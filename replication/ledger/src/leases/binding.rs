@@ -2,7 +2,8 @@
 
 use crate::leases::held_since::Ending;
 use crate::{
-    ClientKey, HardwareAddress, HeldSince, LimitedClasses, MemberId, Octets, Timestamp, VpnAddress,
+    ClientKey, Details, Details6, HardwareAddress, HeldSince, LeaseKey, LimitedClasses, MemberId,
+    Timestamp, VpnAddress, VpnNumber,
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -63,10 +64,10 @@ impl fmt::Display for BindingState {
 }
 
 /// The committed record of one address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Binding {
-    /// The address with its VPN.
-    pub address: VpnAddress,
+    /// The key: the IPv4 address with its VPN, or the key of an IPv6 lease.
+    pub address: LeaseKey,
     /// The state of the binding.
     pub state: BindingState,
     /// The client that has the address or had it last.
@@ -89,23 +90,39 @@ pub struct Binding {
     pub promised_by: MemberId,
     /// The giaddr of the newest relayed message; 0.0.0.0 if there was none.
     pub giaddr: Ipv4Addr,
-    /// Option 82 of the newest message that carried one, without code and length; empty if there
-    /// was none.
-    pub relay_agent_information: Octets,
-    /// Option 12 as the client sent it, else the name of its option 81 as text; empty if it sent
-    /// neither.
-    pub host_name: Octets,
-    /// Option 60 as the client sent it, empty if it did not.
-    pub vendor_class_identifier: Octets,
+    /// The client's options, each from the newest message that had it. For IPv6, also the prefix.
+    pub details: Details,
     /// The classes with an address limit that this promise counts towards.
     pub classes: LimitedClasses,
 }
 
 impl Binding {
+    /// True for a lease of DHCPv4.
+    #[inline]
+    pub fn is_ipv4(&self) -> bool {
+        self.ipv6().is_none()
+    }
+
+    /// The IPv4 address.
+    pub fn address4(&self) -> Option<VpnAddress> {
+        self.is_ipv4().then_some(self.address)
+    }
+
+    /// The IPv6 lease.
+    #[inline]
+    pub fn ipv6(&self) -> Option<&Details6> {
+        self.details.v6()
+    }
+
+    /// The VPN of the lease.
+    pub fn vpn(&self) -> VpnNumber {
+        self.ipv6().map_or(self.address.vpn, |lease| lease.vpn())
+    }
+
     /// The value of a sub-option of the stored option 82, by its code (RFC 3046 §2.0). None if the
-    /// sub-option is missing or truncated.
+    /// sub-option is missing or truncated. For IPv6, see [`crate::RelayPath::sub_option`].
     pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
-        relay_sub_option(&self.relay_agent_information, code)
+        self.details.relay_sub_option(code)
     }
 
     /// True if the binding has a holding that is not in the history yet.
@@ -123,12 +140,12 @@ impl Binding {
         &self,
         client: &ClientKey,
         hardware: &HardwareAddress,
-        relay_agent_information: &[u8],
+        details: &Details,
     ) -> bool {
         self.client == *client
             && self.hardware == *hardware
-            && (relay_agent_information.is_empty()
-                || *relay_agent_information == self.relay_agent_information[..])
+            && self.details.is_same_lease(details)
+            && self.details.is_line_of(details)
     }
 
     /// Moves to the state that [`TRANSITIONS`] has for this event. Returns false if there is none.
@@ -232,7 +249,7 @@ mod tests {
     fn sub_options_are_found_and_truncated_ones_are_not() {
         let check = |information: &[u8], code: u8, expected: Option<&[u8]>| {
             let mut binding = crate::view::contract::sample();
-            binding.relay_agent_information = information.into();
+            binding.details = Details::relayed(information.into());
             assert_eq!(binding.relay_sub_option(code), expected, "{information:02x?}");
         };
         check(&[1, 2, 8, 9, 2, 1, 7], 1, Some(&[8, 9]));

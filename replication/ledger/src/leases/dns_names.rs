@@ -25,10 +25,10 @@
 //! - *A member loses the lead during an update.* The executor in `server/dns` ends such updates in
 //!   time.
 
-use crate::{ClientKey, Octets, Timestamp, VpnAddress, VpnNumber, stable_hash_64};
+use crate::{ClientKey, LeaseKey, Octets, Timestamp, VpnNumber, stable_hash_64};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
 
 /// The most names that DNS may have for one address at once, including old ones that are still to
@@ -43,7 +43,7 @@ pub struct DnsNames {
     pub name: Octets,
     /// Time to live of the records, in seconds.
     pub ttl_seconds: u32,
-    /// True if the name has records with the address (A and DHCID).
+    /// True if the name has records with the address (A or AAAA, and DHCID).
     pub forward: bool,
     /// True if the address has a record with the name (PTR).
     pub reverse: bool,
@@ -59,17 +59,60 @@ impl DnsNames {
 
 /// DNS records and their client. Another client has another DHCID, so its records differ even with
 /// the same name (RFC 4701 section 3.5).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientDnsNames {
     /// The client.
     pub client: ClientKey,
     /// The records.
     pub records: DnsNames,
+    /// The address and the DUID, if the client is one of DHCPv6.
+    pub ipv6: Option<Box<NamedAddress6>>,
+}
+
+/// The parts of an IPv6 lease that its records are made of. They outlast the binding.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NamedAddress6 {
+    /// The VPN.
+    pub vpn: VpnNumber,
+    /// The address.
+    pub address: Ipv6Addr,
+    /// The client's DUID.
+    pub duid: Octets,
+    /// The keys with which the same machine has requested this name by IPv4, oldest first. The name
+    /// may have the DHCID of one of them.
+    pub ipv4_clients: Vec<ClientKey>,
+}
+
+impl NamedAddress6 {
+    /// A machine may have one key each for its firmware, its installer and its system.
+    const IPV4_CLIENTS_LEN_MAX: usize = 4;
+
+    /// Adds a key. If there is no room, the oldest one goes.
+    pub(crate) fn add_ipv4_client(&mut self, client: &ClientKey) {
+        if !self.ipv4_clients.contains(client) {
+            if self.ipv4_clients.len() >= Self::IPV4_CLIENTS_LEN_MAX {
+                self.ipv4_clients.remove(0);
+            }
+            self.ipv4_clients.push(client.clone());
+        }
+    }
 }
 
 impl ClientDnsNames {
+    /// The address in these records. `key` is that of their entry.
+    pub fn ip(&self, key: LeaseKey) -> IpAddr {
+        self.ipv6.as_ref().map_or(key.ip.into(), |own| own.address.into())
+    }
+
+    /// The address and the DUID of an IPv6 client. Its key does not tell them.
+    pub(crate) fn lease6(&self) -> Option<(Ipv6Addr, &[u8])> {
+        self.ipv6.as_ref().map(|own| (own.address, &own.duid[..]))
+    }
+
     fn has_same_records(&self, other: &ClientDnsNames) -> bool {
-        self.client == other.client && self.records.has_same_records(&other.records)
+        self.client == other.client
+            && self.lease6() == other.lease6()
+            && self.records.has_same_records(&other.records)
     }
 }
 
@@ -122,7 +165,7 @@ impl DnsResult {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NameEntry {
     /// The address.
-    pub address: VpnAddress,
+    pub address: LeaseKey,
     /// The records that DNS should have.
     pub requested: Option<ClientDnsNames>,
     /// All records that DNS may have, oldest first. If `requested` is not among them, it has not
@@ -142,6 +185,16 @@ pub struct NameEntry {
 const AT_ONCE: Timestamp = Timestamp(0);
 
 impl NameEntry {
+    /// The newest IPv6 address that has had names under this key. None for IPv4.
+    pub fn ipv6(&self) -> Option<&NamedAddress6> {
+        self.requested.as_ref().or(self.maybe_in_dns.last())?.ipv6.as_deref()
+    }
+
+    /// The VPN of the address.
+    pub fn vpn(&self) -> VpnNumber {
+        self.ipv6().map_or(self.address.vpn, |own| own.vpn)
+    }
+
     /// The records that DNS should have, if they may be sent: `maybe_in_dns` must have room for
     /// them.
     pub fn to_add(&self) -> Option<&ClientDnsNames> {
@@ -178,7 +231,7 @@ impl NameEntry {
 /// Returns the entry with new requested names, or none if they do not change it.
 pub(crate) fn with_request(
     known: Option<&NameEntry>,
-    address: VpnAddress,
+    address: LeaseKey,
     requested: Option<ClientDnsNames>,
     index: u64,
 ) -> Option<NameEntry> {
@@ -247,57 +300,88 @@ pub(crate) fn with_result(
 /// without a copy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NameTable {
-    entries: BTreeMap<VpnAddress, Arc<NameEntry>>,
-    due: BTreeSet<(Timestamp, u64, VpnAddress)>,
+    entries: BTreeMap<LeaseKey, Arc<NameEntry>>,
+    due: BTreeSet<(Timestamp, u64, LeaseKey)>,
     by_name: BTreeSet<NamePlace>,
+    /// For IPv4 and for IPv6.
+    counts: [NameCounts; 2],
 }
 
-/// The position of an entry that requests an address record: the hash of its name, whether its
-/// result is a conflict, and its address. Thousands of clients may want one name, but few have it.
-type NamePlace = (u64, bool, VpnAddress);
+/// The numbers of entries of one family.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct NameCounts {
+    /// All entries.
+    pub all: usize,
+    /// Those that need an update, now or later.
+    pub waiting: usize,
+}
+
+/// The position of an entry that requests an address record: the hash of its name, its VPN, whether
+/// its result is a conflict, whether it is of IPv6, and its key. Thousands of clients may want one
+/// name, but few have it.
+type NamePlace = (u64, VpnNumber, bool, bool, LeaseKey);
 
 fn place_of(entry: &NameEntry) -> Option<NamePlace> {
     let records = &entry.requested.as_ref().filter(|names| names.records.forward)?.records;
     let is_conflict = entry.result == Some(DnsResult::Conflict);
-    Some((stable_hash_64(records.name.iter().copied()), is_conflict, entry.address))
+    let hash = stable_hash_64(records.name.iter().copied());
+    Some((hash, entry.vpn(), is_conflict, entry.ipv6().is_some(), entry.address))
 }
 
 impl NameTable {
     /// The entry of an address.
-    pub fn get(&self, address: VpnAddress) -> Option<&Arc<NameEntry>> {
+    pub fn get(&self, address: LeaseKey) -> Option<&Arc<NameEntry>> {
         self.entries.get(&address)
     }
 
     /// Entries in order of address, beginning at `first`.
-    pub fn from(&self, first: VpnAddress) -> impl Iterator<Item = &Arc<NameEntry>> {
+    pub fn from(&self, first: LeaseKey) -> impl Iterator<Item = &Arc<NameEntry>> {
         self.entries.range(first..).map(|(_, entry)| entry)
+    }
+
+    /// The same for one family. A VPN or space of the other one costs one step.
+    pub fn of_family(
+        &self,
+        is_ipv6: bool,
+        first: LeaseKey,
+    ) -> impl Iterator<Item = &Arc<NameEntry>> {
+        let mut rest = self.entries.range(first..);
+        std::iter::from_fn(move || {
+            loop {
+                let (key, entry) = rest.next()?;
+                if entry.ipv6().is_some() == is_ipv6 {
+                    return Some(entry);
+                }
+                rest = self.entries.range(LeaseKey::new(VpnNumber(key.vpn.0.checked_add(1)?), 0)..);
+            }
+        })
     }
 
     /// Entries whose update is due by `now`, longest due first.
     pub fn due(&self, now: Timestamp) -> impl Iterator<Item = &Arc<NameEntry>> {
-        let last = (now, u64::MAX, VpnAddress::LAST);
+        let last = (now, u64::MAX, LeaseKey::LAST);
         self.due.range(..=last).filter_map(|(_, _, address)| self.get(*address))
     }
 
-    /// The entries of a VPN that request an address record at this name, and whose newest result is
-    /// a conflict or is none.
+    /// The entries of a VPN and family that request an address record at this name, and whose
+    /// newest result is a conflict or is none.
     pub fn requesting<'t>(
         &'t self,
-        vpn: VpnNumber,
+        (vpn, is_ipv6): (VpnNumber, bool),
         name: &'t [u8],
         is_conflict: bool,
     ) -> impl Iterator<Item = &'t Arc<NameEntry>> {
         let hash = stable_hash_64(name.iter().copied());
-        let at = |ip: Ipv4Addr| (hash, is_conflict, VpnAddress { vpn, ip });
-        let places = self.by_name.range(at(Ipv4Addr::UNSPECIFIED)..=at(Ipv4Addr::BROADCAST));
+        let at = |key| (hash, vpn, is_conflict, is_ipv6, key);
+        let places = self.by_name.range(at(LeaseKey::FIRST)..=at(LeaseKey::LAST));
         places.filter_map(|(.., address)| self.get(*address)).filter(move |entry| {
             entry.requested.as_ref().is_some_and(|names| *names.records.name == *name)
         })
     }
 
-    /// The number of entries that need an update, now or later.
-    pub fn waiting_len(&self) -> usize {
-        self.due.len()
+    /// The numbers of entries of one family.
+    pub fn counts(&self, is_ipv6: bool) -> NameCounts {
+        self.counts[usize::from(is_ipv6)]
     }
 
     /// The number of entries.
@@ -312,14 +396,20 @@ impl NameTable {
 
     /// Replaces the entry of an address, or removes it. Only implementations of
     /// [`crate::LedgerTable`] call this, for `apply`.
-    pub fn set(&mut self, address: VpnAddress, entry: Option<NameEntry>) {
+    pub fn set(&mut self, address: LeaseKey, entry: Option<NameEntry>) {
         let key = |entry: &NameEntry| entry.due.map(|due| (due, entry.serial, address));
-        if let Some(place) = self.get(address).and_then(|old| place_of(old)) {
-            self.by_name.remove(&place);
+        if let Some(old) = self.entries.get(&address) {
+            let counts = &mut self.counts[usize::from(old.ipv6().is_some())];
+            counts.all -= 1;
+            counts.waiting -= usize::from(old.due.is_some());
+            place_of(old).inspect(|place| _ = self.by_name.remove(place));
         }
         self.by_name.extend(entry.as_ref().and_then(place_of));
         let replaced = match entry {
             Some(entry) => {
+                let counts = &mut self.counts[usize::from(entry.ipv6().is_some())];
+                counts.all += 1;
+                counts.waiting += usize::from(entry.due.is_some());
                 self.due.extend(key(&entry));
                 let new = key(&entry);
                 let old = self.entries.insert(address, Arc::new(entry));

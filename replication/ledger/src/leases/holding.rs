@@ -8,16 +8,17 @@
 //! which stands still while no member runs. [`WallClock`] remembers how far the two were apart.
 
 use crate::{
-    Binding, ClientKey, HardwareAddress, LogTime, MemberId, Octets, Timestamp, VpnAddress,
+    Binding, ClientKey, Details6, HardwareAddress, LeaseKey, LogTime, MemberId, Octets, Timestamp,
+    relay_sub_option,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 
 /// The time for which one client had one address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holding {
     /// The address.
-    pub address: VpnAddress,
+    pub address: LeaseKey,
     /// The first promise, by the wall clock.
     pub begin: Timestamp,
     /// The moment until which the client could use the address, by the wall clock.
@@ -35,6 +36,8 @@ pub struct Holding {
     pub host_name: Octets,
     /// The member that made the newest promise.
     pub member: MemberId,
+    /// The IPv6 lease. `address` is then only its key.
+    pub ipv6: Option<Box<Details6>>,
 }
 
 impl Holding {
@@ -47,9 +50,18 @@ impl Holding {
             client: binding.client.clone(),
             hardware: binding.hardware,
             giaddr: binding.giaddr,
-            relay_agent_information: binding.relay_agent_information.clone(),
-            host_name: binding.host_name.clone(),
+            relay_agent_information: binding.details.relay_agent_information().into(),
+            host_name: binding.details.host_name().into(),
             member: binding.promised_by,
+            ipv6: binding.details.to_ipv6(),
+        }
+    }
+
+    /// Like [`Binding::relay_sub_option`].
+    pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
+        match &self.ipv6 {
+            Some(lease) => lease.path().sub_option(code),
+            None => relay_sub_option(&self.relay_agent_information, code),
         }
     }
 }

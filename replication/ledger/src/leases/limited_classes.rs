@@ -4,6 +4,7 @@
 //! configuration. The binding stores the classes that its client was in when the promise was made
 //! or last extended. So all members count alike.
 
+use crate::IaType;
 use crate::types::stable_hash::stable_hash;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -18,6 +19,11 @@ impl ClassNumber {
     /// is refused.
     pub fn of(name: &str) -> ClassNumber {
         ClassNumber(stable_hash(name.as_bytes()))
+    }
+
+    /// The number under which the same class counts its IPv6 leases of this type.
+    pub fn of_ipv6(name: &str, ia_type: IaType) -> ClassNumber {
+        ClassNumber(stable_hash(&[&[0xff, ia_type as u8], name.as_bytes()].concat()))
     }
 }
 

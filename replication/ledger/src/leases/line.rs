@@ -4,7 +4,7 @@
 //! however many old records the line has.
 
 use crate::{Binding, BindingState};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// Sub-option Agent Circuit ID (RFC 3046 §3.1).
 const CIRCUIT_ID: u8 = 1;
@@ -25,6 +25,10 @@ pub enum Line<'a> {
     /// All clients of the relay agent at this giaddr for which it sends neither sub-option. The
     /// giaddr of clients without a relay agent is 0.0.0.0.
     Unnamed(Ipv4Addr),
+    /// One Interface-Id on the IPv6 link with this address, without a Remote-ID.
+    Circuit6(Ipv6Addr, &'a [u8]),
+    /// All clients on the IPv6 link with this address that have neither option.
+    Unnamed6(Ipv6Addr),
 }
 
 impl<'a> Line<'a> {
@@ -35,6 +39,15 @@ impl<'a> Line<'a> {
             (None, Some(circuit)) => Line::Circuit(giaddr, circuit),
             (Some(remote), None) => Line::Remote(remote),
             (None, None) => Line::Unnamed(giaddr),
+        }
+    }
+
+    /// The same for DHCPv6.
+    pub fn new6(link: Ipv6Addr, remote: Option<&'a [u8]>, circuit: Option<&'a [u8]>) -> Line<'a> {
+        match Line::new(Ipv4Addr::UNSPECIFIED, remote, circuit) {
+            Line::Circuit(_, circuit) => Line::Circuit6(link, circuit),
+            Line::Unnamed(_) => Line::Unnamed6(link),
+            of_remote => of_remote,
         }
     }
 }
@@ -51,6 +64,9 @@ pub struct LineCounts {
 impl Binding {
     /// The smallest line of the client, by its stored option 82.
     pub fn line(&self) -> Line<'_> {
+        if let Some(lease) = self.ipv6() {
+            return lease.path().line(lease.link());
+        }
         let (remote, circuit) =
             (self.relay_sub_option(REMOTE_ID), self.relay_sub_option(CIRCUIT_ID));
         Line::new(self.giaddr, remote, circuit)
@@ -83,7 +99,7 @@ mod tests {
         let mut binding = crate::view::contract::sample();
         binding.giaddr = Ipv4Addr::new(10, 0, 0, 1);
         let mut check = |information: &[u8], expected: &[Line<'_>]| {
-            binding.relay_agent_information = information.into();
+            binding.details = crate::Details::relayed(information.into());
             binding.state = BindingState::Active;
             assert!(binding.counted_lines().eq(expected.iter().copied()), "{information:?}");
             binding.state = BindingState::Free;

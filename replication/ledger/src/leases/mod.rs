@@ -2,12 +2,18 @@
 
 pub(crate) mod announced_import;
 pub(crate) mod binding;
+pub(crate) mod claim;
+pub(crate) mod details;
+pub(crate) mod details6;
 pub(crate) mod dns_names;
 pub(crate) mod held_since;
 pub(crate) mod holding;
+pub(crate) mod layout;
 pub(crate) mod limited_classes;
 pub(crate) mod line;
 pub(crate) mod ownership;
 pub(crate) mod past;
+pub(crate) mod registration;
 pub(crate) mod reuse;
+mod stored_form;
 pub(crate) mod waits;

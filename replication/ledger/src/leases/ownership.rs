@@ -12,7 +12,7 @@
 //! It is stored in ranges, so a pool of a million addresses takes only a few entries, but single
 //! addresses can have different owners.
 
-use crate::{MemberId, VpnAddress, VpnNumber, VpnRange};
+use crate::{KeyRange, LeaseKey, MemberId, VpnNumber};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -41,18 +41,18 @@ pub enum Ownership {
 pub struct OwnershipMap {
     /// The ranges by their first address, with their last address in the same VPN and their
     /// ownership. They are disjoint, and neighbours with equal ownership are joined.
-    ranges: BTreeMap<VpnAddress, (Ipv4Addr, Ownership)>,
+    ranges: BTreeMap<LeaseKey, (Ipv4Addr, Ownership)>,
 }
 
 impl OwnershipMap {
     /// The ownership of an address. None if it is neither reserved nor in a pool.
-    pub fn of(&self, address: VpnAddress) -> Option<Ownership> {
+    pub fn of(&self, address: LeaseKey) -> Option<Ownership> {
         let (range, ownership) = self.ranges.range(..=address).next_back().map(range_of)?;
         range.contains(address).then_some(ownership)
     }
 
     /// The parts of `range` that have an ownership, in order.
-    pub fn within(&self, range: VpnRange) -> impl Iterator<Item = (VpnRange, Ownership)> + '_ {
+    pub fn within(&self, range: KeyRange) -> impl Iterator<Item = (KeyRange, Ownership)> + '_ {
         let first = range.first_address();
         let spanning = self.ranges.range(..=first).next_back().map(range_of);
         let spanning = spanning.filter(|(before, _)| before.contains(first));
@@ -64,20 +64,20 @@ impl OwnershipMap {
     }
 
     /// All ranges with their ownership, in order.
-    pub fn iter(&self) -> impl Iterator<Item = (VpnRange, Ownership)> + '_ {
+    pub fn iter(&self) -> impl Iterator<Item = (KeyRange, Ownership)> + '_ {
         self.ranges.iter().map(range_of)
     }
 
     /// Sets or removes the ownership of a range. Only `apply` does this in a ledger. An isolated
     /// member also removes ranges from its own copy.
-    pub fn set(&mut self, range: VpnRange, ownership: Option<Ownership>) {
-        let VpnRange { vpn, mut first, mut last } = range;
+    pub fn set(&mut self, range: KeyRange, ownership: Option<Ownership>) {
+        let KeyRange { vpn, mut first, mut last } = range;
         self.cut_before(vpn, first);
         if let Some(after) = next(last) {
             self.cut_before(vpn, after);
         }
         let inside = self.ranges.range(range.first_address()..=range.last_address());
-        let inside: Vec<VpnAddress> = inside.map(|(start, _)| *start).collect();
+        let inside: Vec<LeaseKey> = inside.map(|(start, _)| *start).collect();
         for start in inside {
             self.ranges.remove(&start);
         }
@@ -102,7 +102,7 @@ impl OwnershipMap {
 
     /// Splits the range of this VPN that contains `ip`, so that one begins at `ip`.
     fn cut_before(&mut self, vpn: VpnNumber, ip: Ipv4Addr) {
-        let at = VpnAddress { vpn, ip };
+        let at = LeaseKey { vpn, ip };
         let before = self.ranges.range(..at).next_back().map(range_of);
         if let Some((range, ownership)) = before.filter(|(range, _)| range.contains(at)) {
             // The range begins before `ip`, so `ip` is not 0.0.0.0.
@@ -114,9 +114,9 @@ impl OwnershipMap {
 }
 
 fn range_of(
-    (first, (last, ownership)): (&VpnAddress, &(Ipv4Addr, Ownership)),
-) -> (VpnRange, Ownership) {
-    (VpnRange { vpn: first.vpn, first: first.ip, last: *last }, *ownership)
+    (first, (last, ownership)): (&LeaseKey, &(Ipv4Addr, Ownership)),
+) -> (KeyRange, Ownership) {
+    (KeyRange { vpn: first.vpn, first: first.ip, last: *last }, *ownership)
 }
 
 fn next(ip: Ipv4Addr) -> Option<Ipv4Addr> {
@@ -128,12 +128,12 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn range(vpn: VpnNumber, first: u32, last: u32) -> VpnRange {
-        VpnRange { vpn, first: first.into(), last: last.into() }
+    fn range(vpn: VpnNumber, first: u32, last: u32) -> KeyRange {
+        KeyRange { vpn, first: first.into(), last: last.into() }
     }
 
-    fn at(vpn: VpnNumber, ip: u32) -> VpnAddress {
-        VpnAddress { vpn, ip: ip.into() }
+    fn at(vpn: VpnNumber, ip: u32) -> LeaseKey {
+        LeaseKey { vpn, ip: ip.into() }
     }
 
     const A: Option<Ownership> = Some(Ownership::Owned(MemberId(1)));

@@ -4,7 +4,7 @@
 //! read from the present ledger, which is in memory. A [`PastView`] is needed only for those that
 //! changed since: their [`Binding::changed_index`] is above [`PastView::index`].
 
-use crate::{Binding, HardwareAddress, Octets, VpnAddress};
+use crate::{Binding, HardwareAddress, LeaseKey, Octets};
 use std::fmt;
 
 /// Sub-option Agent Remote ID (RFC 3046 §3.2).
@@ -58,7 +58,7 @@ pub trait PastView: Send + 'static {
     ///
     /// # Errors
     /// The past state cannot be read any more.
-    fn binding(&self, address: VpnAddress) -> Result<Option<Binding>, PastUnreadable>;
+    fn binding(&self, address: LeaseKey) -> Result<Option<Binding>, PastUnreadable>;
 
     /// The addresses of bindings with this key, in any state. They are ascending, begin after
     /// `after`, and are at most `limit`.
@@ -68,12 +68,12 @@ pub trait PastView: Send + 'static {
     fn addresses(
         &self,
         key: &BindingKey,
-        after: Option<VpnAddress>,
+        after: Option<LeaseKey>,
         limit: usize,
-    ) -> Result<Vec<VpnAddress>, PastUnreadable>;
+    ) -> Result<Vec<LeaseKey>, PastUnreadable>;
 
-    /// True if a binding has this key. A Remote-ID or Relay-ID also counts if a binding had it
-    /// earlier.
+    /// True if an IPv4 binding has this key. A Remote-ID or Relay-ID also counts if one had it
+    /// earlier. Only the draft of 2008 asks this.
     ///
     /// # Errors
     /// The past state cannot be read any more.
@@ -107,14 +107,16 @@ mod tests {
         let mut binding = contract::sample();
         let address = binding.address;
         let put = |table: &mut ReferenceTable, information: &[u8], binding: &mut Binding| {
-            binding.relay_agent_information = information.into();
+            binding.details = crate::Details::relayed(information.into());
             table.put(binding.clone());
         };
         put(&mut table, &[2, 1, 7, 12, 1, 8], &mut binding);
         put(&mut table, &[2, 1, 9], &mut binding);
-        table.amend(address, |binding| binding.relay_agent_information = [12, 1, 3][..].into());
+        table.amend(address, |binding| {
+            binding.details = crate::Details::relayed([12, 1, 3][..].into())
+        });
         let past = table.past();
-        let check = |key: BindingKey, known: bool, addresses: &[VpnAddress]| {
+        let check = |key: BindingKey, known: bool, addresses: &[LeaseKey]| {
             assert_eq!(past.knows(&key), Ok(known), "{key:?}");
             assert_eq!(past.addresses(&key, None, 9), Ok(addresses.to_vec()), "{key:?}");
         };

@@ -16,8 +16,8 @@
 //! - A wiped member gets a new id, so its old settled index does not count for it.
 //! - Removed members count until their authority is over.
 
-use crate::cluster::partner_down::waits_for_unseen;
-use crate::{Globals, MemberId, MemberRecord, Timestamp};
+use crate::cluster::partner_down::{waits_for_unseen, waits_for_unseen_in};
+use crate::{Globals, KeyRange, MemberId, MemberRecord, Ownership, Timestamp};
 
 /// True if this lost member cannot make promises without a quorum any more. Since its loss, the
 /// largest MCLT and the margin must have passed, with 1/1000 more for slow clocks.
@@ -49,6 +49,20 @@ pub fn settled_everywhere(globals: &Globals, index: u64) -> bool {
 pub fn settled_by(globals: &Globals, member: MemberId, index: u64) -> bool {
     let bound = |member| is_bound_by(globals, member, index);
     !waits_for_unseen(globals) && globals.members.get(&member).is_none_or(bound)
+}
+
+/// True if this range is disowned, and nobody can promise its keys any more.
+pub fn may_grant(globals: &Globals, range: KeyRange, ownership: Ownership) -> bool {
+    let Ownership::Disowned { last, index } = ownership else { return false };
+    let is_settled = match last {
+        Some(last) => settled_by(globals, last, index),
+        None => settled_everywhere(globals, index),
+    };
+    // [AV-S8] Keys that a member of this epoch could give out may move while IPv6 still waits.
+    // Otherwise a new server would get none for weeks.
+    let was_usable = last.and_then(|last| globals.members.get(&last)).is_some_and(|it| !it.removed)
+        && globals.assertion.is_some_and(|assertion| index > assertion.index);
+    is_settled && (was_usable || !waits_for_unseen_in(globals, range.vpn))
 }
 
 /// The servers that have not settled this log index, and still have authority.

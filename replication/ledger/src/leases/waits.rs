@@ -2,10 +2,11 @@
 //!
 //! Nothing here decides anything. The waits for a member's own phase are in `replication/member`.
 
-use crate::cluster::partner_down::{promised_in_this_epoch, renews_only_its_own};
+use crate::cluster::partner_down::{promised_in_this_epoch, renews_only_its_own, unseen_until};
 use crate::leases::reuse::{authority_end, unsettled_servers};
+use crate::spaces::overlap::overlapping_bindings;
 use crate::{
-    BindingState, Globals, LedgerView, MemberId, Ownership, Timestamp, VpnAddress, waits_for_unseen,
+    BindingState, Globals, KeyRange, LeaseKey, LedgerView, MemberId, Ownership, Timestamp,
 };
 
 /// A time in which no new client gets some addresses.
@@ -32,13 +33,19 @@ pub enum WaitKind {
 
 /// The waits that concern all pools.
 pub fn cluster_waits(globals: &Globals) -> impl Iterator<Item = Wait> + '_ {
-    unseen(globals).into_iter().chain(lost_servers(globals, u64::MAX))
+    unseen(globals, false).into_iter().chain(lost_servers(globals, u64::MAX))
+}
+
+/// The wait of IPv6 after a lossy recovery, if it lasts longer than that of [`cluster_waits`].
+pub fn ipv6_wait(globals: &Globals) -> Option<Wait> {
+    unseen(globals, true).filter(|wait| Some(*wait) != unseen(globals, false))
 }
 
 /// The wait that keeps this address from new clients, or even from its own.
-pub fn wait_of(view: &impl LedgerView, address: VpnAddress) -> Option<Wait> {
+pub fn wait_of(view: &impl LedgerView, address: LeaseKey) -> Option<Wait> {
     let globals = view.globals();
-    let for_all = |index| unseen(globals).or_else(|| lost_servers(globals, index).next());
+    let unseen = unseen(globals, globals.spaces.is_ipv6(address.vpn));
+    let for_all = |index| unseen.or_else(|| lost_servers(globals, index).next());
     let for_owner = |owner, index| {
         lost_servers(globals, index).find(|wait| wait.kind == WaitKind::LostServer(owner))
     };
@@ -47,7 +54,7 @@ pub fn wait_of(view: &impl LedgerView, address: VpnAddress) -> Option<Wait> {
         let (until, runs) = (binding.until, binding.until > globals.log_time.at);
         return match binding.state {
             BindingState::Active if promised_in_this_epoch(globals, binding) => None,
-            BindingState::Active => unseen(globals).filter(|_| renews_only_its_own(globals)),
+            BindingState::Active => unseen.filter(|_| renews_only_its_own(globals, address.vpn)),
             BindingState::Declined if runs => Some(Wait { kind: WaitKind::Quarantine, until }),
             _ if runs => Some(Wait { kind: WaitKind::EndedLease, until }),
             _ => for_all(binding.end_index),
@@ -55,18 +62,25 @@ pub fn wait_of(view: &impl LedgerView, address: VpnAddress) -> Option<Wait> {
     }
     match globals.ownership.of(address)? {
         Ownership::Owned(owner) if globals.members.get(&owner)?.serves() => None,
-        Ownership::Owned(owner) => unseen(globals).or_else(|| for_owner(owner, u64::MAX)),
+        Ownership::Owned(owner) => unseen.or_else(|| for_owner(owner, u64::MAX)),
         Ownership::Disowned { last: Some(owner), index } => {
-            unseen(globals).or_else(|| for_owner(owner, index))
+            unseen.or_else(|| for_owner(owner, index))
         }
-        Ownership::Disowned { last: None, index } => for_all(index),
+        Ownership::Disowned { last: None, index } => {
+            for_all(index).or_else(|| overlapped(view, address))
+        }
         Ownership::Reserved => None,
     }
 }
 
-fn unseen(globals: &Globals) -> Option<Wait> {
-    let assertion = globals.assertion.filter(|_| waits_for_unseen(globals))?;
-    Some(Wait { kind: WaitKind::UnseenLeases, until: assertion.wait_until })
+fn unseen(globals: &Globals, is_ipv6: bool) -> Option<Wait> {
+    Some(Wait { kind: WaitKind::UnseenLeases, until: unseen_until(globals, is_ipv6)? })
+}
+
+/// The wait for ended leases of another length [AV-S3].
+fn overlapped(view: &impl LedgerView, key: LeaseKey) -> Option<Wait> {
+    let until = overlapping_bindings(view, KeyRange::one(key)).map(|it| it.until).max()?;
+    (until > view.globals().log_time.at).then_some(Wait { kind: WaitKind::EndedLease, until })
 }
 
 /// The waits for lost servers that have not settled this log index.

@@ -65,5 +65,8 @@ impl Mixer {
         self.number(binding.until.0);
         self.number(binding.end_index);
         self.octets(binding.client.octets());
+        if let Some(lease) = binding.ipv6() {
+            self.octets(&lease.prefix.address.octets());
+        }
     }
 }

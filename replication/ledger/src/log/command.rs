@@ -1,20 +1,20 @@
 //! The commands that may enter the log, and their outcomes.
 
 use crate::{
-    BucketMap, ClientKey, ConfigChange, DnsResult, EventId, Fingerprint, HardwareAddress,
-    HostChange, JournalKind, LimitedClasses, MemberId, Merge, Merged, Octets, PartnerDown,
-    RequestedNames, ReservationKey, Role, SecretHash, Session, Settings, Timestamp, Token, Version,
-    VpnAddress, VpnRange,
+    BucketMap, ClientKey, ConfigChange, Details, Details6, DnsResult, EventId, Fingerprint,
+    HardwareAddress, HostChange, JournalKind, KeyRange, LeaseKey, LimitedClasses, MemberId, Merge,
+    Merged, PartnerDown, REPLY_SECONDS, Registration, RequestedNames, ReservationKey, Role, Salt,
+    SecretHash, Session, Settings, Settings6, Timestamp, Token, Version,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 /// A promise to a client: it has the address for `lease_seconds` from the log time of the entry.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bind {
     /// The promised address.
-    pub address: VpnAddress,
+    pub address: LeaseKey,
     /// The client that gets the address.
     pub client: ClientKey,
     /// The client's hardware address.
@@ -25,16 +25,35 @@ pub struct Bind {
     pub reservation: Option<ReservationKey>,
     /// The giaddr of the message. If it is 0.0.0.0, the binding keeps the earlier one.
     pub giaddr: Ipv4Addr,
-    /// Option 82 without code and length. If it is empty, the binding keeps the earlier one.
-    pub relay_agent_information: Octets,
-    /// Option 12. If it is empty, the binding keeps the earlier one.
-    pub host_name: Octets,
-    /// Option 60. If it is empty, the binding keeps the earlier one.
-    pub vendor_class_identifier: Octets,
+    /// The client's options. For an empty one, the binding keeps the earlier one.
+    pub details: Details,
     /// The classes with an address limit that this promise counts towards.
     pub classes: LimitedClasses,
     /// The names that DNS should have for this address.
     pub names: RequestedNames,
+}
+
+impl Bind {
+    /// The promise of an IPv6 lease, without reservation, classes or names.
+    pub fn ipv6(
+        key: LeaseKey,
+        client: ClientKey,
+        hardware: HardwareAddress,
+        lease: Details6,
+    ) -> Bind {
+        Bind {
+            address: key,
+            client,
+            hardware,
+            // [AV-S5] The client counts its lifetimes from the reply.
+            lease_seconds: lease.valid_seconds.saturating_add(REPLY_SECONDS),
+            reservation: None,
+            giaddr: Ipv4Addr::UNSPECIFIED,
+            details: Details::V6(lease),
+            classes: LimitedClasses::default(),
+            names: RequestedNames::Unsaid,
+        }
+    }
 }
 
 /// A lease that another DHCP server gave out.
@@ -56,7 +75,7 @@ pub enum Command {
     /// Ends a promise that the client gave up (DHCPRELEASE).
     Release {
         /// The address.
-        address: VpnAddress,
+        address: LeaseKey,
         /// The client that has the address.
         client: ClientKey,
         /// [`crate::Binding::changed_index`] as the sender saw it. A promise that is newer does not
@@ -66,7 +85,7 @@ pub enum Command {
     /// Puts an address into quarantine that the client found in use (DHCPDECLINE).
     Decline {
         /// The address.
-        address: VpnAddress,
+        address: LeaseKey,
         /// The client that had the address.
         client: ClientKey,
         /// [`crate::Binding::changed_index`] as the sender saw it. A promise that is newer does not
@@ -78,30 +97,30 @@ pub enum Command {
     /// Ends a promise for an operator.
     Reset {
         /// The address.
-        address: VpnAddress,
+        address: LeaseKey,
     },
     /// Ends promises and quarantines that are over by the log's time. Other addresses in the list
     /// do not change.
     Expire {
         /// The addresses.
-        addresses: Vec<VpnAddress>,
+        addresses: Vec<LeaseKey>,
     },
     /// Frees ended addresses for other clients, once every server has settled the end or has no
     /// authority left. Other addresses in the list do not change.
     Free {
         /// The addresses.
-        addresses: Vec<VpnAddress>,
+        addresses: Vec<LeaseKey>,
     },
     /// Takes free space from its owner: the first step of a move. The owner proposes it, or the
     /// leader for an owner whose authority is over.
     Disown {
         /// The addresses.
-        range: VpnRange,
+        range: KeyRange,
     },
     /// Gives disowned space to a new owner: the second step of a move.
     Grant {
         /// The addresses.
-        range: VpnRange,
+        range: KeyRange,
         /// The new owner. None for addresses that are reserved or in no pool any more.
         owner: Option<MemberId>,
     },
@@ -175,7 +194,7 @@ pub enum Command {
     /// since the update began.
     RecordDnsResult {
         /// The address.
-        address: VpnAddress,
+        address: LeaseKey,
         /// [`crate::NameEntry::serial`] of the entry for which the update was made.
         serial: u64,
         /// The result of the update.
@@ -215,11 +234,11 @@ pub enum Command {
     /// Sets [`Globals::has_legacy_output`](crate::Globals::has_legacy_output).
     SetLegacyOutput(bool),
     /// Keeps free addresses from isolated servers: the first step of an import.
-    AnnounceImport(Vec<VpnRange>),
+    AnnounceImport(Vec<KeyRange>),
     /// Ends a promise or a quarantine now, because nobody uses the address any more.
     Vacate {
         /// The address.
-        address: VpnAddress,
+        address: LeaseKey,
         /// The client that has the address or had it last.
         client: ClientKey,
         /// [`crate::Binding::cltt`] as the sender saw it. Another promise does not end.
@@ -233,10 +252,25 @@ pub enum Command {
     /// Promises an address to the client that already uses it. It needs a resumption.
     Adopt(Box<Bind>),
     /// Makes the DNS updates of these addresses due, although their names have not changed.
-    UpdateNames(Vec<VpnAddress>),
+    UpdateNames(Vec<LeaseKey>),
+    /// Sets the salt of IPv6 keys. It is ignored if there is one, or if keys exist already.
+    SetSalt(Salt),
+    /// Adds an address that a DHCPv6 client has chosen itself to the history.
+    Register(Box<Registration>),
 }
 
 impl Command {
+    /// True if the command configures IPv6, so that [`Command::SetSalt`] should precede it.
+    pub fn configures_ipv6(&self) -> bool {
+        match self {
+            Command::Configure { settings, .. } => settings.ipv6 != Settings6::default(),
+            Command::ChangeHosts { hosts, .. } => {
+                hosts.iter().flat_map(|change| &change.host).any(|host| host.ipv6.is_some())
+            }
+            _ => false,
+        }
+    }
+
     /// The promise that this command asks for.
     pub fn bind(&self) -> Option<&Bind> {
         match self {
@@ -246,7 +280,7 @@ impl Command {
     }
 
     /// The address that the command is about, if it is a single one.
-    pub fn address(&self) -> Option<VpnAddress> {
+    pub fn address(&self) -> Option<LeaseKey> {
         match self {
             Command::Bind(bind) | Command::Adopt(bind) => Some(bind.address),
             Command::Merge(merge) => Some(merge.record.address),
@@ -260,7 +294,7 @@ impl Command {
     }
 
     /// The address whose lease a client or an operator ends by this command.
-    pub fn ended_address(&self) -> Option<VpnAddress> {
+    pub fn ended_address(&self) -> Option<LeaseKey> {
         match self {
             Command::Release { address, .. }
             | Command::Decline { address, .. }
@@ -363,6 +397,14 @@ pub enum Refusal {
     TooManyTokens,
     /// A token was removed after the command was sent.
     TokenRemovedSince,
+    /// The key is not that of the IPv6 lease, or the lease can have none.
+    WrongKey,
+    /// Two reserved IPv6 addresses have the same key.
+    SharedKey,
+    /// An IPv6 address or prefix overlaps a pool, a reservation or a lease of another length.
+    Overlaps,
+    /// A new VPN has the number of an IPv6 space.
+    VpnNumberTaken,
 }
 
 impl Refusal {
@@ -399,6 +441,10 @@ impl Refusal {
             Refusal::TokenExists => "token_exists",
             Refusal::TooManyTokens => "too_many_tokens",
             Refusal::TokenRemovedSince => "token_removed_since",
+            Refusal::WrongKey => "wrong_key",
+            Refusal::SharedKey => "shared_key",
+            Refusal::Overlaps => "overlaps",
+            Refusal::VpnNumberTaken => "vpn_number_taken",
         }
     }
 }
@@ -448,6 +494,14 @@ impl std::fmt::Display for Refusal {
             Refusal::TokenExists => "there is a token with this name already",
             Refusal::TooManyTokens => "the cluster would have too many tokens; remove some",
             Refusal::TokenRemovedSince => "tokens were removed meanwhile; try again",
+            Refusal::WrongKey => "the IPv6 lease does not belong to this pool or prefix length",
+            Refusal::SharedKey => {
+                "two reserved IPv6 addresses of one /64 have the same hash; change the new one"
+            }
+            Refusal::Overlaps => {
+                "an IPv6 address or prefix overlaps a pool, reservation or lease of another length"
+            }
+            Refusal::VpnNumberTaken => "the hash of a new VPN's name is in use; rename the VPN",
         })
     }
 }

@@ -33,12 +33,17 @@ pub enum Event {
     /// The others were asserted to be down, and this member continues alone. Later events of the
     /// others do not count.
     PartnerDown(MemberId),
+    /// A DHCPv6 client has reported an address that it chose itself (RFC 9686).
+    AddressRegistered(Holding),
 }
 
 impl Event {
     /// The kind of the event.
     pub fn kind(&self) -> EventKind {
         match self {
+            Event::LeaseBegan(Holding { ipv6: Some(_), .. }) => EventKind::Lease6Began,
+            Event::LeaseEnded(Holding { ipv6: Some(_), .. }, _) => EventKind::Lease6Ended,
+            Event::Conflict(Holding { ipv6: Some(_), .. }) => EventKind::Conflict6,
             Event::LeaseBegan(_) => EventKind::LeaseBegan,
             Event::LeaseEnded(..) => EventKind::LeaseEnded,
             Event::Conflict(_) => EventKind::Conflict,
@@ -48,13 +53,16 @@ impl Event {
             Event::MemberLost(_) => EventKind::MemberLost,
             Event::MemberBack(_) => EventKind::MemberBack,
             Event::PartnerDown(_) => EventKind::PartnerDown,
+            Event::AddressRegistered(_) => EventKind::AddressRegistered,
         }
     }
 
     /// The holding that the event adds to the history.
     pub fn ended_holding(&self) -> Option<&Holding> {
         match self {
-            Event::LeaseEnded(holding, _) | Event::Conflict(holding) => Some(holding),
+            Event::LeaseEnded(holding, _)
+            | Event::Conflict(holding)
+            | Event::AddressRegistered(holding) => Some(holding),
             _ => None,
         }
     }
@@ -73,16 +81,27 @@ pub enum EventKind {
     MemberLost,
     MemberBack,
     PartnerDown,
+    Lease6Began,
+    Lease6Ended,
+    Conflict6,
+    AddressRegistered,
 }
 
 impl EventKind {
     /// True for events about a single lease, of which there may be thousands in a second.
     pub fn is_of_lease(self) -> bool {
-        matches!(self, EventKind::LeaseBegan | EventKind::LeaseEnded)
+        use EventKind::{AddressRegistered, Lease6Began, Lease6Ended, LeaseBegan, LeaseEnded};
+        matches!(self, LeaseBegan | LeaseEnded | Lease6Began | Lease6Ended | AddressRegistered)
+    }
+
+    /// True if listeners that name no kinds get this one. They may expect every lease to be IPv4, so
+    /// all later kinds must be named.
+    pub fn is_default(self) -> bool {
+        self <= EventKind::PartnerDown
     }
 
     /// All kinds.
-    pub const ALL: [EventKind; 9] = [
+    pub const ALL: [EventKind; 13] = [
         EventKind::LeaseBegan,
         EventKind::LeaseEnded,
         EventKind::Conflict,
@@ -92,6 +111,10 @@ impl EventKind {
         EventKind::MemberLost,
         EventKind::MemberBack,
         EventKind::PartnerDown,
+        EventKind::Lease6Began,
+        EventKind::Lease6Ended,
+        EventKind::Conflict6,
+        EventKind::AddressRegistered,
     ];
 
     /// The name in JSON, in logs and in network.toml.
@@ -106,6 +129,10 @@ impl EventKind {
             EventKind::MemberLost => "member_lost",
             EventKind::MemberBack => "member_back",
             EventKind::PartnerDown => "partner_down",
+            EventKind::Lease6Began => "lease6_began",
+            EventKind::Lease6Ended => "lease6_ended",
+            EventKind::Conflict6 => "conflict6",
+            EventKind::AddressRegistered => "address_registered",
         }
     }
 }
@@ -161,7 +188,7 @@ pub struct Hook {
     pub url: String,
     /// The key of the signature; no requests are signed if it is empty.
     pub secret: Octets,
-    /// The kinds of events that are sent; all if there are none.
+    /// The kinds of events that are sent; the default ones if there are none.
     pub events: Vec<EventKind>,
 }
 

@@ -27,8 +27,8 @@
 //! (AV-I5).
 
 use crate::{
-    Binding, BindingState, ClientKey, Globals, HardwareAddress, LimitedClasses, MemberId, Octets,
-    RequestedNames, ReservationKey, Session, Timestamp, VpnAddress,
+    Binding, BindingState, ClientKey, Details, Details6, Globals, HardwareAddress, LeaseKey,
+    LimitedClasses, MemberId, RequestedNames, ReservationKey, Session, Timestamp,
 };
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -72,7 +72,7 @@ impl RunningTime {
 
 /// The newest promise, release or decline of one address by an isolated member. A replaced member
 /// also hands over the promises of its log as such records.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JournalRecord {
     /// The member that made the record.
     pub member: MemberId,
@@ -84,7 +84,7 @@ pub struct JournalRecord {
     /// The kind of the record.
     pub kind: JournalKind,
     /// The address.
-    pub address: VpnAddress,
+    pub address: LeaseKey,
     /// The client.
     pub client: ClientKey,
     /// The client's hardware address.
@@ -104,18 +104,13 @@ pub struct JournalRecord {
     pub reservation: Option<ReservationKey>,
     /// The giaddr, 0.0.0.0 if there was none.
     pub giaddr: Ipv4Addr,
-    /// Option 82 without code and length; empty if there was none.
-    pub relay_agent_information: Octets,
-    /// Option 12, empty if there was none.
-    pub host_name: Octets,
-    /// Option 60, empty if there was none.
-    pub vendor_class_identifier: Octets,
+    /// The client's options. For IPv6, also the prefix.
+    pub details: Details,
     /// The classes with an address limit that the promise counts towards.
     pub classes: LimitedClasses,
     /// The names that DNS should have after the merge.
     pub names: RequestedNames,
     /// The first transaction of this holding that the journal has had. Version 6 does not store it.
-    #[serde(skip)]
     pub first: Option<FirstTransaction>,
 }
 
@@ -178,14 +173,14 @@ impl Merged {
 
 /// The record of one address that was promised to two clients. This can only follow a false
 /// partner-down or a broken clock.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conflict {
     /// The moment at which the conflict was found, by the log's time.
     pub at: Timestamp,
     /// The log index at which it was found.
     pub index: u64,
     /// The address.
-    pub address: VpnAddress,
+    pub address: LeaseKey,
     /// The member that made the rejected promise.
     pub member: MemberId,
     /// The session in which the member made it.
@@ -202,6 +197,8 @@ pub struct Conflict {
     pub cltt: Timestamp,
     /// The committed binding, which remains. None if the address never had one.
     pub committed: Option<CommittedBinding>,
+    /// The rejected IPv6 lease. `address` is then only its key.
+    pub ipv6: Option<Box<Details6>>,
 }
 
 /// The committed binding that a merge found in a conflict.

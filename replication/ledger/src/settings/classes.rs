@@ -13,7 +13,7 @@
 //! The caller supplies the value of each field, because this crate reads no messages. The text of
 //! an expression is only in the source of the settings.
 
-use crate::{Boot, ClassNumber, LeaseTimes, Octets, OptionValue};
+use crate::{Boot, Class6, ClassNumber, IaType, LeaseTimes, Octets, OptionValue, Range6};
 
 /// A value that a condition tests: a field or an option of the message, or the client's subnet.
 /// Values are octets as in the message.
@@ -57,6 +57,12 @@ pub enum Field {
     Subnet,
     /// The network name of that subnet.
     Network,
+    /// A DHCPv6 option of the client, by code. Option 1 is its DUID.
+    Option6(u16),
+    /// A DHCPv6 option of the relay agent nearest to the client that sent one with this code.
+    Relay6(u16),
+    /// The innermost link-address that is not zero.
+    LinkAddress,
 }
 
 /// A part of a field's value: the octets from `start` to before `end`, or to the end of a shorter
@@ -111,6 +117,8 @@ pub enum Test {
     EndsWith(Octets),
     /// The value contains these octets.
     Contains(Octets),
+    /// The value is an IPv6 address in one of these ranges, which are sorted and disjoint.
+    Within6(Vec<Range6>),
 }
 
 impl Test {
@@ -120,6 +128,10 @@ impl Test {
             Test::Exists => true,
             Test::Among(list) => list.binary_search_by(|known| known[..].cmp(value)).is_ok(),
             Test::Within(spans) => number(value).is_some_and(|number| is_within(spans, number)),
+            Test::Within6(ranges) => <[u8; 16]>::try_from(value).is_ok_and(|octets| {
+                let at = ranges.partition_point(|range| range.last.octets() < octets);
+                ranges.get(at).is_some_and(|range| range.contains(octets.into()))
+            }),
             Test::StartsWith(octets) => value.starts_with(octets),
             Test::EndsWith(octets) => value.ends_with(octets),
             // Every value contains the empty string, but `windows` panics for a length of 0.
@@ -247,6 +259,31 @@ impl LeaseTimeOverrides {
     }
 }
 
+/// The clients that can be in a class. Without this choice, an expression with `not` that was
+/// written for IPv4 would match every DHCPv6 client.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ClassFamily {
+    /// DHCPv4 clients.
+    #[default]
+    Ipv4,
+    /// DHCPv6 clients.
+    Ipv6,
+    /// Both.
+    All,
+}
+
+impl ClassFamily {
+    /// True if DHCPv4 clients can be in the class.
+    pub fn has_ipv4(self) -> bool {
+        self != ClassFamily::Ipv6
+    }
+
+    /// True if DHCPv6 clients can be in the class.
+    pub fn has_ipv6(self) -> bool {
+        self != ClassFamily::Ipv4
+    }
+}
+
 /// A class of clients: `[[class]]` in `network.toml`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Class {
@@ -270,6 +307,10 @@ pub struct Class {
     pub addresses_max: Option<u32>,
     /// Messages of its clients are not answered.
     pub is_ignored: bool,
+    /// The clients that can be in the class, by its condition or as hosts.
+    pub family: ClassFamily,
+    /// Settings for its DHCPv6 clients. Of the others, only `is_ignored` counts for them.
+    pub ipv6: Class6,
 }
 
 impl Class {
@@ -285,12 +326,25 @@ impl Class {
             addresses_per_circuit_id_max: None,
             addresses_max: None,
             is_ignored: false,
+            family: ClassFamily::default(),
+            ipv6: Class6::default(),
         }
     }
 
     /// The number of the class, if it has a limit for all of its clients.
     pub fn limited(&self) -> Option<ClassNumber> {
         self.addresses_max.map(|_| ClassNumber::of(&self.name))
+    }
+
+    /// The same for its IPv6 leases of this type.
+    pub fn limited6(&self, ia_type: IaType) -> Option<ClassNumber> {
+        self.ipv6.limits(ia_type).total.map(|_| ClassNumber::of_ipv6(&self.name, ia_type))
+    }
+
+    /// The numbers of all such limits.
+    pub fn limit_numbers(&self) -> impl Iterator<Item = ClassNumber> + use<> {
+        let ipv6 = [IaType::Address, IaType::Prefix].map(|ia_type| self.limited6(ia_type));
+        ipv6.into_iter().flatten().chain(self.limited())
     }
 }
 

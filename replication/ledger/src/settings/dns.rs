@@ -2,7 +2,19 @@
 
 use crate::{Octets, Prefix, VpnAddress, VpnNumber};
 use std::fmt;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+
+/// The labels above the names of IPv6 addresses, in wire format.
+pub const IP6_ARPA: &[u8] = b"\x03ip6\x04arpa\0";
+
+/// Returns the name of an address in wire format (RFC 3596 section 2.5).
+pub fn ip6_arpa_name(address: Ipv6Addr) -> [u8; 64 + IP6_ARPA.len()] {
+    std::array::from_fn(|at| match at {
+        64.. => IP6_ARPA[at - 64],
+        _ if at % 2 == 0 => 1,
+        _ => b"0123456789abcdef"[(address.to_bits() >> (at / 2 * 4)) as usize % 16],
+    })
+}
 
 /// The algorithm that signs the updates of a zone (RFC 8945 section 6). HMAC-MD5 and HMAC-SHA224
 /// are for DNS servers whose keys cannot be changed.
@@ -108,7 +120,8 @@ pub enum TakeOver {
 /// Settings for dynamic updates of DNS.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DnsSettings {
-    /// Zones for names of clients, sorted by VPN and by the octets of their names.
+    /// Zones that are found by name: those for names of clients, and those in ip6.arpa. They are
+    /// sorted by VPN and by the octets of their names.
     pub forward: Vec<DnsZone>,
     /// Zones for addresses (in-addr.arpa) with the prefix that each covers, sorted by VPN and
     /// prefix.
@@ -126,6 +139,18 @@ impl DnsSettings {
     /// is in canonical wire format. A zone does not contain its own name, because no client may
     /// have that.
     pub fn forward_zone(&self, vpn: VpnNumber, name: &[u8]) -> Option<&DnsZone> {
+        self.zone_around(vpn, name).filter(|_| !name.ends_with(IP6_ARPA))
+    }
+
+    /// Returns the zone for the PTR record of an address of either family.
+    pub fn pointer_zone(&self, vpn: VpnNumber, address: IpAddr) -> Option<&DnsZone> {
+        match address {
+            IpAddr::V4(ip) => self.reverse_zone(VpnAddress { vpn, ip }),
+            IpAddr::V6(ip) => self.zone_around(vpn, &ip6_arpa_name(ip)),
+        }
+    }
+
+    fn zone_around(&self, vpn: VpnNumber, name: &[u8]) -> Option<&DnsZone> {
         let mut rest = name;
         while let [len @ 1..=63, tail @ ..] = rest {
             rest = tail.get(usize::from(*len)..)?;
@@ -198,8 +223,8 @@ impl Default for NameRules {
 
 impl NameRules {
     /// The time to live of the records for a lease of this length, in seconds.
-    // [O-70] By default a third of the lease, but at least ten minutes. Operators can change these
-    // values.
+    // [O-70] By default a third of the lease, but at least ten minutes. Operators can change
+    // these values.
     pub fn ttl_seconds(&self, lease_seconds: u32) -> u32 {
         let part = u64::from(lease_seconds) * u64::from(self.ttl_permille) / 1000;
         // `ttl_permille` is at most 1000, so the result fits in 32 bits.

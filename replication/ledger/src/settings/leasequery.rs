@@ -1,8 +1,8 @@
 //! Settings for leasequery. Their file format belongs to `ops`.
 
-use crate::{Octets, Prefix};
+use crate::{Octets, Prefix, Prefix6};
 use std::fmt;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// All settings for leasequery. The defaults are those of the RFCs and drafts.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,6 +45,10 @@ pub struct LeasequerySettings {
     pub authentication_required: bool,
     /// The numbers that the drafts left open.
     pub numbers: DraftNumbers,
+    /// As `permitted`, for DHCPv6.
+    pub permitted6: Vec<Prefix6>,
+    /// As `requestors`, for DHCPv6.
+    pub requestors6: Vec<RequestorSettings6>,
 }
 
 /// Settings for active leasequery (RFC 7724).
@@ -79,6 +83,17 @@ pub struct RequestorSettings {
     pub secret_ids: Vec<u32>,
     /// The DNS name (subject alternative name) that their certificate must have. None for any
     /// certificate that the certificate authority signed.
+    pub certificate_name: Option<String>,
+}
+
+/// Settings for single DHCPv6 requestors.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RequestorSettings6 {
+    /// The source addresses of the requestors.
+    pub prefix: Prefix6,
+    /// The kinds of query that they may send. None for all kinds.
+    pub queries: Option<Vec<LeasequeryKind>>,
+    /// As [`RequestorSettings::certificate_name`].
     pub certificate_name: Option<String>,
 }
 
@@ -186,6 +201,8 @@ impl Default for LeasequerySettings {
             secrets: Vec::new(),
             authentication_required: false,
             numbers: DraftNumbers::default(),
+            permitted6: Vec::new(),
+            requestors6: Vec::new(),
         }
     }
 }
@@ -231,6 +248,34 @@ impl LeasequerySettings {
     pub fn permits(&self, address: Ipv4Addr) -> bool {
         self.permitted.iter().any(|prefix| prefix.contains(address))
             || self.requestor(address).is_some()
+    }
+
+    /// The settings for the DHCPv6 requestor with this address, if there are any.
+    pub fn requestor6(&self, address: Ipv6Addr) -> Option<&RequestorSettings6> {
+        let holding = self.requestors6.iter().filter(|it| it.prefix.contains(address));
+        holding.max_by_key(|requestor| requestor.prefix.len)
+    }
+
+    /// True if the DHCPv6 requestor with this address may send leasequeries.
+    pub fn permits6(&self, address: Ipv6Addr) -> bool {
+        self.permitted6.iter().any(|prefix| prefix.contains(address))
+            || self.requestor6(address).is_some()
+    }
+
+    /// True if a requestor of either family may connect from this address.
+    pub fn permits_source(&self, address: IpAddr) -> bool {
+        match address {
+            IpAddr::V4(address) => self.permits(address),
+            IpAddr::V6(address) => self.permits6(address),
+        }
+    }
+
+    /// The name that the certificate of the requestor with this address must have.
+    pub fn certificate_name(&self, address: IpAddr) -> Option<&str> {
+        match address {
+            IpAddr::V4(address) => self.requestor(address)?.certificate_name.as_deref(),
+            IpAddr::V6(address) => self.requestor6(address)?.certificate_name.as_deref(),
+        }
     }
 }
 

@@ -9,10 +9,11 @@ pub(crate) mod leasequery;
 pub(crate) mod pools;
 pub(crate) mod reservations;
 pub(crate) mod revisions;
+pub(crate) mod v6;
 
 use crate::{
     Allocation, Boot, Class, ClientRules, Conditional, ConfigChange, ConfigRevision, DnsSettings,
-    Hook, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation,
+    Hook, LeasequerySettings, MemberId, Octets, PacketRules, PoolRules, Reservation, Settings6,
     SubnetDescription, VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange,
 };
 use serde::{Deserialize, Serialize};
@@ -253,6 +254,8 @@ pub struct Settings {
     pub history_keep_seconds: u32,
     /// The URLs that get events.
     pub hooks: Vec<Hook>,
+    /// Subnets, pools and options of DHCPv6.
+    pub ipv6: Settings6,
 }
 
 /// A member that asserts partner-down by itself. It is only one of a pair: if both members of a cut
@@ -287,6 +290,7 @@ impl Default for Settings {
             dns: None,
             history_keep_seconds: 7 * 24 * 3600,
             hooks: Vec::new(),
+            ipv6: Settings6::default(),
         }
     }
 }

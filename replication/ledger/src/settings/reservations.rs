@@ -23,12 +23,19 @@ pub enum ReservationKey {
     RelayId(Octets),
     /// The text of an expression.
     Matching(Octets),
+    /// The DUID of a DHCPv6 client.
+    Duid(Octets),
 }
 
 impl ReservationKey {
     /// True if the key belongs to one device. Other keys name a line, with perhaps several devices.
     pub fn names_device(&self) -> bool {
-        matches!(self, ReservationKey::Hardware(_) | ReservationKey::ClientIdentifier(_))
+        matches!(
+            self,
+            ReservationKey::Hardware(_)
+                | ReservationKey::ClientIdentifier(_)
+                | ReservationKey::Duid(_)
+        )
     }
 
     /// True if the key is the client identifier or the hardware address of this client. Other keys
@@ -43,6 +50,7 @@ impl ReservationKey {
             | ReservationKey::RemoteId(_)
             | ReservationKey::SubscriberId(_)
             | ReservationKey::RelayId(_)
+            | ReservationKey::Duid(_)
             | ReservationKey::Matching(_) => false,
         }
     }
@@ -57,6 +65,7 @@ impl fmt::Display for ReservationKey {
             ReservationKey::RemoteId(octets) => write!(f, "remote-id {octets}"),
             ReservationKey::SubscriberId(octets) => write!(f, "subscriber-id {octets}"),
             ReservationKey::RelayId(octets) => write!(f, "relay-id {octets}"),
+            ReservationKey::Duid(octets) => write!(f, "duid {octets}"),
             ReservationKey::Matching(text) => {
                 write!(f, "match {}", String::from_utf8_lossy(text))
             }

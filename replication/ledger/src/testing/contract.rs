@@ -1,9 +1,9 @@
 //! The tests for implementations of [`LedgerTable`].
 
 use crate::{
-    Binding, BindingState, ClassNumber, ClientKey, HardwareAddress, LedgerTable, LedgerView,
-    LimitedClasses, Line, LogTime, MemberId, Ownership, ReferenceTable, Timestamp, VpnAddress,
-    VpnNumber, VpnRange,
+    Binding, BindingState, ClassNumber, ClientKey, Details, HardwareAddress, KeyRange, LeaseKey,
+    LedgerTable, LedgerView, LimitedClasses, Line, LogTime, MemberId, Ownership, ReferenceTable,
+    Timestamp, VpnNumber,
 };
 use std::net::Ipv4Addr;
 
@@ -47,7 +47,7 @@ pub fn check_with_restarts<T: LedgerTable>(mut table: T, seed: u64, restart: fn(
                     binding.until = until;
                     binding.end_index = step;
                     binding.changed_index = step;
-                    binding.relay_agent_information = relay_agent_information.clone();
+                    binding.details = Details::relayed(relay_agent_information.clone());
                     binding.giaddr = giaddr;
                     binding.classes = classes.clone();
                 };
@@ -82,7 +82,7 @@ fn compare(table: &impl LedgerView, model: &ReferenceTable, random: &mut Draws) 
     let address = random.address();
     assert_eq!(table.binding(address), model.binding(address));
     let sample = random.binding(address, 0);
-    let sorted = |mut found: Vec<VpnAddress>| {
+    let sorted = |mut found: Vec<LeaseKey>| {
         found.sort();
         found
     };
@@ -139,7 +139,7 @@ fn newest_first(binding: &Binding) -> (bool, std::cmp::Reverse<u64>) {
 
 /// A record like those of [`check`], for tests that need one.
 pub fn sample() -> Binding {
-    Draws(1).binding(VpnAddress::global([10, 0, 0, 1].into()), 1)
+    Draws(1).binding(LeaseKey::global([10, 0, 0, 1].into()), 1)
 }
 
 /// A random number generator (xorshift), so that equal seeds give equal steps.
@@ -160,14 +160,14 @@ impl Draws {
     }
 
     /// One of 300 addresses in one of three VPNs.
-    fn address(&mut self) -> VpnAddress {
+    fn address(&mut self) -> LeaseKey {
         let ip = Ipv4Addr::from(0x0a00_0000 + self.below(300) as u32);
-        VpnAddress { vpn: VpnNumber([0, 1, u32::MAX][self.below(3)]), ip }
+        LeaseKey { vpn: VpnNumber([0, 1, u32::MAX][self.below(3)]), ip }
     }
 
-    fn range_from(&mut self, first: VpnAddress, size_max: usize) -> VpnRange {
+    fn range_from(&mut self, first: LeaseKey, size_max: usize) -> KeyRange {
         let last = u32::from(first.ip) + self.below(size_max) as u32;
-        VpnRange { vpn: first.vpn, first: first.ip, last: last.into() }
+        KeyRange { vpn: first.vpn, first: first.ip, last: last.into() }
     }
 
     /// Option 82. In most cases it has a circuit-id, a remote-id and a relay-id.
@@ -182,7 +182,7 @@ impl Draws {
         octets.into()
     }
 
-    fn binding(&mut self, address: VpnAddress, step: u64) -> Binding {
+    fn binding(&mut self, address: LeaseKey, step: u64) -> Binding {
         let hardware = HardwareAddress::new(1, &[2, 0, 0, 0, 0, self.below(20) as u8]);
         let client = match self.below(2) {
             0 => ClientKey::from_hardware(&hardware),
@@ -202,9 +202,7 @@ impl Draws {
             changed_index: step,
             promised_by: MemberId(1),
             giaddr: Ipv4Addr::UNSPECIFIED,
-            relay_agent_information: self.relay_agent_information(COMMON_IDENTIFIERS),
-            host_name: Vec::new().into(),
-            vendor_class_identifier: Vec::new().into(),
+            details: Details::relayed(self.relay_agent_information(COMMON_IDENTIFIERS)),
             classes: self.classes(),
         }
     }

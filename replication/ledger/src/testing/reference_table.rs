@@ -4,9 +4,9 @@
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Binding, BindingKey, BindingState, Checksum, ClassNumber, ClientKey, ConfigRevision, Event,
-    EventId, Globals, HardwareAddress, Holding, Host, HostRevision, HostTable, Line, LineCounts,
-    LogTime, MemberId, NameEntry, NameTable, Ownership, PastUnreadable, PastView, VpnAddress,
-    VpnNumber, VpnRange,
+    EventId, Globals, HardwareAddress, Holding, Host, HostRevision, HostTable, KeyRange, LeaseKey,
+    Line, LineCounts, LogTime, MemberId, NameEntry, NameTable, Ownership, PastUnreadable, PastView,
+    VpnNumber,
 };
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReferenceTable {
     globals: Globals,
-    bindings: BTreeMap<VpnAddress, Binding>,
+    bindings: BTreeMap<LeaseKey, Binding>,
     names: NameTable,
     hosts: HostTable,
     /// Every event.
@@ -41,7 +41,7 @@ impl LedgerView for ReferenceTable {
         &self.globals
     }
 
-    fn binding(&self, address: VpnAddress) -> Option<&Binding> {
+    fn binding(&self, address: LeaseKey) -> Option<&Binding> {
         self.bindings.get(&address)
     }
 
@@ -66,6 +66,10 @@ impl LedgerView for ReferenceTable {
         self.newest_first(move |b| b.relay_sub_option(2) == Some(remote_id))
     }
 
+    fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
+        self.newest_first(move |b| b.ipv6().is_some_and(|lease| *lease.duid() == *duid))
+    }
+
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts {
         let mut counts = LineCounts::default();
         let of_vpn = self.bindings.values().filter(|binding| binding.address.vpn == vpn);
@@ -80,14 +84,14 @@ impl LedgerView for ReferenceTable {
 
     fn bindings_changed_after(
         &self,
-        after: (u64, VpnAddress),
+        after: (u64, LeaseKey),
     ) -> impl Iterator<Item = &Binding> + '_ {
         let mut changed: Vec<_> = self.bindings.values().collect();
         changed.sort_by_key(|b| (b.changed_index, b.address));
         changed.into_iter().filter(move |b| (b.changed_index, b.address) > after)
     }
 
-    fn bindings_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+    fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
         self.bindings.range(first..).map(|(_, binding)| binding)
     }
 
@@ -96,15 +100,19 @@ impl LedgerView for ReferenceTable {
         self.bindings.values().filter(counts).count() as u64
     }
 
-    fn next_free(&self, owner: MemberId, range: VpnRange) -> Option<VpnAddress> {
+    fn next_free(&self, owner: MemberId, range: KeyRange) -> Option<LeaseKey> {
         self.free(owner, range).next()
     }
 
-    fn free_count(&self, owner: MemberId, range: VpnRange) -> u64 {
-        self.free(owner, range).count() as u64
+    fn free_count(&self, owner: MemberId, range: KeyRange) -> u64 {
+        // An IPv6 pool has too many keys to visit each.
+        let taken = |part| self.bindings_in(part).filter(|b| b.state != BindingState::Free).count();
+        let parts = self.globals.ownership.within(range);
+        let owned = parts.filter(|(_, ownership)| *ownership == Ownership::Owned(owner));
+        owned.map(|(part, _)| part.size() - taken(part) as u64).sum()
     }
 
-    fn due(&self, limit: usize) -> Vec<VpnAddress> {
+    fn due(&self, limit: usize) -> Vec<LeaseKey> {
         let now = self.globals.log_time.at;
         let is_due = |b: &&Binding| {
             matches!(b.state, BindingState::Active | BindingState::Declined) && b.until <= now
@@ -112,7 +120,7 @@ impl LedgerView for ReferenceTable {
         self.bindings.values().filter(is_due).map(|b| b.address).take(limit).collect()
     }
 
-    fn ended(&self, limit: usize) -> Vec<VpnAddress> {
+    fn ended(&self, limit: usize) -> Vec<LeaseKey> {
         let now = self.globals.log_time.at;
         let ended = self.bindings.values().filter(|b| b.state.is_ended() && b.until <= now);
         let mut ended: Vec<_> = ended.map(|b| (b.end_index, b.address)).collect();
@@ -135,22 +143,18 @@ impl LedgerTable for ReferenceTable {
     }
 
     fn put(&mut self, binding: Binding) {
-        self.remembered.extend(BindingKey::remembered_of(&binding));
+        self.remembered.extend(BindingKey::remembered_of(&binding).filter(|_| binding.is_ipv4()));
         self.bindings.insert(binding.address, binding);
     }
 
-    fn amend<R>(
-        &mut self,
-        address: VpnAddress,
-        change: impl FnOnce(&mut Binding) -> R,
-    ) -> Option<R> {
+    fn amend<R>(&mut self, address: LeaseKey, change: impl FnOnce(&mut Binding) -> R) -> Option<R> {
         let binding = self.bindings.get_mut(&address)?;
         let answer = change(binding);
-        self.remembered.extend(BindingKey::remembered_of(binding));
+        self.remembered.extend(BindingKey::remembered_of(binding).filter(|_| binding.is_ipv4()));
         Some(answer)
     }
 
-    fn set_names(&mut self, address: VpnAddress, entry: Option<NameEntry>) {
+    fn set_names(&mut self, address: LeaseKey, entry: Option<NameEntry>) {
         self.names.set(address, entry);
     }
 
@@ -191,23 +195,24 @@ impl PastView for ReferencePast {
         self.0.globals.applied_index
     }
 
-    fn binding(&self, address: VpnAddress) -> Result<Option<Binding>, PastUnreadable> {
+    fn binding(&self, address: LeaseKey) -> Result<Option<Binding>, PastUnreadable> {
         Ok(self.0.bindings.get(&address).cloned())
     }
 
     fn addresses(
         &self,
         key: &BindingKey,
-        after: Option<VpnAddress>,
+        after: Option<LeaseKey>,
         limit: usize,
-    ) -> Result<Vec<VpnAddress>, PastUnreadable> {
+    ) -> Result<Vec<LeaseKey>, PastUnreadable> {
         let first = after.map_or(Unbounded, Excluded);
         let found = self.0.bindings.range((first, Unbounded)).filter(|(_, b)| key.matches(b));
         Ok(found.map(|(address, _)| *address).take(limit).collect())
     }
 
     fn knows(&self, key: &BindingKey) -> Result<bool, PastUnreadable> {
-        Ok(self.0.remembered.contains(key) || self.0.bindings.values().any(|b| key.matches(b)))
+        Ok(self.0.remembered.contains(key)
+            || self.0.bindings.values().any(|b| b.is_ipv4() && key.matches(b)))
     }
 }
 
@@ -248,7 +253,7 @@ impl ReferenceTable {
         found.into_iter()
     }
 
-    fn free(&self, owner: MemberId, range: VpnRange) -> impl Iterator<Item = VpnAddress> + '_ {
+    fn free(&self, owner: MemberId, range: KeyRange) -> impl Iterator<Item = LeaseKey> + '_ {
         self.globals
             .ownership
             .within(range)

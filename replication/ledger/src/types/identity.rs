@@ -114,7 +114,7 @@ impl fmt::Display for HardwareAddress {
 /// The identity of a client: its client identifier if it sent one, else htype and chaddr ([H-29],
 /// RFC 2131 §4.2). It is opaque and compared octet by octet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct ClientKey(ShortOctets);
+pub struct ClientKey(pub(super) ShortOctets);
 
 const BY_HARDWARE: u8 = 0;
 const BY_IDENTIFIER: u8 = 1;
@@ -122,7 +122,7 @@ const BY_IDENTIFIER: u8 = 1;
 impl ClientKey {
     /// The key of an unknown host that has answered a probe of this address. It is different for each
     /// address. Otherwise the unknown host would seem to have had other addresses before.
-    pub fn stranger_at(address: crate::VpnAddress) -> ClientKey {
+    pub fn stranger_at(address: crate::LeaseKey) -> ClientKey {
         // Type 0: no hardware address (RFC 2132 section 9.14).
         ClientKey::from_identifier(&[&b"\0answers at "[..], &address.ip.octets()].concat())
     }

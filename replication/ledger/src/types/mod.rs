@@ -1,9 +1,12 @@
 //! Basic values: addresses, identities, log time, octets and versions.
 
+pub(crate) mod client6;
 pub(crate) mod identity;
 pub(crate) mod log_time;
 pub(crate) mod octets;
-mod short_octets;
+pub(crate) mod prefix6;
+pub(crate) mod relay_path;
+pub(crate) mod short_octets;
 pub(crate) mod stable_hash;
 pub(crate) mod version;
 pub(crate) mod vpn;

@@ -10,7 +10,7 @@ use crate::leases::held_since::Ending;
 use crate::view::LedgerTable;
 use crate::{
     Binding, BindingState, Event, FirstTransaction, HeldSince, Holding, JournalKind, LeaseEnd,
-    Merge, Merged, RunningTime, Timestamp, VpnAddress,
+    LeaseKey, Merge, Merged, RunningTime, Timestamp,
 };
 
 /// Two times that differ by less count as one. A merge may need so long on its way into the log.
@@ -51,7 +51,7 @@ impl Span {
 impl Arrived {
     fn is_of(&self, binding: &Binding) -> bool {
         let record = &self.record;
-        binding.has_holder(&record.client, &record.hardware, &record.relay_agent_information)
+        binding.has_holder(&record.client, &record.hardware, &record.details)
     }
 }
 
@@ -114,7 +114,7 @@ impl<T: LedgerTable> Applying<'_, T> {
     /// is so after the log's time has stood still. `kept` is the end that the holding had before.
     pub(super) fn publish_past_end(
         &mut self,
-        address: VpnAddress,
+        address: LeaseKey,
         span: Span,
         kept: Option<Timestamp>,
     ) {
@@ -137,9 +137,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             client: record.client.clone(),
             hardware: record.hardware,
             giaddr: record.giaddr,
-            relay_agent_information: record.relay_agent_information.clone(),
-            host_name: record.host_name.clone(),
+            relay_agent_information: record.details.relay_agent_information().into(),
+            host_name: record.details.host_name().into(),
             member: record.member,
+            ipv6: record.details.to_ipv6(),
         }
     }
 

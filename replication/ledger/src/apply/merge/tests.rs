@@ -1,9 +1,9 @@
 use crate::testing::invariants;
 use crate::{
-    AddressRange, Batch, Bind, BindingState, ClientKey, Command, DnsNames, HardwareAddress,
-    JournalKind, JournalRecord, LedgerView, LogTime, MemberId, Merge, Merged, Octets, Outcome,
-    Prefix, Proposal, ReferenceTable, Refusal, RequestedNames, Reservation, ReservationKey, Role,
-    RunningTime, Session, Settings, Subnet, Timestamp, Vpn, VpnAddress, VpnRange, apply,
+    AddressRange, Batch, Bind, BindingState, ClientKey, Command, Details, DnsNames,
+    HardwareAddress, JournalKind, JournalRecord, KeyRange, LeaseKey, LedgerView, LogTime, MemberId,
+    Merge, Merged, Outcome, Prefix, Proposal, ReferenceTable, Refusal, RequestedNames, Reservation,
+    ReservationKey, Role, RunningTime, Session, Settings, Subnet, Timestamp, Vpn, apply,
 };
 use std::net::Ipv4Addr;
 
@@ -13,8 +13,8 @@ const A: MemberId = MemberId(1);
 const B: MemberId = MemberId(2);
 const NOW: u64 = 1_000_000;
 
-fn ip(last: u8) -> VpnAddress {
-    VpnAddress::global(Ipv4Addr::new(10, 0, 0, last))
+fn ip(last: u8) -> LeaseKey {
+    LeaseKey::global(Ipv4Addr::new(10, 0, 0, last))
 }
 
 /// A VPN with the same addresses, pools and owners.
@@ -48,9 +48,7 @@ fn bind_of(address: u8, number: u8) -> Bind {
         lease_seconds: 3600,
         reservation: None,
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: Octets::default(),
-        host_name: Octets::default(),
-        vendor_class_identifier: Octets::default(),
+        details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }
@@ -162,9 +160,7 @@ fn promise(
         base_index: cluster.table.binding(ip(address)).map_or(0, |b| b.changed_index),
         reservation: (number == 42).then(|| ReservationKey::Hardware(hardware(42))),
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: vec![1, 1, number].into(),
-        host_name: Octets::default(),
-        vendor_class_identifier: Octets::default(),
+        details: Details::relayed(vec![1, 1, number].into()),
         classes: Default::default(),
         names: requested_names(number),
         first: None,
@@ -215,7 +211,7 @@ fn every_row_of_the_merge_table() {
     let disowned: Prepare = |cluster| {
         cluster.commit(
             A,
-            Command::Disown { range: VpnRange { last: ip(3).ip, ..VpnRange::one(ip(2)) } },
+            Command::Disown { range: KeyRange { last: ip(3).ip, ..KeyRange::one(ip(2)) } },
         );
     };
     check(disowned, 2, 5, 9000, Merged::Active, Some((Active, 5, 9000)));
@@ -317,7 +313,7 @@ fn a_conflict_is_kept_with_both_promises() {
 #[test]
 fn a_promise_of_another_vpn_meets_nobody_here() {
     let mut cluster = Cluster::new();
-    let address = VpnAddress { vpn: red().number(), ..ip(1) };
+    let address = LeaseKey { vpn: red().number(), ..ip(1) };
     let record = JournalRecord { address, base_index: 0, ..promise(&cluster, A, 1, 5, 9000) };
     let here = cluster.shown(1);
     assert_eq!(cluster.merge(record), Merged::Active);

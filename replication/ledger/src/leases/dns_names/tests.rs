@@ -1,7 +1,7 @@
 use super::*;
 use crate::testing::invariants;
 use crate::{
-    AddressRange, Batch, Bind, Command, HardwareAddress, LedgerTable, LedgerView, LogTime,
+    AddressRange, Batch, Bind, Command, Details, HardwareAddress, LedgerTable, LedgerView, LogTime,
     MemberId, Outcome, Prefix, Proposal, ReferenceTable, Reservation, ReservationKey, Role,
     Session, Settings, Subnet, apply,
 };
@@ -15,8 +15,8 @@ fn hardware(number: u8) -> HardwareAddress {
     HardwareAddress::new(1, &[2, 0, 0, 0, 0, number])
 }
 
-fn ip(address: u8) -> VpnAddress {
-    VpnAddress::global(Ipv4Addr::new(10, 0, 0, address))
+fn ip(address: u8) -> LeaseKey {
+    LeaseKey::global(Ipv4Addr::new(10, 0, 0, address))
 }
 
 fn records(name: u8) -> DnsNames {
@@ -84,9 +84,7 @@ impl SoleServer {
             lease_seconds: 100,
             reservation: reserved.then(|| ReservationKey::Hardware(hardware(RESERVED))),
             giaddr: Ipv4Addr::UNSPECIFIED,
-            relay_agent_information: Octets::default(),
-            host_name: Octets::default(),
-            vendor_class_identifier: Octets::default(),
+            details: Details::default(),
             classes: Default::default(),
             names,
         })))
@@ -96,7 +94,7 @@ impl SoleServer {
         self.table.names().get(ip(address)).map(|entry| NameEntry::clone(entry))
     }
 
-    fn due(&self) -> Vec<VpnAddress> {
+    fn due(&self) -> Vec<LeaseKey> {
         let now = self.table.globals().log_time.at;
         self.table.names().due(now).map(|entry| entry.address).collect()
     }
@@ -275,21 +273,20 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 /// The records in DNS: address, client and name.
-type Dns = BTreeSet<(VpnAddress, Vec<u8>, Vec<u8>)>;
+type Dns = BTreeSet<(LeaseKey, Vec<u8>, Vec<u8>)>;
 
 #[derive(Default)]
 struct Executor {
     /// The entry in work, and the number of its changes that are done.
     working: Option<(NameEntry, usize)>,
-    added: Vec<(VpnAddress, u64)>,
+    added: Vec<(LeaseKey, u64)>,
 }
 
 impl Executor {
     fn work(&mut self, server: &SoleServer, dns: &mut Dns, parts: usize) {
         if self.working.is_none() {
             let due = server.due();
-            let busy =
-                |address: &&VpnAddress| self.added.iter().any(|(added, _)| added == *address);
+            let busy = |address: &&LeaseKey| self.added.iter().any(|(added, _)| added == *address);
             let next = due.iter().find(|address| !busy(address));
             let entry = next.and_then(|address| server.table.names().get(*address));
             self.working = entry.map(|entry| (NameEntry::clone(entry), 0));
@@ -358,7 +355,7 @@ proptest! {
         for step in steps {
             do_step(step, &mut server, &mut executor, &mut dns);
             prop_assert_eq!(invariants::names_follow_promises(&server.table), Ok(()));
-            for entry in server.table.names().from(VpnAddress::FIRST) {
+            for entry in server.table.names().from(LeaseKey::FIRST) {
                 prop_assert!(entry.maybe_in_dns.len() <= MAYBE_IN_DNS_LEN_MAX);
             }
         }
@@ -368,7 +365,7 @@ proptest! {
             do_step(Step::Commit, &mut server, &mut executor, &mut dns);
         }
         prop_assert!(server.due().is_empty());
-        let requested = server.table.names().from(VpnAddress::FIRST).filter_map(|entry| {
+        let requested = server.table.names().from(LeaseKey::FIRST).filter_map(|entry| {
             let requested = entry.requested.as_ref()?;
             Some((entry.address, requested.client.octets().to_vec(), requested.records.name.to_vec()))
         });
@@ -397,12 +394,12 @@ fn entries_come_when_they_are_due_and_oldest_first() {
         table.due(Timestamp(50)).map(|entry| entry.address).collect()
     };
     assert_eq!(due(&table), [ip(4), ip(1), ip(2)]);
-    assert_eq!((table.len(), table.waiting_len()), (5, 4));
+    assert_eq!((table.len(), table.counts(false).waiting), (5, 4));
     table.set(ip(4), Some(entry(4, Some(0), 3)));
     table.set(ip(1), Some(entry(1, None, 9)));
     table.set(ip(2), None);
     assert_eq!(due(&table), [ip(4)]);
-    assert_eq!((table.len(), table.waiting_len()), (4, 2));
+    assert_eq!((table.len(), table.counts(false).waiting), (4, 2));
     let mut server = SoleServer::new();
     server.table.set_names(ip(1), None);
     assert!(server.table.names().is_empty());

@@ -1,7 +1,9 @@
 //! The history and the events after a merge. Times are seconds of the wall clock since the start.
 
 use super::*;
-use crate::{Event, FirstTransaction, HeldSince, Holding, ImportedLease, LeaseEnd, Ownership};
+use crate::{
+    Details, Event, FirstTransaction, HeldSince, Holding, ImportedLease, LeaseEnd, Ownership,
+};
 
 impl Cluster {
     /// Client 1 has .1 until second 3,603. B is lost from second 3,000 on.
@@ -59,7 +61,7 @@ fn journaled(
     JournalRecord {
         cltt: ran(last),
         first: Some(FirstTransaction { at: ran(first), off_millis: 0 }),
-        relay_agent_information: Octets::default(),
+        details: Details::default(),
         ..promise(cluster, B, address, address, until)
     }
 }
@@ -153,7 +155,7 @@ fn a_move_to_another_line_during_an_isolation_begins_another_holding() {
     let mut cluster = Cluster::without_b();
     let record = journaled(&cluster, 1, (3100, 3200), 6000);
     cluster.now = NOW + 3300;
-    cluster.merge(JournalRecord { relay_agent_information: vec![1, 1, 9].into(), ..record });
+    cluster.merge(JournalRecord { details: Details::relayed(vec![1, 1, 9].into()), ..record });
     assert_eq!(cluster.lease_events(), [(Some(LeaseEnd::Moved), 0, 3100), (None, 3100, 6000)]);
 }
 
@@ -186,7 +188,7 @@ fn the_next_client_of_an_address_has_a_later_transaction_than_the_former_one() {
         cluster.merge_after(record, 5000, 0);
     };
     let imported: Takes = |cluster, _| {
-        let ranges = vec![VpnRange::one(ip(1))];
+        let ranges = vec![KeyRange::one(ip(1))];
         cluster.commit(A, Command::AnnounceImport(ranges));
         let indexes = vec![(A, cluster.index), (B, cluster.index)];
         cluster.commit(A, Command::Settle { indexes });

@@ -1,0 +1,136 @@
+//! The part of a lease that differs between IPv4 and IPv6.
+
+use crate::{Details6, Octets, relay_sub_option};
+
+/// An IPv6 promise lasts this much longer than its valid lifetime, because the client counts from
+/// the reception of the reply [AV-S5].
+pub const REPLY_SECONDS: u32 = 5;
+/// An isolated member does not answer if it could only give a shorter valid lifetime [AV-S6].
+pub const VALID_SECONDS_MIN: u32 = 60;
+
+/// The details of a lease. They are `V6` exactly if the client key is one of IPv6.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Details {
+    /// Options of a DHCPv4 client, without code and length. Missing ones are empty.
+    V4 {
+        /// Option 82.
+        relay_agent_information: Octets,
+        /// Option 12 as the client sent it, else the name of its option 81 as text.
+        host_name: Octets,
+        /// Option 60.
+        vendor_class_identifier: Octets,
+    },
+    /// An address or a prefix, and its client.
+    V6(Details6),
+}
+
+/// A DHCPv4 client without any of the options.
+impl Default for Details {
+    fn default() -> Details {
+        Details::relayed(Octets::default())
+    }
+}
+
+impl Details {
+    /// A DHCPv4 client of which only option 82 is known.
+    pub fn relayed(relay_agent_information: Octets) -> Details {
+        let (host_name, vendor_class_identifier) = Default::default();
+        Details::V4 { relay_agent_information, host_name, vendor_class_identifier }
+    }
+
+    /// The details of an IPv6 lease.
+    #[inline]
+    pub fn v6(&self) -> Option<&Details6> {
+        match self {
+            Details::V4 { .. } => None,
+            Details::V6(lease) => Some(lease),
+        }
+    }
+
+    /// Option 82. Empty for IPv6.
+    #[inline]
+    pub fn relay_agent_information(&self) -> &[u8] {
+        match self {
+            Details::V4 { relay_agent_information, .. } => relay_agent_information,
+            Details::V6(_) => &[],
+        }
+    }
+
+    /// The name that the client gave.
+    pub fn host_name(&self) -> &[u8] {
+        match self {
+            Details::V4 { host_name, .. } => host_name,
+            Details::V6(lease) => lease.host_name(),
+        }
+    }
+
+    /// Option 60. Empty for IPv6.
+    pub fn vendor_class_identifier(&self) -> &[u8] {
+        match self {
+            Details::V4 { vendor_class_identifier, .. } => vendor_class_identifier,
+            Details::V6(_) => &[],
+        }
+    }
+
+    /// A sub-option of option 82, or the DHCPv6 relay option with the same meaning.
+    #[inline]
+    pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
+        match self {
+            Details::V4 { relay_agent_information: it, .. } => relay_sub_option(it, code),
+            Details::V6(lease) => lease.path().sub_option(code),
+        }
+    }
+
+    /// Takes the details of a newer message. Those that it lacks stay as they were.
+    pub fn update(&mut self, newer: Details) {
+        let keep = |known: &mut Octets, new: Octets| {
+            if !new.is_empty() && *known != new {
+                *known = new;
+            }
+        };
+        match (self, newer) {
+            (
+                Details::V4 { relay_agent_information, host_name, vendor_class_identifier },
+                Details::V4 {
+                    relay_agent_information: relay,
+                    host_name: name,
+                    vendor_class_identifier: vendor,
+                },
+            ) => {
+                keep(relay_agent_information, relay);
+                keep(host_name, name);
+                keep(vendor_class_identifier, vendor);
+            }
+            (Details::V6(known), Details::V6(newer)) if known.duid() == newer.duid() => {
+                known.update(newer);
+            }
+            (known, newer) => *known = newer,
+        }
+    }
+
+    /// These details, with those of `older` that they lack.
+    pub fn or(self, older: Option<&Details>) -> Details {
+        let Some(mut details) = older.cloned() else { return self };
+        details.update(self);
+        details
+    }
+
+    /// False if the IPv6 prefix or the DUID differs.
+    pub(crate) fn is_same_lease(&self, other: &Details) -> bool {
+        self.v6().map(|it| (it.prefix, it.duid())) == other.v6().map(|it| (it.prefix, it.duid()))
+    }
+
+    /// True if a newer message came from the same line, or does not tell its line.
+    pub(crate) fn is_line_of(&self, newer: &Details) -> bool {
+        if let (Some(known), Some(newer)) = (self.v6(), newer.v6()) {
+            return newer.path().is_empty() || newer.path().has_subscriber_of(known.path());
+        }
+        let information = newer.relay_agent_information();
+        information.is_empty() || information == self.relay_agent_information()
+    }
+
+    /// A copy for a history record or a conflict.
+    pub(crate) fn to_ipv6(&self) -> Option<Box<Details6>> {
+        self.v6().cloned().map(Box::new)
+    }
+}

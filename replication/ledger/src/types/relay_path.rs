@@ -1,0 +1,166 @@
+//! The way by which a DHCPv6 client's message came. It gives a leasequery its relay data, a route
+//! its next hop, and a Reconfigure its way back.
+
+use crate::{Line, Octets};
+use serde::{Deserialize, Serialize};
+use std::net::{Ipv6Addr, SocketAddrV6};
+
+/// The sender's address and port.
+const SENDER_LEN: usize = 18;
+
+const RELAY_MESSAGE: u16 = 9;
+const INTERFACE_ID: u16 = 18;
+const REMOTE_ID: u16 = 37;
+const SUBSCRIBER_ID: u16 = 38;
+const RELAY_ID: u16 = 53;
+
+/// The sender's address and port, then the Relay-forward message without the client's message
+/// (RFC 5007 section 4.1.2.4). Empty if the way is unknown. A truncated part reads as missing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct RelayPath(Octets);
+
+/// One Relay-forward layer of a [`RelayPath`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PathHop<'a> {
+    /// The number of relay agents before this one.
+    pub hop_count: u8,
+    /// The address that identifies the client's link, or `::`.
+    pub link_address: Ipv6Addr,
+    /// The client or relay agent from which the message was received.
+    pub peer_address: Ipv6Addr,
+    options: &'a [u8],
+}
+
+impl<'a> PathHop<'a> {
+    fn of(message: &'a [u8]) -> Option<PathHop<'a>> {
+        let (&[_, hop_count], rest) = message.split_first_chunk()?;
+        let (&link, rest) = rest.split_first_chunk::<16>()?;
+        let (&peer, options) = rest.split_first_chunk::<16>()?;
+        Some(PathHop { hop_count, link_address: link.into(), peer_address: peer.into(), options })
+    }
+
+    /// The value of the first option with this code.
+    pub fn option(&self, code: u16) -> Option<&'a [u8]> {
+        let mut rest = self.options;
+        loop {
+            let (this, tail) = rest.split_first_chunk()?;
+            let (len, tail) = tail.split_first_chunk()?;
+            let (value, tail) = tail.split_at_checked(u16::from_be_bytes(*len).into())?;
+            if u16::from_be_bytes(*this) == code {
+                return Some(value);
+            }
+            rest = tail;
+        }
+    }
+}
+
+impl RelayPath {
+    /// The longest path that a lease stores, in octets.
+    pub const LEN_MAX: usize = 1024;
+
+    /// `relay_message` is empty for a client on the server's own link. None if it is too long.
+    pub fn new(sender: SocketAddrV6, relay_message: &[u8]) -> Option<RelayPath> {
+        let parts = [&sender.ip().octets()[..], &sender.port().to_be_bytes(), relay_message];
+        let fits = SENDER_LEN + relay_message.len() <= RelayPath::LEN_MAX;
+        fits.then(|| RelayPath(parts.concat().into()))
+    }
+
+    /// The path with these octets. None if there are too many, or too few for a sender.
+    pub fn from_octets(octets: &[u8]) -> Option<RelayPath> {
+        matches!(octets.len(), 0 | SENDER_LEN..=RelayPath::LEN_MAX)
+            .then(|| RelayPath(octets.into()))
+    }
+
+    /// The relay agent or client that sent the datagram, without a scope.
+    pub fn sender(&self) -> Option<SocketAddrV6> {
+        let (&address, rest) = self.split_first_chunk::<16>()?;
+        Some(SocketAddrV6::new(address.into(), u16::from_be_bytes(*rest.first_chunk()?), 0, 0))
+    }
+
+    /// The Relay-forward message. Empty if no relay agent is known.
+    pub fn relay_message(&self) -> &[u8] {
+        self.get(SENDER_LEN..).unwrap_or_default()
+    }
+
+    /// The layers, the outermost first.
+    pub fn hops(&self) -> impl Iterator<Item = PathHop<'_>> {
+        hops_of(self)
+    }
+
+    /// The value of an option in the innermost layer that has it.
+    pub fn option(&self, code: u16) -> Option<&[u8]> {
+        option_of(self, code)
+    }
+
+    /// The innermost link-address that is not zero.
+    pub fn link_address(&self) -> Option<Ipv6Addr> {
+        self.hops().map(|hop| hop.link_address).filter(|link| !link.is_unspecified()).last()
+    }
+
+    /// The value that corresponds to a sub-option of option 82 in DHCPv4. A Remote-ID comes without
+    /// its enterprise number.
+    pub fn sub_option(&self, code: u8) -> Option<&[u8]> {
+        RelayPath::sub_option_in(self, code)
+    }
+
+    /// Like [`RelayPath::sub_option`], for a copy of a path's octets.
+    pub fn sub_option_in(path: &[u8], code: u8) -> Option<&[u8]> {
+        match code {
+            1 => option_of(path, INTERFACE_ID),
+            2 => option_of(path, REMOTE_ID)?.get(size_of::<u32>()..),
+            6 => option_of(path, SUBSCRIBER_ID),
+            12 => option_of(path, RELAY_ID),
+            _ => None,
+        }
+    }
+
+    /// The smallest line of the client. `link` counts if no relay agent gave a link-address.
+    pub fn line(&self, link: Ipv6Addr) -> Line<'_> {
+        Line::new6(self.link_address().unwrap_or(link), self.sub_option(2), self.sub_option(1))
+    }
+
+    /// True if both name the same subscriber, perhaps through redundant relay agents.
+    pub(crate) fn has_subscriber_of(&self, other: &RelayPath) -> bool {
+        let is_same = |code| self.option(code) == other.option(code);
+        self == other || [INTERFACE_ID, REMOTE_ID, SUBSCRIBER_ID].into_iter().all(is_same)
+    }
+}
+
+fn hops_of(path: &[u8]) -> impl Iterator<Item = PathHop<'_>> {
+    let outermost = path.get(SENDER_LEN..).and_then(PathHop::of);
+    std::iter::successors(outermost, |hop| PathHop::of(hop.option(RELAY_MESSAGE)?))
+}
+
+fn option_of(path: &[u8], code: u16) -> Option<&[u8]> {
+    hops_of(path).filter_map(|hop| hop.option(code)).last()
+}
+
+impl std::ops::Deref for RelayPath {
+    type Target = [u8];
+
+    fn deref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_innermost_layer_counts_and_a_truncated_one_does_not() {
+        let inner = [&[12, 0][..], &[0; 32], &[0, 18, 0, 1, 7]].concat();
+        let options = [0, 18, 0, 1, 8, 0, 37, 0, 5, 0, 0, 0, 9, 4, 0, 9, 0, 39];
+        let outer = [&[12, 1][..], &[1; 32], &options, &inner].concat();
+        let sender = "[2001:db8::1]:547".parse().unwrap();
+        let path = RelayPath::new(sender, &outer).unwrap();
+        assert_eq!((path.sender(), path.link_address()), (Some(sender), Some([1u8; 16].into())));
+        assert_eq!(path.line(Ipv6Addr::UNSPECIFIED), Line::CircuitOfRemote(&[4], &[7]));
+        for len in 0..outer.len() {
+            let hops = RelayPath::new(sender, &outer[..len]).unwrap().hops().count();
+            assert_eq!(hops, usize::from(len >= 34));
+        }
+        assert_eq!(RelayPath::new(sender, &[0; RelayPath::LEN_MAX]), None);
+    }
+}
