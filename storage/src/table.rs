@@ -5,8 +5,8 @@
 //!
 //! Records lie in a slab and never move. Pages of 1,024 addresses map each address to its slot. A
 //! bitmap in each page marks taken addresses, so the search for a free one checks 64 at once.
-//! Hash tables find slots by client and hardware address (see `slots_by_key`), and by option 82
-//! (see `relay_indexes`). `change_order` lists records by their newest change.
+//! Hash tables find slots by client, DUID and hardware address (see `slots_by_key`), and by option
+//! 82 (see `relay_indexes`). `change_order` lists records by their newest change.
 //! Promises that end are found by a timer wheel (see `wheel`). The table does not use the disk: it
 //! only lists the records that the next image needs (see `unsaved_records`).
 //!
@@ -14,7 +14,7 @@
 //! [`Table::change`].
 
 use self::change_order::{ChangeOrder, change_key};
-use self::pages::{PAGE_LEN, Page, page_of};
+use self::pages::Pages;
 use self::random_key::hash_octets;
 pub use self::relay_indexes::IndexKey;
 use self::relay_indexes::{IndexedFields, RelayIndexes};
@@ -26,9 +26,8 @@ use self::unsaved_records::UnsavedRecords;
 use crate::ledger::key_search::SearchKey;
 use replication_ledger::{
     Binding, BindingState, Checksum, ClassNumber, ClientKey, ConfigRevision, Event, Globals,
-    HardwareAddress, Holding, Host, HostRevision, HostTable, LedgerTable, LedgerView, Line,
-    LineCounts, LogTime, MemberId, NameEntry, NameTable, Ownership, VpnAddress, VpnNumber,
-    VpnRange,
+    HardwareAddress, Holding, Host, HostRevision, HostTable, KeyRange, LeaseKey, LedgerTable,
+    LedgerView, Line, LineCounts, LogTime, MemberId, NameEntry, NameTable, Ownership, VpnNumber,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, RandomState};
@@ -38,10 +37,13 @@ mod change_order;
 mod counts_by_line;
 mod loading;
 mod pages;
+mod places;
 mod random_key;
 mod relay_indexes;
 mod slab;
 mod slots_by_key;
+#[cfg(test)]
+mod tests6;
 mod unsaved_records;
 mod wheel;
 
@@ -53,17 +55,18 @@ const NONE: u32 = u32::MAX;
 pub struct Table {
     globals: Globals,
     slab: Slab,
-    pages: BTreeMap<u64, Box<Page>>,
+    pages: Pages,
     by_client: SlotsByKey,
     by_hardware: SlotsByKey,
+    by_duid: SlotsByKey,
     hasher: RandomState,
     wheel: BTreeMap<u32, Vec<u32>>,
     /// Active promises and quarantines that end within the present second or have ended.
-    near_due: BTreeSet<VpnAddress>,
+    near_due: BTreeSet<LeaseKey>,
     /// Ended promises whose lease time runs out within the present second.
-    near_over: BTreeSet<VpnAddress>,
+    near_over: BTreeSet<LeaseKey>,
     /// Ended promises whose lease time has run out, by the log index of their end.
-    ended: BTreeSet<(u64, VpnAddress)>,
+    ended: BTreeSet<(u64, LeaseKey)>,
     relay_indexes: RelayIndexes,
     by_change: ChangeOrder,
     /// Holds the option 82 of a record while the record changes.
@@ -89,10 +92,8 @@ impl Table {
         self.slab.get_mut(slot)
     }
 
-    fn slot_of(&self, address: VpnAddress) -> Option<u32> {
-        let (page, offset) = page_of(address);
-        let slot = self.pages.get(&page)?.slots[offset];
-        (slot != NONE).then_some(slot)
+    fn slot_of(&self, address: LeaseKey) -> Option<u32> {
+        self.pages.slot_of(address)
     }
 
     /// Returns a number that other tables do not have. A snapshot replaces the whole table.
@@ -106,6 +107,26 @@ impl Table {
 
     fn hash_hardware(&self, hardware: &HardwareAddress) -> u64 {
         hash_octets(&self.hasher, hardware.octets()) ^ u64::from(hardware.htype())
+    }
+
+    /// Returns the hash and the age under which `by_duid` has a record.
+    fn duid_entry(&self, binding: &Binding) -> Option<(u64, Age)> {
+        Some((hash_octets(&self.hasher, binding.ipv6()?.duid()), Age::of(binding)))
+    }
+
+    /// Moves a record in `by_duid` from its former entry to its present one.
+    fn index_duid(&mut self, slot: u32, former: Option<(u64, Age)>) {
+        let present = self.duid_entry(&self.slot(slot).binding);
+        if present == former {
+            return;
+        }
+        if let Some((hash, age)) = former {
+            self.by_duid.remove(hash, age, slot);
+        }
+        let others = present.and_then(|(hash, _)| self.by_duid.insert(hash, slot, &self.slab));
+        if let Some(other) = others.and_then(|others| others.slots().next()) {
+            self.slab.share_device(slot, other);
+        }
     }
 
     /// Returns the records with this key, beginning after this place in the index. A few others may
@@ -135,18 +156,22 @@ impl Table {
     fn index_client(&mut self, slot: u32) {
         let binding = &self.slot(slot).binding;
         let client = self.hash_client(&binding.client);
-        let hardware = self.hash_hardware(&binding.hardware);
+        let hardware = has_hardware(binding).then(|| self.hash_hardware(&binding.hardware));
         self.by_client.insert(client, slot, &self.slab);
-        self.by_hardware.insert(hardware, slot, &self.slab);
+        if let Some(hardware) = hardware {
+            self.by_hardware.insert(hardware, slot, &self.slab);
+        }
     }
 
     /// Removes a slot from the same sets. Its client must still be the one that was added.
     fn unindex_client(&mut self, slot: u32, age: Age) {
         let binding = &self.slot(slot).binding;
         let client = self.hash_client(&binding.client);
-        let hardware = self.hash_hardware(&binding.hardware);
+        let hardware = has_hardware(binding).then(|| self.hash_hardware(&binding.hardware));
         self.by_client.remove(client, age, slot);
-        self.by_hardware.remove(hardware, age, slot);
+        if let Some(hardware) = hardware {
+            self.by_hardware.remove(hardware, age, slot);
+        }
     }
 
     /// Changes a record, and updates all indexes except those by client and hardware address.
@@ -154,6 +179,7 @@ impl Table {
         self.keep(slot);
         self.count_in_classes(slot, -1);
         self.move_to_set(slot, TimerSet::None);
+        let duid = self.duid_entry(&self.slot(slot).binding);
         let mut buffer = std::mem::take(&mut self.information_buffer);
         let binding = &mut self.slab.get_mut(slot).binding;
         let (key, fields) =
@@ -170,6 +196,7 @@ impl Table {
             self.list_former_identifiers(slot, fields);
         }
         self.information_buffer = buffer;
+        self.index_duid(slot, duid);
         self.register(slot);
         answer
     }
@@ -181,7 +208,7 @@ impl Table {
         let (address, is_taken) = (binding.address, binding.state != BindingState::Free);
         self.count_in_classes(slot, 1);
         self.list_changed(slot);
-        self.set_taken(address, is_taken);
+        self.pages.set_taken(address, is_taken);
         self.reschedule(slot, now);
     }
 
@@ -205,8 +232,8 @@ impl Table {
     fn owned<'a>(
         &'a self,
         owner: MemberId,
-        range: VpnRange,
-    ) -> impl Iterator<Item = VpnRange> + 'a {
+        range: KeyRange,
+    ) -> impl Iterator<Item = KeyRange> + 'a {
         self.globals
             .ownership
             .within(range)
@@ -215,12 +242,17 @@ impl Table {
     }
 }
 
+/// False for a DHCPv6 client whose hardware address is unknown. A million may share the empty one.
+fn has_hardware(binding: &Binding) -> bool {
+    binding.is_ipv4() || !binding.hardware.octets().is_empty()
+}
+
 impl LedgerView for Table {
     fn globals(&self) -> &Globals {
         &self.globals
     }
 
-    fn binding(&self, address: VpnAddress) -> Option<&Binding> {
+    fn binding(&self, address: LeaseKey) -> Option<&Binding> {
         Some(&self.slot(self.slot_of(address)?).binding)
     }
 
@@ -251,6 +283,13 @@ impl LedgerView for Table {
             .filter(move |b| IndexKey::RemoteId.value_of(b) == Some(remote_id))
     }
 
+    fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
+        self.by_duid
+            .find(hash_octets(&self.hasher, duid))
+            .map(|slot| &self.slot(slot).binding)
+            .filter(move |b| b.ipv6().is_some_and(|lease| *lease.duid() == *duid))
+    }
+
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts {
         self.relay_indexes.counts_of_line(vpn, line, &self.slab)
     }
@@ -268,35 +307,30 @@ impl LedgerView for Table {
 
     fn bindings_changed_after(
         &self,
-        after: (u64, VpnAddress),
+        after: (u64, LeaseKey),
     ) -> impl Iterator<Item = &Binding> + '_ {
         self.by_change.after(after, &self.slab).map(|slot| &self.slot(slot).binding)
     }
 
-    fn bindings_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
-        let first = first.to_bits();
-        self.pages.range(first / PAGE_LEN..).flat_map(move |(number, page)| {
-            let skipped = first.saturating_sub(number * PAGE_LEN) as usize;
-            let slots = page.slots.iter().skip(skipped).filter(|slot| **slot != NONE);
-            slots.map(|slot| &self.slot(*slot).binding)
-        })
+    fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
+        self.pages.slots_from(first).map(|slot| &self.slot(slot).binding)
     }
 
     fn held_in_class(&self, class: ClassNumber) -> u64 {
         self.in_classes.get(&class).copied().unwrap_or(0)
     }
 
-    fn next_free(&self, owner: MemberId, range: VpnRange) -> Option<VpnAddress> {
-        self.owned(owner, range).find_map(|part| self.first_untaken(part))
+    fn next_free(&self, owner: MemberId, range: KeyRange) -> Option<LeaseKey> {
+        self.owned(owner, range).find_map(|part| self.pages.first_untaken(part))
     }
 
-    fn free_count(&self, owner: MemberId, range: VpnRange) -> u64 {
-        self.owned(owner, range).map(|part| part.size() - self.taken_count(part)).sum()
+    fn free_count(&self, owner: MemberId, range: KeyRange) -> u64 {
+        self.owned(owner, range).map(|part| part.size() - self.pages.taken_count(part)).sum()
     }
 
-    fn due(&self, limit: usize) -> Vec<VpnAddress> {
+    fn due(&self, limit: usize) -> Vec<LeaseKey> {
         let now = self.globals.log_time.at;
-        let is_due = |address: &VpnAddress| {
+        let is_due = |address: &LeaseKey| {
             self.binding(*address).is_some_and(|b| {
                 matches!(b.state, BindingState::Active | BindingState::Declined) && b.until <= now
             })
@@ -304,7 +338,7 @@ impl LedgerView for Table {
         self.near_due.iter().copied().filter(is_due).take(limit).collect()
     }
 
-    fn ended(&self, limit: usize) -> Vec<VpnAddress> {
+    fn ended(&self, limit: usize) -> Vec<LeaseKey> {
         self.ended.iter().take(limit).map(|(_, address)| *address).collect()
     }
 
@@ -330,6 +364,7 @@ impl LedgerTable for Table {
             self.index_client(slot);
         } else {
             let slot = self.new_slot(binding);
+            self.index_duid(slot, None);
             self.index_client(slot);
             self.relay_indexes.insert(slot, &self.slab);
             self.by_change.insert(slot, &self.slab);
@@ -337,11 +372,7 @@ impl LedgerTable for Table {
         }
     }
 
-    fn amend<R>(
-        &mut self,
-        address: VpnAddress,
-        change: impl FnOnce(&mut Binding) -> R,
-    ) -> Option<R> {
+    fn amend<R>(&mut self, address: LeaseKey, change: impl FnOnce(&mut Binding) -> R) -> Option<R> {
         let slot = self.slot_of(address)?;
         let age = self.slab.age(slot);
         let answer = self.change(slot, change);
@@ -352,7 +383,7 @@ impl LedgerTable for Table {
         Some(answer)
     }
 
-    fn set_names(&mut self, address: VpnAddress, entry: Option<NameEntry>) {
+    fn set_names(&mut self, address: LeaseKey, entry: Option<NameEntry>) {
         self.unsaved.names_changed(address);
         self.names.set(address, entry);
     }
@@ -392,9 +423,9 @@ impl LedgerTable for Table {
 
 impl Table {
     fn new_slot(&mut self, binding: Binding) -> u32 {
-        let (page, offset) = page_of(binding.address);
+        let (key, is_ipv6) = (binding.address, !binding.is_ipv4());
         let slot = self.slab.push(binding);
-        self.pages.entry(page).or_insert_with(Page::empty).slots[offset] = slot;
+        self.pages.insert(key, slot, is_ipv6);
         slot
     }
 }
@@ -420,7 +451,7 @@ mod tests {
         let mut table = Table::default();
         let owner = MemberId(1);
         let first = u32::from(Ipv4Addr::new(10, 0, 0, 0)) + 100;
-        let pool_of = |vpn: u32| VpnRange {
+        let pool_of = |vpn: u32| KeyRange {
             vpn: VpnNumber(vpn),
             first: first.into(),
             last: (first + 5000).into(),
@@ -434,27 +465,27 @@ mod tests {
             held.address = at(offset);
             table.put(held.clone());
         }
-        assert_eq!(table.taken_count(pool), 4000);
-        assert_eq!(table.first_untaken(pool), Some(at(4000)));
+        assert_eq!(table.pages.taken_count(pool), 4000);
+        assert_eq!(table.pages.first_untaken(pool), Some(at(4000)));
         table.amend(at(70), |binding| binding.state = BindingState::Free);
-        assert_eq!(table.first_untaken(pool), Some(at(70)));
+        assert_eq!(table.pages.first_untaken(pool), Some(at(70)));
         assert_eq!(table.next_free(owner, pool), None);
         assert_eq!(
-            (table.taken_count(twin), table.first_untaken(twin)),
+            (table.pages.taken_count(twin), table.pages.first_untaken(twin)),
             (0, Some(twin.first_address()))
         );
         // The last address of all VPNs, and the last one of the pool's VPN.
-        for address in [VpnAddress::LAST, pool.at(Ipv4Addr::BROADCAST)] {
+        for address in [LeaseKey::LAST, pool.at(Ipv4Addr::BROADCAST)] {
             held.address = address;
             table.put(held.clone());
             let end =
-                VpnRange { first: Ipv4Addr::new(255, 255, 255, 254), ..VpnRange::one(address) };
-            assert_eq!(table.first_untaken(VpnRange::one(address)), None);
-            assert_eq!(table.first_untaken(end), Some(end.first_address()));
-            assert_eq!(table.taken_count(end), 1);
+                KeyRange { first: Ipv4Addr::new(255, 255, 255, 254), ..KeyRange::one(address) };
+            assert_eq!(table.pages.first_untaken(KeyRange::one(address)), None);
+            assert_eq!(table.pages.first_untaken(end), Some(end.first_address()));
+            assert_eq!(table.pages.taken_count(end), 1);
         }
         let after: Vec<_> =
             table.bindings_from(pool.at(Ipv4Addr::BROADCAST)).map(|b| b.address).collect();
-        assert_eq!(after, [pool.at(Ipv4Addr::BROADCAST), VpnAddress::LAST]);
+        assert_eq!(after, [pool.at(Ipv4Addr::BROADCAST), LeaseKey::LAST]);
     }
 }

@@ -9,7 +9,7 @@ use super::schema;
 use crate::fuzz::tests::{about_an_address, about_hosts, about_members, about_tokens, host};
 use crate::ledger::{image::ImageHeader, snapshot};
 use replication_ledger::view::contract;
-use replication_ledger::{self as ledger, Batch, Octets, Version};
+use replication_ledger::{self as ledger, Batch, LedgerView, Octets, Version};
 use serde::de::value::Error;
 use serde::de::{DeserializeOwned, Deserializer, Error as _, Visitor};
 use std::collections::BTreeSet;
@@ -20,9 +20,14 @@ const RELEASED: Version = Version(6);
 /// Variants that plain enums got after version 6. Nothing may make one before its version is in
 /// force.
 const LATER_VARIANTS: &[(&str, u8)] = &[
+    ("Event.AddressRegistered", 7),
     ("Refusal.TokenExists", 7),
     ("Refusal.TooManyTokens", 7),
     ("Refusal.TokenRemovedSince", 7),
+    ("Refusal.WrongKey", 7),
+    ("Refusal.SharedKey", 7),
+    ("Refusal.Overlaps", 7),
+    ("Refusal.VpnNumberTaken", 7),
     ("RequestedNames.Again", 7),
 ];
 
@@ -103,7 +108,7 @@ fn names() -> Vec<(String, u32, Version)> {
         Bind Binding BindingState Checksum ClientDnsNames CommittedBinding ConfigChange Conflict
         ContactLoss DnsNames DnsResult Event EventId Holding ImportedLease JournalKind JournalRecord
         LeaseEnd LogTime LossyRecovery Merge NameEntry Ownership PartnerDown Prefix Refusal
-        RequestedNames VpnAddress WallClock
+        RequestedNames LeaseKey WallClock
     }
     add_members::<ImageHeader>(&mut names);
     add_members::<crate::BackupOrigin>(&mut names);
@@ -139,6 +144,63 @@ fn numbers_ascend_with_their_versions() {
         }
     }
     assert!(FIELDS.iter().all(|rows| rows[0].number > 0), "the tag 0 ends a struct");
+}
+
+/// Returns an entry in which two clients are promised one prefix, and the ledger after it.
+fn with_ipv6() -> (Batch, ledger::ReferenceTable) {
+    use ledger::{
+        Bind, ClientKey, Command, Details6, IaType, Identity6, JournalRecord, RunningTime,
+    };
+    let (mut batch, mut settings) = (batch(), Box::<ledger::Settings>::default());
+    let ledger::Proposal { member, session, .. } = batch.proposals[0];
+    let prefix = "2001:db8::/56".parse().expect("a prefix");
+    settings.ipv6.prefix_pools.push(ledger::PrefixPool::new("homes", prefix, 56));
+    let bind = |duid: &[u8]| {
+        let lease =
+            Details6 { valid_seconds: 600, ..Details6::new(Default::default(), prefix, duid, 1) };
+        let key = ledger::LeaseKey::new(ledger::VpnNumber(0xffff_fffe), 0xb800_0000);
+        Bind::ipv6(
+            key,
+            ClientKey::ipv6(IaType::Prefix, Identity6::Duid(duid, 1)),
+            Default::default(),
+            lease,
+        )
+    };
+    let Bind { client, details, .. } = bind(&[8]);
+    let (kind, until) = (ledger::JournalKind::Promise, RunningTime(9_000));
+    let record = JournalRecord { member, kind, client, until, details, ..journal_record() };
+    let merge = ledger::Merge {
+        record,
+        follows: 0,
+        sent_at: RunningTime(9),
+        is_over: false,
+        off_millis: 0,
+    };
+    let (name, role) = ("a".into(), ledger::Role::Server);
+    batch.proposals[0].commands = vec![
+        Command::Enroll { member, name, role, server_identifier: None, key: None },
+        Command::ContactRestored { member, session },
+        Command::RaiseVersion { version: Version(7) },
+        Command::SetSalt(ledger::Salt(7)),
+        Command::Configure { replaces_revision: 0, settings },
+        Command::Bind(Box::new(bind(&[7]))),
+        Command::Merge(Box::new(merge)),
+    ];
+    let mut table = ledger::ReferenceTable::default();
+    ledger::apply(&mut table, 1, batch.clone());
+    (batch, table)
+}
+
+/// Returns the names of an IPv6 client that has them by IPv4, too.
+fn names6(binding: &ledger::Binding) -> ledger::NameEntry {
+    let mut entry = name_entry();
+    let lease = binding.ipv6().expect("it is IPv6");
+    for names in entry.requested.iter_mut().chain(&mut entry.maybe_in_dns) {
+        let ipv4_clients = vec![std::mem::replace(&mut names.client, binding.client.clone())];
+        let (vpn, address, duid) = (lease.vpn(), lease.prefix.address, lease.duid().into());
+        names.ipv6 = Some(Box::new(ledger::NamedAddress6 { vpn, address, duid, ipv4_clients }));
+    }
+    entry
 }
 
 /// Returns samples in a version, after checking that each is decoded as it was.
@@ -181,6 +243,26 @@ fn samples(version: Version) -> Vec<(&'static str, Vec<u8>)> {
     ];
     // In version 6, these are seeds of the fuzzer.
     if version > Version::FIRST {
+        let (batch, table) = with_ipv6();
+        let binding = table.bindings_from(ledger::LeaseKey::FIRST).next().expect("one is promised");
+        let Some((_, conflict @ ledger::Event::Conflict(_))) = table.events.last().cloned() else {
+            panic!("the second promise is a conflict")
+        };
+        let event = sample(
+            Plain(conflict),
+            |it| encode_record(version, it).expect("encodes"),
+            |bytes| decode_record(bytes, "event"),
+        );
+        samples.extend([
+            ("ipv6-commands", entry(batch)),
+            (
+                "ipv6-binding",
+                sample(binding.clone(), |it| encode_binding(version, it), decode_binding),
+            ),
+            ("ipv6-event", event),
+            ("ipv6-names", sample(names6(binding), |it| encode_names(version, it), decode_names)),
+            ("ipv6-globals", sample(table.globals().clone(), encode_globals, decode_globals)),
+        ]);
         samples.push(("commands", entry(all_commands)));
         samples.push(("host", sample(host(), |it| encode_host(version, it), decode_host)));
     }
@@ -218,4 +300,14 @@ fn the_times_of_a_merge_for_the_history_come_with_version_7() {
         let read = encoding::decode_merge(&encoding::encode_merge(version, &merge));
         assert_eq!(read.ok(), Some(expected));
     }
+}
+
+#[test]
+fn ipv6_cannot_be_configured_before_version_7() {
+    let mut proposal = with_ipv6().0.proposals.remove(0);
+    proposal.commands.retain(ledger::Command::configures_ipv6);
+    assert_eq!(
+        encoding::encode_proposal(Version(6), &proposal).map_err(|it| it.since),
+        Err(Version(7))
+    );
 }

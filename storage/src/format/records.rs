@@ -11,16 +11,21 @@ use replication_ledger::{
     ActiveLeasequerySettings, AddressRange, Allocation, AnnouncedImport, Assertion,
     AuthenticationProtocol, Authoritative, AutoPartnerDown, Batch, Bind, Boot, BootpService,
     BucketMap, Checksum, Class, ClientKey, ClientRules, Command, Condition, Conditional,
-    ConfigChange, Conflict, ContactLoss, Displaced, DnsKey, DnsKeyAlgorithm, DnsResult,
-    DnsSettings, DnsZone, DraftNumbers, EventId, EventKind, Field, Fingerprint, FirstTransaction,
-    Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease, LeasePart, LeaseTimeOverrides,
-    LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret, LeasequerySettings, LogTime,
-    LossyRecovery, MemberId, MemberRecord, Merge, MessageRates, NameRules, Octets, OptionValue,
-    OwnershipMap, PacketRules, Part, PartnerDown, PoolRules, Prefix, Proposal, Question,
-    ReplacedHost, RequestorSettings, Reservation, ReservationKey, Resumed, Role, RunningTime,
-    SecretHash, Sending, Session, Settings, Step, Subnet, SubnetDescription, TakeOver, Test,
-    Timestamp, Token, TokenRole, Tokens, VendorClass, Version, Vpn, VpnAddress, VpnNumber,
-    VpnRange, WallClock,
+    ConfigChange, ConfiguredKeys, Conflict, ContactLoss, Displaced, DnsKey, DnsKeyAlgorithm,
+    DnsResult, DnsSettings, DnsZone, DraftNumbers, EventId, EventKind, Field, Fingerprint,
+    FirstTransaction, Globals, HardwareAddress, Hook, Host, HostChange, ImportedLease, LeaseKeys,
+    LeasePart, LeaseTimeOverrides, LeaseTimes, LeasequeryDialect, LeasequeryKind, LeasequerySecret,
+    LeasequerySettings, LogTime, LossyRecovery, MemberId, MemberRecord, Merge, MessageRates,
+    NameRules, Octets, OptionValue, OwnershipMap, PacketRules, Part, PartnerDown, PoolRules,
+    Prefix, Proposal, Question, Registration, ReplacedHost, RequestorSettings, Reservation,
+    ReservationKey, Resumed, Role, RunningTime, Salt, SecretHash, Sending, Session, Settings,
+    Spaces, Step, Subnet, SubnetDescription, TakeOver, Test, Timestamp, Token, TokenRole, Tokens,
+    VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
+};
+use replication_ledger::{
+    AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, Host6, IdentifyBy,
+    LifetimeOverrides, Lifetimes, MacSource, OptionValue6, PoolRules6, Prefix6, PrefixPool, Range6,
+    RequestorSettings6, Reservation6, Settings6, Subnet6,
 };
 use std::collections::VecDeque;
 
@@ -30,10 +35,12 @@ fields! {
             7 ownership, 8 conflicts, 9 conflict_events, 10 assertion, 11 draining, 12 version,
             13 checksum, 14 published_checksum, 15 vpns, 16 wall_clock, 17 hooks;
         since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated,
-            23 resumed, 24 host_lease_seconds_max;
+            23 resumed, 24 host_lease_seconds_max, 25 spaces, 26 configured_keys,
+            27 host_valid_seconds_max;
     }
+    ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
-    Resumed { since 7: 1 at, 2 base_index, 3 until, 4 outdated_until, 5 displaced; }
+    Resumed { since 7: 1 at, 2 base_index, 3 until, 4 outdated_until, 5 displaced, 6 ipv6_until; }
     Displaced { since 7: 1 client, 2 until; }
     FirstTransaction { since 7: 1 at, 2 off_millis; }
     Tokens { since 7: 1 by_hash, 2 withdrawn, 3 removed_index; }
@@ -46,13 +53,44 @@ fields! {
     }
     Assertion {
         since 6: 1 at, 2 index, 3 survivor, 4 known_index, 5 lossy, 6 wait_until, 7 lacks_entries;
+        since 7: 8 ipv6_wait_until;
     }
     Settings {
         since 6: 1 revision, 2 change, 3 source, 4 mclt_seconds, 5 mclt_max_seconds,
             6 margin_seconds, 7 takeover_secs, 8 auto_partner_down, 9 options, 10 subnets,
             11 leasequery, 12 packet_rules, 13 vendor_classes, 14 classes, 15 dns,
             16 history_keep_seconds, 17 hooks;
-        since 7: 18 waits_after_restart;
+        since 7: 18 waits_after_restart, 19 ipv6;
+    }
+    Settings6 {
+        since 7: 1 options, 2 subnets, 3 prefix_pools, 4 server_duid, 5 former_server_duids,
+            6 permitted_relays;
+    }
+    Subnet6 {
+        since 7: 1 prefix, 2 vpn, 3 network, 4 pools, 5 prefix_pools, 6 relays, 7 interface_ids,
+            8 options, 9 lifetimes, 10 reservations, 11 clients, 12 description, 13 conditionals;
+    }
+    AddressPool6 { since 7: 1 range, 2 rules; }
+    PrefixPool {
+        since 7: 1 name, 2 vpn, 3 prefix, 4 length, 5 ranges, 6 link_subnet, 7 rules, 8 labels;
+    }
+    PoolRules6 { since 7: 1 classes, 2 options, 3 lifetimes, 4 conditionals; }
+    Conditional6 { since 7: 1 condition, 2 options, 3 lifetimes; }
+    Reservation6 { since 7: 1 key, 2 address, 3 prefix, 4 host_name, 5 options; }
+    OptionValue6 { since 7: 1 code, 2 data, 3 sending; }
+    Lifetimes { since 7: 1 preferred_seconds, 2 valid_seconds, 3 renew, 4 rebind; }
+    LifetimeOverrides { since 7: 1 preferred_seconds, 2 valid_seconds; }
+    ClientRules6 {
+        since 7: 1 identify_by, 2 mac_from, 3 hold_seconds, 4 rapid_commit, 5 preference,
+            6 known_only, 7 quarantine_seconds, 8 addresses_per_line_max, 9 prefixes_per_line_max,
+            10 rates, 11 reconfigure, 12 address_registration, 13 fqdn, 14 name_suffix, 15 names;
+    }
+    Class6 { since 7: 1 options, 2 lifetimes, 3 addresses, 4 prefixes; }
+    ClassLimits6 { since 7: 1 total, 2 per_line; }
+    RequestorSettings6 { since 7: 1 prefix, 2 queries, 3 certificate_name; }
+    Host6 {
+        since 7: 1 addresses, 2 prefixes, 3 options, 4 options_source, 5 lease_keys,
+            6 subnet, 7 valid_seconds;
     }
     AutoPartnerDown { since 6: 1 member, 2 seconds; }
     Subnet {
@@ -94,6 +132,7 @@ fields! {
     Class {
         since 6: 1 name, 2 condition, 3 options, 4 boot, 5 lease, 6 addresses_per_remote_id_max,
             7 addresses_per_circuit_id_max, 8 addresses_max, 9 is_ignored;
+        since 7: 10 family, 11 ipv6;
     }
     Step { since 6: 1 question, 2 yes, 3 no; }
     Part { since 6: 1 field, 2 start, 3 end; since 7: 4 ignores_case; }
@@ -103,6 +142,7 @@ fields! {
             10 queries_per_connection_max, 11 rfc_data_timeout_seconds,
             12 draft_data_timeout_seconds, 13 first_query_timeout_seconds, 14 active, 15 secrets,
             16 authentication_required, 17 numbers;
+        since 7: 18 permitted6, 19 requestors6;
     }
     ActiveLeasequerySettings {
         since 6: 1 enabled, 2 insecure, 3 idle_timeout_seconds, 4 send_timeout_seconds,
@@ -125,7 +165,7 @@ fields! {
     Host {
         since 6: 1 name, 2 vpn, 3 subnet, 4 keys, 5 addresses, 6 host_name, 7 options,
             8 options_source, 9 boot, 10 classes, 11 is_blocked, 12 note, 13 changed_index;
-        since 7: 14 lease_seconds, 15 labels;
+        since 7: 14 lease_seconds, 15 labels, 16 ipv6;
     }
     HostChange { since 6: 1 name, 2 replaces, 3 host; }
 }
@@ -165,14 +205,20 @@ variants! {
             28 Vacate { address, client, cltt },
             29 Resume { base_index },
             30 Adopt(bind),
-            31 UpdateNames(addresses);
+            31 UpdateNames(addresses),
+            32 SetSalt(salt),
+            33 Register(registration);
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
+    ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
+    IdentifyBy { since 7: 0 Duid, 1 Mac, 2 RemoteId, 3 SubscriberId, 4 InterfaceId; }
+    MacSource { since 7: 0 Relay, 1 Frame, 2 LinkLocal, 3 Duid; }
     TokenRole { since 7: 0 Read, 1 Operate, 2 Admin, 3 Network; }
     Role { since 6: 0 Server, 1 Witness; }
     ReservationKey {
         since 6: 0 Hardware(hardware), 1 ClientIdentifier(octets), 2 CircuitId(octets),
             3 RemoteId(octets), 4 SubscriberId(octets), 5 RelayId(octets), 6 Matching(text);
+        since 7: 7 Duid(octets);
     }
     ReplacedHost { since 6: 0 Any, 1 None, 2 Version(index); }
     Allocation { since 6: 0 Rotating, 1 Sequential, 2 Random, 3 LeastRecentlyUsed; }
@@ -184,6 +230,7 @@ variants! {
     Test {
         since 6: 0 Exists, 1 Among(values), 2 Within(spans), 3 StartsWith(octets),
             4 EndsWith(octets), 5 Contains(octets);
+        since 7: 6 Within6(ranges);
     }
     Field {
         since 6: 0 HardwareAddress, 1 HardwareType, 2 HardwareLength, 3 Hops, 4 Seconds, 5 Flags,
@@ -191,6 +238,7 @@ variants! {
             12 Option(code), 13 SubOption(code, sub_option), 14 Enterprise(code, enterprise),
             15 EnterpriseSubOption(code, enterprise, sub_option), 16 RelaySubOption(code),
             17 Subnet, 18 Network;
+        since 7: 19 Option6(code), 20 Relay6(code), 21 LinkAddress;
     }
     LeasequeryDialect { since 6: 0 Rfc, 1 Draft; }
     LeasequeryKind { since 6: 0 Ip, 1 Mac, 2 ClientId, 3 RemoteId, 4 RelayId, 5 All, 6 Active; }
@@ -201,15 +249,17 @@ variants! {
     EventKind {
         since 6: 0 LeaseBegan, 1 LeaseEnded, 2 Conflict, 3 HostChanged, 4 HostRemoved,
             5 ConfigChanged, 6 MemberLost, 7 MemberBack, 8 PartnerDown;
+        since 7: 9 Lease6Began, 10 Lease6Ended, 11 Conflict6, 12 AddressRegistered;
     }
 }
 
 // These have the same bytes in all versions. Most are written for each lease.
+plain! { Prefix6, Range6 }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,
     Octets, OwnershipMap, PartnerDown, Prefix, RunningTime, SecretHash, Session, Timestamp, VecDeque<Conflict>,
-    Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
+    Vpn, VpnAddress, VpnNumber, VpnRange, WallClock, Spaces, Salt, LeaseKeys, Registration,
 }
 
 impl Stored for Batch {

@@ -7,12 +7,12 @@ use crate::{BackupOrigin, CommittedEntry, EntryContent, LedgerStore};
 use replication_ledger::view::contract;
 use replication_ledger::{
     BucketMap, Class, ClientKey, Condition, ConfigChange, DnsResult, Field, HardwareAddress, Host,
-    HostChange, LossyRecovery, Merge, OptionValue, Part, PartnerDown, Question, ReplacedHost,
-    ReservationKey, RunningTime, SecretHash, Step, Test, Token, TokenRole, VpnAddress, VpnRange,
+    HostChange, KeyRange, LeaseKey, LossyRecovery, Merge, OptionValue, Part, PartnerDown, Question,
+    ReplacedHost, ReservationKey, RunningTime, SecretHash, Step, Test, Token, TokenRole,
 };
 
 const IN_FORCE: Version = Version::FIRST;
-const ADDRESS: VpnAddress = VpnAddress::global(std::net::Ipv4Addr::new(10, 0, 0, 1));
+const ADDRESS: LeaseKey = LeaseKey::global(std::net::Ipv4Addr::new(10, 0, 0, 1));
 
 /// A log entry with these commands of member 1.
 fn entry(commands: Vec<Command>) -> Vec<u8> {
@@ -34,7 +34,7 @@ pub(crate) fn about_an_address() -> Vec<Command> {
     bind.address = ADDRESS;
     let (address, client, base_index) = (ADDRESS, bind.client.clone(), 2);
     let addresses = vec![ADDRESS];
-    let range = VpnRange { vpn: ADDRESS.vpn, first: ADDRESS.ip, last: ADDRESS.ip };
+    let range = KeyRange { vpn: ADDRESS.vpn, first: ADDRESS.ip, last: ADDRESS.ip };
     let mut record = journal_record();
     (record.address, record.client) = (address, ClientKey::from_identifier(&[1]));
     let sent_at = RunningTime(9);
@@ -67,7 +67,7 @@ pub(crate) fn about_an_address() -> Vec<Command> {
 pub(crate) fn about_members() -> Vec<Command> {
     let member = MemberId(2);
     let lossy = LossyRecovery { lease_seconds_max: 7, authority_over: true };
-    let range = VpnRange { vpn: ADDRESS.vpn, first: ADDRESS.ip, last: ADDRESS.ip };
+    let range = KeyRange { vpn: ADDRESS.vpn, first: ADDRESS.ip, last: ADDRESS.ip };
     vec![
         Command::Settle { indexes: vec![(member, 1)] },
         Command::SetBuckets { buckets: BucketMap::default().shared_by(&[member]) },
@@ -141,7 +141,7 @@ fn long_name() -> Vec<u8> {
 /// A log entry with a range that ends before it begins.
 fn reversed_range() -> Vec<u8> {
     let (first, last) = ([10, 0, 0, 8].into(), [10, 0, 0, 1].into());
-    entry(vec![Command::Disown { range: VpnRange { vpn: ADDRESS.vpn, first, last } }])
+    entry(vec![Command::Disown { range: KeyRange { vpn: ADDRESS.vpn, first, last } }])
 }
 
 /// A log entry with a class whose expression never ends.

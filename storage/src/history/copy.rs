@@ -102,7 +102,7 @@ fn unwritten(source: rocksdb::Error) -> StorageError {
 mod tests {
     use super::*;
     use replication_ledger::view::contract;
-    use replication_ledger::{Event, EventId, Holding, LeaseEnd, VpnAddress, WallClock};
+    use replication_ledger::{Event, EventId, Holding, LeaseEnd, LeaseKey, WallClock};
 
     use crate::HistoryKey;
     use replication_ledger::Version;
@@ -115,7 +115,7 @@ mod tests {
             .map(|folder| History::open(folder.path(), Timestamp(7)).expect("opens"));
         let ended = |number: u32| {
             let mut binding = contract::sample();
-            binding.address = VpnAddress::global(number.into());
+            binding.address = LeaseKey::global(number.into());
             let end = Timestamp::from_seconds(u64::from(number) * 10_000);
             let holding = Holding::of(&binding, end, &WallClock::default());
             let id = EventId { index: number.into(), ..EventId::default() };
@@ -139,7 +139,7 @@ mod tests {
         assert!(!new.is_incomplete().expect("reads"));
         assert_eq!(new.complete_since().expect("reads"), Some(Timestamp(7)));
         for number in 1..100u32 {
-            let key = HistoryKey::Address(VpnAddress::global(number.into()));
+            let key = HistoryKey::Address(LeaseKey::global(number.into()));
             let [found, known] =
                 [&new, &old].map(|h| h.find(&key, Timestamp(0), 9).expect("reads"));
             assert_eq!((found.len(), &found), (1, &known));

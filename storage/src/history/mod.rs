@@ -16,16 +16,14 @@ pub(crate) mod archive;
 pub(crate) mod copy;
 pub(crate) mod events;
 pub(crate) mod examination;
+pub(crate) mod key;
 pub(crate) mod salvage;
 
 use crate::StorageError;
 use crate::format::encoding;
-use crate::ledger::image::address_key;
 use events::EVENTS;
-use replication_ledger::{
-    ClientKey, Event, EventId, HardwareAddress, Holding, Timestamp, Version, VpnAddress,
-    relay_sub_option, stable_hash_64,
-};
+use key::{HistoryFamily, HistoryKey};
+use replication_ledger::{Event, EventId, Holding, Timestamp, Version};
 use rocksdb::{ColumnFamilyDescriptor, DB, DBCompressionType, Options, WriteBatch, WriteOptions};
 use std::path::Path;
 use std::sync::Arc;
@@ -38,8 +36,6 @@ const SECONDS_PER_DAY: u64 = 86_400;
 pub(crate) const MARKS: [u8; 2] = [0xff, 0xff];
 /// Key of the moment since which the history is complete.
 pub(crate) const COMPLETE_SINCE: [u8; 2] = MARKS;
-/// The kind of the records themselves. Others are keys by which they are found.
-const RECORDS: u8 = 0;
 
 /// The history of one member.
 pub struct History {
@@ -48,84 +44,9 @@ pub struct History {
     first_day: AtomicU16,
 }
 
-/// A key by which holdings are found.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum HistoryKey {
-    /// The address.
-    Address(VpnAddress),
-    /// The hardware address.
-    Hardware(HardwareAddress),
-    /// The client identifier.
-    Client(ClientKey),
-    /// The Agent Circuit ID.
-    CircuitId(Vec<u8>),
-    /// The Agent Remote ID.
-    RemoteId(Vec<u8>),
-    /// The name that the client gave.
-    HostName(Vec<u8>),
-}
-
-impl HistoryKey {
-    /// True if the holding has this key.
-    pub fn matches(&self, holding: &Holding) -> bool {
-        let sub_option = |code| relay_sub_option(&holding.relay_agent_information, code);
-        match self {
-            HistoryKey::Address(address) => holding.address == *address,
-            HistoryKey::Hardware(hardware) => holding.hardware == *hardware,
-            HistoryKey::Client(client) => holding.client == *client,
-            HistoryKey::CircuitId(value) => sub_option(1) == Some(&value[..]),
-            HistoryKey::RemoteId(value) => sub_option(2) == Some(&value[..]),
-            HistoryKey::HostName(name) => holding.host_name[..] == name[..],
-        }
-    }
-
-    /// The kind of the key, and a hash of its value. Other values may have the same hash.
-    fn prefix(&self) -> Vec<u8> {
-        let (kind, octets): (u8, &[u8]) = match self {
-            HistoryKey::Address(address) => {
-                return [&[RECORDS][..], &address_key(*address)].concat();
-            }
-            HistoryKey::Hardware(hardware) => (1, hardware.octets()),
-            HistoryKey::Client(client) => (2, client.octets()),
-            HistoryKey::CircuitId(value) => (3, value),
-            HistoryKey::RemoteId(value) => (4, value),
-            HistoryKey::HostName(name) => (5, name),
-        };
-        [&[kind][..], &hash(octets).to_be_bytes()[2..]].concat()
-    }
-
-    fn all_of(holding: &Holding) -> Vec<HistoryKey> {
-        let sub_option =
-            |code| relay_sub_option(&holding.relay_agent_information, code).map(<[u8]>::to_vec);
-        let name = Some(holding.host_name.to_vec()).filter(|name| !name.is_empty());
-        let client = holding.client.identifier().map(|_| holding.client.clone());
-        let optional = [
-            client.map(HistoryKey::Client),
-            sub_option(1).map(HistoryKey::CircuitId),
-            sub_option(2).map(HistoryKey::RemoteId),
-            name.map(HistoryKey::HostName),
-        ];
-        let hardware = HistoryKey::Hardware(holding.hardware);
-        std::iter::once(hardware).chain(optional.into_iter().flatten()).collect()
-    }
-}
-
-/// FNV-1a with 64 bits. Keys on disk have it, so it must not change.
-fn hash(octets: &[u8]) -> u64 {
-    stable_hash_64(octets.iter().copied())
-}
-
 fn day_of(moment: Timestamp) -> u16 {
     // Enough until the year 2149. The last number is no day.
     u16::try_from(moment.seconds() / SECONDS_PER_DAY).unwrap_or(u16::MAX - 1).min(u16::MAX - 1)
-}
-
-/// The last octets of each key. Two holdings of one address that began in the same second differ in
-/// their clients or lines.
-fn suffix(holding: &Holding) -> Vec<u8> {
-    let begin = holding.begin.seconds() as u32;
-    let line = hash(&[holding.client.octets(), &holding.relay_agent_information].concat()) as u32;
-    [&begin.to_be_bytes()[..], &line.to_be_bytes()].concat()
 }
 
 /// Returns the options of the database, and its column families.
@@ -205,11 +126,11 @@ impl History {
         for holding in events.iter().filter_map(|(_, event)| event.ended_holding()).chain(holdings)
         {
             let day = day_of(holding.end).to_be_bytes();
-            let end = [&address_key(holding.address)[..], &suffix(holding)].concat();
-            let key = [&day[..], &[RECORDS], &end].concat();
+            let (family, end) = (HistoryFamily::of(holding), key::name_of(holding));
+            let key = [&day[..], &[family.records()], &end].concat();
             batch.put(key, encoding::encode_holding(version, holding));
-            for other in HistoryKey::all_of(holding) {
-                batch.put([&day[..], &other.prefix(), &end].concat(), []);
+            for other in HistoryKey::all_of(holding).iter().flat_map(|key| key.prefixes(family)) {
+                batch.put([&day[..], &other, &end].concat(), []);
             }
         }
         let mut options = WriteOptions::default();
@@ -218,12 +139,26 @@ impl History {
         written.map_err(|source| StorageError::write(DATABASE, "holdings", source))
     }
 
-    /// The holdings with this key that ended at or after `from`, oldest end first, at most `limit`.
+    /// Does the same as [`History::find_in`] for IPv4.
     ///
     /// # Errors
     /// If the disk fails.
     pub fn find(
         &self,
+        key: &HistoryKey,
+        from: Timestamp,
+        limit: usize,
+    ) -> Result<Vec<Holding>, StorageError> {
+        self.find_in(HistoryFamily::Ipv4, key, from, limit)
+    }
+
+    /// The holdings with this key that ended at or after `from`, oldest end first, at most `limit`.
+    ///
+    /// # Errors
+    /// If the disk fails.
+    pub fn find_in(
+        &self,
+        family: HistoryFamily,
         key: &HistoryKey,
         from: Timestamp,
         limit: usize,
@@ -242,26 +177,29 @@ impl History {
                 break;
             }
             day = u16::from_be_bytes(*present);
-            let prefix = [&day.to_be_bytes()[..], &key.prefix()].concat();
             let before_day = found.len();
-            entries.seek(&prefix);
-            while let Some((name, value)) = entries.item() {
-                let Some(rest) = name.strip_prefix(&prefix[..]) else { break };
-                let record = match key {
-                    HistoryKey::Address(_) => Some(value.to_vec()),
-                    _ => {
-                        let record = [&day.to_be_bytes()[..], &[RECORDS], rest].concat();
-                        self.db.get(record).map_err(unreadable)?
+            for prefix in key.prefixes(family) {
+                let prefix = [&day.to_be_bytes()[..], &prefix].concat();
+                entries.seek(&prefix);
+                while let Some((name, value)) = entries.item() {
+                    let Some(rest) = name.strip_prefix(&prefix[..]) else { break };
+                    let record = match key {
+                        HistoryKey::Address(_) | HistoryKey::Prefixes(..) => Some(value.to_vec()),
+                        _ => {
+                            let record =
+                                [&day.to_be_bytes()[..], &[family.records()], rest].concat();
+                            self.db.get(record).map_err(unreadable)?
+                        }
+                    };
+                    entries.next();
+                    let Some(record) = record else { continue };
+                    let holding = encoding::decode_holding(&record)?;
+                    if key.matches(&holding) && holding.end >= from {
+                        found.push(holding);
                     }
-                };
-                entries.next();
-                let Some(record) = record else { continue };
-                let holding = encoding::decode_holding(&record)?;
-                if key.matches(&holding) && holding.end >= from {
-                    found.push(holding);
                 }
+                entries.status().map_err(unreadable)?;
             }
-            entries.status().map_err(unreadable)?;
             found[before_day..].sort_by_key(|holding| (holding.end, holding.begin));
             day += 1;
         }
@@ -296,16 +234,16 @@ impl History {
 mod tests {
     use super::*;
     use replication_ledger::view::contract;
-    use replication_ledger::{HeldSince, LeaseEnd, WallClock};
+    use replication_ledger::{ClientKey, HeldSince, LeaseEnd, LeaseKey, WallClock};
 
     const DAY: u64 = SECONDS_PER_DAY;
 
     /// Client `client` had address `address` from `begin` to `end`, in seconds.
     fn holding(address: u32, client: u8, begin: u64, end: u64) -> Holding {
         let mut binding = contract::sample();
-        binding.address = VpnAddress::global(address.into());
+        binding.address = LeaseKey::global(address.into());
         binding.client = ClientKey::from_identifier(&[client]);
-        binding.relay_agent_information = vec![1, 1, client, 2, 1, 9].into();
+        binding.details = replication_ledger::Details::relayed(vec![1, 1, client, 2, 1, 9].into());
         binding.held_since = HeldSince::at(Timestamp::from_seconds(begin));
         Holding::of(&binding, Timestamp::from_seconds(end), &WallClock::default())
     }
@@ -334,7 +272,7 @@ mod tests {
             found.sort_by_key(|holding| (holding.end, holding.client.clone()));
             assert_eq!(found.iter().collect::<Vec<_>>(), expected, "{key:?} from {from}");
         };
-        let address = HistoryKey::Address(VpnAddress::global(1.into()));
+        let address = HistoryKey::Address(LeaseKey::global(1.into()));
         check(&address, 0, &[&first[0], &first[1], &other[1]]);
         check(&address, DAY + 6, &[&first[1], &other[1]]);
         check(&HistoryKey::Client(ClientKey::from_identifier(&[2])), 0, &[&other[0], &first[1]]);
@@ -361,7 +299,7 @@ mod tests {
             (id, Event::LeaseEnded(holding.clone(), LeaseEnd::Expired))
         });
         history.add(Version::FIRST, &ended.collect::<Vec<_>>(), &[]).expect("writes");
-        let address = HistoryKey::Address(VpnAddress::global(1.into()));
+        let address = HistoryKey::Address(LeaseKey::global(1.into()));
         assert_eq!(history.find(&address, Timestamp(0), 99).expect("reads"), holdings);
     }
 }

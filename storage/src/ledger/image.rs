@@ -8,8 +8,7 @@ use crate::format::{encoding, layout};
 use crate::table::Replaces;
 use crate::{IndexKey, StorageError};
 use replication_ledger::{
-    Binding, BindingKey, Globals, Host, HostTable, LogTime, NameEntry, NameTable, Version,
-    VpnAddress,
+    Binding, BindingKey, Globals, Host, HostTable, LeaseKey, LogTime, NameEntry, NameTable, Version,
 };
 use rocksdb::{ColumnFamily, DB, IteratorMode, ReadOptions, WriteBatch, WriteOptions};
 use std::ops::Range;
@@ -33,7 +32,7 @@ pub(crate) struct ImageHeader {
 #[derive(Default)]
 pub(crate) struct Records {
     /// The place of each record in `encoded`.
-    bindings: Vec<(VpnAddress, Range<usize>)>,
+    bindings: Vec<(LeaseKey, Range<usize>)>,
     encoded: Vec<u8>,
     /// Keys of the index by Relay-ID, and whether each is added or deleted.
     index_changes: Vec<(Vec<u8>, bool)>,
@@ -143,7 +142,7 @@ pub(crate) fn write_names(
     version: Version,
     db: &DB,
     batch: &mut WriteBatch,
-    names: &[(VpnAddress, Option<Arc<NameEntry>>)],
+    names: &[(LeaseKey, Option<Arc<NameEntry>>)],
 ) -> Result<(), StorageError> {
     let family = column_family(db, schema::NAMES)?;
     for (address, entry) in names {
@@ -169,7 +168,7 @@ pub(crate) fn read_names(db: &DB, mut take: impl FnMut(NameEntry)) -> Result<(),
 
 /// Compares the DNS names of the image with those in memory.
 pub(crate) fn audit_names(db: &DB, names: &NameTable) -> Result<(), StorageError> {
-    let mut in_memory = names.from(VpnAddress::FIRST);
+    let mut in_memory = names.from(LeaseKey::FIRST);
     let mut same = true;
     read_names(db, |entry| same &= in_memory.next().is_some_and(|known| **known == entry))?;
     match same && in_memory.next().is_none() {
@@ -221,14 +220,14 @@ pub(crate) fn read_meta(db: &DB) -> Result<Option<(ImageHeader, Globals)>, Stora
 }
 
 /// Encodes an address so that keys sort as addresses do.
-pub(crate) fn address_key(address: VpnAddress) -> [u8; 8] {
+pub(crate) fn address_key(address: LeaseKey) -> [u8; 8] {
     address.to_bits().to_be_bytes()
 }
 
 /// The inverse of [`address_key`].
-pub(crate) fn address_of(octets: &[u8]) -> Result<VpnAddress, StorageError> {
+pub(crate) fn address_of(octets: &[u8]) -> Result<LeaseKey, StorageError> {
     <[u8; 8]>::try_from(octets)
-        .map(|octets| VpnAddress::from_bits(u64::from_be_bytes(octets)))
+        .map(|octets| LeaseKey::from_bits(u64::from_be_bytes(octets)))
         .map_err(|_| StorageError::Corrupt { what: "an address in an index" })
 }
 

@@ -68,10 +68,10 @@ impl Journaled {
 mod tests {
     use super::*;
     use replication_ledger::view::contract;
-    use replication_ledger::{Timestamp, VpnAddress};
+    use replication_ledger::{LeaseKey, Timestamp};
 
     fn binding(address: u32, changed_index: u64, cltt: u64) -> Binding {
-        let address = VpnAddress::global(address.into());
+        let address = LeaseKey::global(address.into());
         let (state, until, cltt) = (BindingState::Active, Timestamp(cltt + 100), Timestamp(cltt));
         Binding { address, state, changed_index, cltt, until, ..contract::sample() }
     }

@@ -8,7 +8,7 @@
 
 use crate::table::{Place, Table};
 use crate::{IndexKey, LedgerStore, StorageError};
-use replication_ledger::{Binding, BindingKey, HardwareAddress, LedgerView, VpnAddress};
+use replication_ledger::{Binding, BindingKey, HardwareAddress, LeaseKey, LedgerView};
 
 /// Bindings that are read under one lock. This takes less than 0.1 ms.
 const PORTION_LEN: usize = 256;
@@ -47,11 +47,7 @@ impl LedgerStore {
     ///
     /// # Errors
     /// [`StorageError::Write`] or [`StorageError::Read`], because Relay-IDs are found on disk.
-    pub fn addresses_by(
-        &self,
-        key: IndexKey,
-        value: &[u8],
-    ) -> Result<Vec<VpnAddress>, StorageError> {
+    pub fn addresses_by(&self, key: IndexKey, value: &[u8]) -> Result<Vec<LeaseKey>, StorageError> {
         if key == IndexKey::RelayId {
             return self.past()?.read_relay(value, None, usize::MAX);
         }
@@ -66,8 +62,8 @@ impl LedgerStore {
         &self,
         key: SearchKey<'_>,
         index: u64,
-        binding_at: impl Fn(VpnAddress) -> Result<Option<Binding>, StorageError>,
-    ) -> Result<Vec<VpnAddress>, StorageError> {
+        binding_at: impl Fn(LeaseKey) -> Result<Option<Binding>, StorageError>,
+    ) -> Result<Vec<LeaseKey>, StorageError> {
         let mut search = KeySearch { key, index, last: None, addresses: Vec::new() };
         while search.read_portion(&self.view()) {}
         let mut addresses = search.addresses;
@@ -83,8 +79,8 @@ impl LedgerStore {
 
     /// Returns the addresses of bindings that changed after this log index. An address may be
     /// repeated.
-    fn changed_since(&self, index: u64) -> Vec<VpnAddress> {
-        let (mut addresses, mut after) = (Vec::new(), (index, VpnAddress::LAST));
+    fn changed_since(&self, index: u64) -> Vec<LeaseKey> {
+        let (mut addresses, mut after) = (Vec::new(), (index, LeaseKey::LAST));
         loop {
             let view = self.view();
             let portion = view.bindings_changed_after(after).take(PORTION_LEN);
@@ -107,7 +103,7 @@ struct KeySearch<'a> {
     /// The table that was read last, and the last place in its index.
     last: Option<(u64, Place)>,
     /// May have an address twice.
-    addresses: Vec<VpnAddress>,
+    addresses: Vec<LeaseKey>,
 }
 
 impl KeySearch<'_> {
@@ -140,7 +136,7 @@ mod tests {
         let numbers = 0..1000;
         let [mut before, mut after] = [Table::default(), Table::default()];
         let mut fill = |table: &mut Table, number: u32| {
-            binding.address = VpnAddress::global((0x0a00_0000 + number).into());
+            binding.address = LeaseKey::global((0x0a00_0000 + number).into());
             table.put(binding.clone());
         };
         numbers.clone().for_each(|number| fill(&mut before, number));

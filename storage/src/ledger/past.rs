@@ -15,7 +15,7 @@ use crate::ledger::generations::OpenDatabase;
 use crate::ledger::image::{DATABASE, ImageHeader, address_key, address_of, column_family};
 use crate::{LedgerStore, StorageError};
 use parking_lot::Mutex;
-use replication_ledger::{Binding, BindingKey, PastUnreadable, PastView, VpnAddress};
+use replication_ledger::{Binding, BindingKey, LeaseKey, LedgerView, PastUnreadable, PastView};
 use rocksdb::{Direction, IteratorMode, ReadOptions, Snapshot};
 use std::error::Error;
 use std::sync::Arc;
@@ -27,7 +27,7 @@ pub struct Past {
     /// Finds addresses in memory.
     store: LedgerStore,
     /// The addresses of the key that was searched last, ascending.
-    found: Mutex<Option<(BindingKey, Vec<VpnAddress>)>>,
+    found: Mutex<Option<(BindingKey, Vec<LeaseKey>)>>,
 }
 
 self_cell::self_cell!(
@@ -61,7 +61,7 @@ impl LedgerStore {
 }
 
 impl Past {
-    fn read_binding(&self, address: VpnAddress) -> Result<Option<Binding>, StorageError> {
+    fn read_binding(&self, address: LeaseKey) -> Result<Option<Binding>, StorageError> {
         let (db, snapshot) = (self.snapshot.borrow_owner(), self.snapshot.borrow_dependent());
         let record = snapshot
             .get_pinned_cf(column_family(db, schema::BINDINGS)?, address_key(address))
@@ -72,9 +72,9 @@ impl Past {
     fn read_addresses(
         &self,
         key: &BindingKey,
-        after: Option<VpnAddress>,
+        after: Option<LeaseKey>,
         limit: usize,
-    ) -> Result<Vec<VpnAddress>, StorageError> {
+    ) -> Result<Vec<LeaseKey>, StorageError> {
         if let BindingKey::RelayId(value) = key {
             return self.read_relay(value, after, limit);
         }
@@ -96,20 +96,20 @@ impl Past {
     pub(crate) fn read_relay(
         &self,
         relay_id: &[u8],
-        after: Option<VpnAddress>,
+        after: Option<LeaseKey>,
         limit: usize,
-    ) -> Result<Vec<VpnAddress>, StorageError> {
+    ) -> Result<Vec<LeaseKey>, StorageError> {
         let (db, snapshot) = (self.snapshot.borrow_owner(), self.snapshot.borrow_dependent());
         let family = column_family(db, schema::BY_RELAY_ID)?;
         let prefix = schema::index_prefix(relay_id);
-        let key_of = |address: VpnAddress| [&prefix[..], &address_key(address)].concat();
+        let key_of = |address: LeaseKey| [&prefix[..], &address_key(address)].concat();
         let first = match after.map(|after| after.to_bits().checked_add(1)) {
-            None => VpnAddress::FIRST,
-            Some(Some(next)) => VpnAddress::from_bits(next),
+            None => LeaseKey::FIRST,
+            Some(Some(next)) => LeaseKey::from_bits(next),
             Some(None) => return Ok(Vec::new()),
         };
         // RocksDB excludes the upper bound, so it must follow the key of the last address.
-        let end = [&key_of(VpnAddress::LAST)[..], &[0]].concat();
+        let end = [&key_of(LeaseKey::LAST)[..], &[0]].concat();
         let mut options = ReadOptions::default();
         options.set_iterate_upper_bound(end);
         let first = key_of(first);
@@ -123,8 +123,12 @@ impl Past {
     }
 
     fn read_knows(&self, key: &BindingKey) -> Result<bool, StorageError> {
-        if !self.read_addresses(key, None, 1)?.is_empty() {
-            return Ok(true);
+        let mut after = None;
+        while let Some(first) = self.read_addresses(key, after, 1)?.pop() {
+            if !self.store.view().globals().spaces.is_ipv6(first.vpn) {
+                return Ok(true);
+            }
+            after = Some(LeaseKey::new(first.vpn, u32::MAX));
         }
         let Some(identifier) = schema::identifier_key(key) else { return Ok(false) };
         let (db, snapshot) = (self.snapshot.borrow_owner(), self.snapshot.borrow_dependent());
@@ -140,16 +144,16 @@ impl PastView for Past {
         self.index
     }
 
-    fn binding(&self, address: VpnAddress) -> Result<Option<Binding>, PastUnreadable> {
+    fn binding(&self, address: LeaseKey) -> Result<Option<Binding>, PastUnreadable> {
         self.read_binding(address).map_err(PastUnreadable::from)
     }
 
     fn addresses(
         &self,
         key: &BindingKey,
-        after: Option<VpnAddress>,
+        after: Option<LeaseKey>,
         limit: usize,
-    ) -> Result<Vec<VpnAddress>, PastUnreadable> {
+    ) -> Result<Vec<LeaseKey>, PastUnreadable> {
         self.read_addresses(key, after, limit).map_err(PastUnreadable::from)
     }
 

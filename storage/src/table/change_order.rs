@@ -4,7 +4,7 @@
 //! have both values already. So only their slots are listed, in short sorted chunks, which takes 5.
 
 use super::slab::Slab;
-use replication_ledger::{Binding, VpnAddress};
+use replication_ledger::{Binding, LeaseKey};
 use std::collections::BTreeMap;
 
 /// A longer chunk is divided.
@@ -13,10 +13,10 @@ const CHUNK_LEN_MAX: usize = 127;
 const CHUNK_LEN_MIN: usize = 16;
 
 /// The log index of a record's newest change, and its address.
-pub(super) type ChangeKey = (u64, VpnAddress);
+pub(super) type ChangeKey = (u64, LeaseKey);
 
 /// The bound of the first chunk, which always exists.
-const FIRST: ChangeKey = (0, VpnAddress::FIRST);
+const FIRST: ChangeKey = (0, LeaseKey::FIRST);
 
 pub(super) fn change_key(binding: &Binding) -> ChangeKey {
     (binding.changed_index, binding.address)
@@ -111,7 +111,7 @@ mod tests {
         // In each round one more record is not renewed any more.
         for round in 0..RECORDS {
             for number in (round..RECORDS).rev() {
-                binding.address = VpnAddress::global(number.into());
+                binding.address = LeaseKey::global(number.into());
                 binding.changed_index = u64::from(round) + 1;
                 table.put(binding.clone());
             }

@@ -5,10 +5,10 @@
 //! indexes. A record that is added to an index by itself waits for memory. So all of them are added
 //! together, sorted by the small hash tables of the index.
 
-use super::Table;
 use super::change_order::ChangeOrder;
 use super::slots_by_key::SlotsByKey;
 use super::unsaved_records::{SaveState, UnsavedRecords};
+use super::{Table, has_hardware};
 use replication_ledger::{Binding, BindingState, Globals, Host, NameEntry};
 use std::io;
 use std::mem::take;
@@ -46,29 +46,33 @@ impl Table {
         Ok(table)
     }
 
-    /// Adds a record to everything but the indexes.
+    /// Adds a record to everything but the indexes. Only that by DUID comes at once, so that equal
+    /// clients never take memory twice.
     fn load(&mut self, binding: Binding) {
         let (address, is_taken) = (binding.address, binding.state != BindingState::Free);
         let slot = self.new_slot(binding);
         self.slab.get_mut(slot).save_state = SaveState::LOADED;
+        self.index_duid(slot, None);
         self.count_in_classes(slot, 1);
-        self.set_taken(address, is_taken);
+        self.pages.set_taken(address, is_taken);
         self.reschedule(slot, self.globals.log_time.at);
     }
 
     fn index_loaded(&mut self) -> io::Result<()> {
-        let [mut by_client, mut by_hardware] = [SlotsByKey::default(), SlotsByKey::default()];
+        let [mut by_client, mut by_hardware] = <[SlotsByKey; 2]>::default();
         let mut relay_indexes = take(&mut self.relay_indexes);
         let (table, slab) = (&*self, &self.slab);
-        let fill = |index: &mut SlotsByKey, hash: fn(&Table, &Binding) -> u64| {
-            let keys = slab.all().map(|(slot, record)| (hash(table, &record.binding), slot));
+        let fill = |index: &mut SlotsByKey, hash: fn(&Table, &Binding) -> Option<u64>| {
+            let keys = slab.all().filter_map(|(slot, it)| Some((hash(table, &it.binding)?, slot)));
             index.insert_all(keys.collect(), slab);
         };
         self.by_change = thread::scope(|scope| {
             let sort = || relay_indexes.load(slab);
             thread::Builder::new().name("ledger-indexes".to_owned()).spawn_scoped(scope, sort)?;
-            fill(&mut by_client, |table, binding| table.hash_client(&binding.client));
-            fill(&mut by_hardware, |table, binding| table.hash_hardware(&binding.hardware));
+            fill(&mut by_client, |table, binding| Some(table.hash_client(&binding.client)));
+            fill(&mut by_hardware, |table, binding| {
+                has_hardware(binding).then(|| table.hash_hardware(&binding.hardware))
+            });
             io::Result::Ok(ChangeOrder::load(slab))
         })?;
         (self.by_client, self.by_hardware) = (by_client, by_hardware);
@@ -93,14 +97,14 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
     use replication_ledger::view::contract;
-    use replication_ledger::{LedgerView, VpnAddress};
+    use replication_ledger::{LeaseKey, LedgerView};
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(60))]
         #[test]
         fn a_loaded_table_answers_as_before(seed in any::<u64>()) {
             contract::check_with_restarts(Table::default(), seed, |table| {
-                let bindings = table.bindings_from(VpnAddress::FIRST).cloned();
+                let bindings = table.bindings_from(LeaseKey::FIRST).cloned();
                 Table::from_image(table.globals().clone(), bindings).expect("a thread")
             });
         }

@@ -1,20 +1,24 @@
-//! Indexes of records by sub-options of option 82, and the counts of each line.
+//! Indexes of records by sub-options of option 82 or their DHCPv6 counterparts, and the counts of
+//! each line.
 //!
 //! Limits need the number of addresses on a line with every message, and thousands of records may
 //! share one line. So lines are counted, under a 64-bit hash of their VPN and their identifiers.
-//! But most Remote-IDs have only one record. Such a record is not counted: the index finds it, and
-//! the counts of its lines follow from its state.
+//! But most Remote-IDs have at most three records. These are not counted: the index finds them, and
+//! the counts of their lines follow from their states.
 //!
 //! Two values may have the same hash, so readers of records must compare the values. Every process
 //! uses its own random hash keys.
 
 use super::counts_by_line::CountsByLine;
+use super::places::{FEW, FewSlots};
 use super::random_key::hash_octets;
 use super::slab::Slab;
-use super::slots_by_key::{Age, Holders, SlotsByKey};
-use replication_ledger::{Binding, BindingState, Line, LineCounts, VpnNumber, relay_sub_option};
+use super::slots_by_key::{Age, SlotsByKey};
+use replication_ledger::{
+    Binding, BindingState, Line, LineCounts, RelayPath, VpnNumber, relay_sub_option,
+};
 use std::hash::{BuildHasher, RandomState};
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 
 /// Sub-options of option 82 by which bindings are found, with their codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,27 +56,36 @@ pub(super) struct IndexedFields<'a> {
     pub(super) age: Age,
     pub(super) state: BindingState,
     pub(super) vpn: VpnNumber,
-    pub(super) giaddr: Ipv4Addr,
-    /// Option 82.
+    /// The giaddr, or the link-address.
+    pub(super) relay: IpAddr,
+    /// Option 82, or the relay path.
     pub(super) information: &'a [u8],
 }
 
 impl<'a> IndexedFields<'a> {
     pub(super) fn of(binding: &'a Binding) -> IndexedFields<'a> {
         let Binding { state, giaddr, address, .. } = *binding;
-        let information = &binding.relay_agent_information;
-        IndexedFields { age: Age::of(binding), state, vpn: address.vpn, giaddr, information }
+        let (relay, information) = match binding.ipv6() {
+            None => (giaddr.into(), binding.details.relay_agent_information()),
+            Some(lease) => {
+                (lease.path().link_address().unwrap_or(lease.link()).into(), &lease.path()[..])
+            }
+        };
+        IndexedFields { age: Age::of(binding), state, vpn: address.vpn, relay, information }
     }
 
-    /// Returns fields that outlive a change of the record. `buffer` gets option 82.
+    /// Returns fields that outlive a change of the record. `buffer` gets `information`.
     pub(super) fn copy_into(self, buffer: &mut Vec<u8>) -> IndexedFields<'_> {
-        let IndexedFields { age, state, vpn, giaddr, information } = self;
+        let IndexedFields { age, state, vpn, relay, information } = self;
         information.clone_into(buffer);
-        IndexedFields { age, state, vpn, giaddr, information: buffer }
+        IndexedFields { age, state, vpn, relay, information: buffer }
     }
 
     pub(super) fn value(self, key: IndexKey) -> Option<&'a [u8]> {
-        relay_sub_option(self.information, key as u8)
+        match self.relay {
+            IpAddr::V4(_) => relay_sub_option(self.information, key as u8),
+            IpAddr::V6(_) => RelayPath::sub_option_in(self.information, key as u8),
+        }
     }
 }
 
@@ -94,20 +107,22 @@ impl RelayIndexes {
         fields: IndexedFields<'_>,
         change: i32,
         slab: &Slab,
-        change_index: impl Fn(&mut SlotsByKey, u64) -> Holders,
+        change_index: impl Fn(&mut SlotsByKey, u64) -> Option<FewSlots>,
     ) {
         let others_in =
             |index, key| Some(change_index(index, hash_octets(&self.hasher, fields.value(key)?)));
         others_in(&mut self.by_circuit_id, IndexKey::CircuitId);
         others_in(&mut self.by_subscriber_id, IndexKey::SubscriberId);
-        match others_in(&mut self.by_remote_id, IndexKey::RemoteId) {
-            Some(Holders::Nobody) => {}
-            // The other record begins or ceases to share its Remote-ID.
-            Some(Holders::One(other)) => {
+        match others_in(&mut self.by_remote_id, IndexKey::RemoteId).flatten() {
+            Some(others) if others.slots().count() < FEW => {}
+            // The others begin or cease to be counted.
+            Some(others) => {
                 self.count(fields, change);
-                self.count(IndexedFields::of(&slab.get(other).binding), change);
+                for other in others.slots() {
+                    self.count(IndexedFields::of(&slab.get(other).binding), change);
+                }
             }
-            Some(Holders::Several) | None => self.count(fields, change),
+            None => self.count(fields, change),
         }
     }
 
@@ -117,7 +132,10 @@ impl RelayIndexes {
             return;
         }
         let [remote, circuit] = [IndexKey::RemoteId, IndexKey::CircuitId].map(|k| fields.value(k));
-        let smallest = Line::new(fields.giaddr, remote, circuit);
+        let smallest = match fields.relay {
+            IpAddr::V4(giaddr) => Line::new(giaddr, remote, circuit),
+            IpAddr::V6(link) => Line::new6(link, remote, circuit),
+        };
         for line in std::iter::once(smallest).chain(circuit.and(remote).map(Line::Remote)) {
             let line = self.hasher.hash_one((fields.vpn, line));
             self.on_lines.change(line, |counts| add(counts, fields.state, change));
@@ -143,7 +161,7 @@ impl RelayIndexes {
         self.by_circuit_id.insert_all(circuit_ids, slab);
         self.by_remote_id.insert_all(remote_ids, slab);
         self.by_subscriber_id.insert_all(subscriber_ids, slab);
-        for slot in self.by_remote_id.sharing_slots() {
+        for slot in self.by_remote_id.crowded_slots() {
             self.count(IndexedFields::of(&slab.get(slot).binding), 1);
         }
     }
@@ -153,17 +171,16 @@ impl RelayIndexes {
         let (Line::Remote(remote_id) | Line::CircuitOfRemote(remote_id, _)) = line else {
             return counted();
         };
-        match self.by_remote_id.holders(hash_octets(&self.hasher, remote_id)) {
-            Holders::Nobody => LineCounts::default(),
-            Holders::One(slot) => {
-                let (only, mut counts) = (&slab.get(slot).binding, LineCounts::default());
-                if only.address.vpn == vpn && only.counted_lines().any(|own| own == line) {
-                    add(&mut counts, only.state, 1);
-                }
-                counts
+        let Some(few) = self.by_remote_id.few(hash_octets(&self.hasher, remote_id)) else {
+            return counted();
+        };
+        let mut counts = LineCounts::default();
+        for binding in few.slots().map(|slot| &slab.get(slot).binding) {
+            if binding.address.vpn == vpn && binding.counted_lines().any(|own| own == line) {
+                add(&mut counts, binding.state, 1);
             }
-            Holders::Several => counted(),
         }
+        counts
     }
 
     /// Returns the index by a sub-option, and the hash under which it has this value. Returns

@@ -5,7 +5,7 @@
 //! must cost the same for it as for any other client.
 //!
 //! Most keys have one record, whose slot stands in a hash table itself. If several records share a
-//! key, the hash table refers to an ordered set with the age and the slot of each. Promises and
+//! key, the hash table refers to an set that is ordered by their ages (see `places`). Promises and
 //! quarantines have the lowest age, and older records a higher one. So a search for a promise does
 //! not read old records. There are many small hash tables, because a large one would stop the
 //! member whenever it grows.
@@ -13,16 +13,14 @@
 //! Other keys may have the same hash, so readers must compare the values. A record must be removed
 //! under the age that it was added with.
 
+use super::places::{FewSlots, Places};
 use super::random_key::KeyAsHash;
 use super::slab::Slab;
 use replication_ledger::Binding;
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
 use std::collections::hash_map::{Entry, HashMap};
 use std::hash::BuildHasherDefault;
 use std::num::NonZeroU32;
-use std::ops::Bound::{Excluded, Unbounded};
-use std::ops::RangeBounds;
 
 /// Number of small hash tables. Each doubles at its 897th key. With 1,024 of them, that would
 /// happen just before a million subscribers, for whom the server is made.
@@ -32,7 +30,7 @@ const SHARDS_LEN: usize = 1280;
 pub(super) struct SlotsByKey {
     shards: Vec<HashMap<u32, PackedSlots, BuildHasherDefault<KeyAsHash>>>,
     /// The records of keys that several records share.
-    shared: Vec<BTreeSet<Place>>,
+    shared: Vec<Places>,
     /// Positions in `shared` that are not in use.
     unused: Vec<u32>,
 }
@@ -47,14 +45,6 @@ enum Slots {
     One(u32),
     /// The position in [`SlotsByKey::shared`].
     Several(u32),
-}
-
-/// How many records have a hash.
-pub(super) enum Holders {
-    Nobody,
-    /// The slot of the only record.
-    One(u32),
-    Several,
 }
 
 impl PackedSlots {
@@ -90,6 +80,10 @@ pub(crate) struct Age(NonZeroU32);
 pub(crate) struct Place(Age, u32);
 
 impl Place {
+    pub(super) fn of(slot: u32, slab: &Slab) -> Place {
+        Place(slab.age(slot), slot)
+    }
+
     pub(super) fn slot(self) -> u32 {
         self.1
     }
@@ -129,32 +123,32 @@ impl Default for SlotsByKey {
 }
 
 impl SlotsByKey {
-    /// Inserts a record under its present age. Returns the other records with this hash.
-    pub(super) fn insert(&mut self, hash: u64, slot: u32, slab: &Slab) -> Holders {
-        let place = |slot| Place(slab.age(slot), slot);
-        match self.shards[shard_of(hash)].entry(hash as u32) {
+    /// Inserts a record under its present age. Returns the others with this hash, if they are few.
+    pub(super) fn insert(&mut self, hash: u64, slot: u32, slab: &Slab) -> Option<FewSlots> {
+        let mut entry = match self.shards[shard_of(hash)].entry(hash as u32) {
             Entry::Vacant(entry) => {
                 entry.insert(Slots::One(slot).into());
-                Holders::Nobody
+                return Some(FewSlots::EMPTY);
             }
-            Entry::Occupied(mut entry) => match entry.get().get() {
-                Slots::One(other) => {
-                    let both = BTreeSet::from([other, slot].map(place));
-                    let position = self.unused.pop().unwrap_or_else(|| {
-                        self.shared.push(BTreeSet::new());
-                        // There are fewer sets than slots, which have numbers of 32 bits.
-                        self.shared.len() as u32 - 1
-                    });
-                    self.shared[position as usize] = both;
-                    entry.insert(Slots::Several(position).into());
-                    Holders::One(other)
-                }
-                Slots::Several(position) => {
-                    self.shared[position as usize].insert(place(slot));
-                    Holders::Several
-                }
-            },
-        }
+            Entry::Occupied(entry) => entry,
+        };
+        let position = match entry.get().get() {
+            Slots::One(other) => {
+                let position = self.unused.pop().unwrap_or_else(|| {
+                    self.shared.push(Places::Few(FewSlots::EMPTY));
+                    // There are fewer sets than slots, which have numbers of 32 bits.
+                    self.shared.len() as u32 - 1
+                });
+                self.shared[position as usize] = Places::Few(FewSlots::one(other));
+                entry.insert(Slots::Several(position).into());
+                position
+            }
+            Slots::Several(position) => position,
+        };
+        let records = &mut self.shared[position as usize];
+        let others = records.few();
+        records.insert(slot, slab);
+        others
     }
 
     /// Inserts many records, one table after the other, so that each is in the processor's cache.
@@ -168,27 +162,24 @@ impl SlotsByKey {
         }
     }
 
-    /// Removes a record that was inserted under this age. Returns the other records with this hash.
-    pub(super) fn remove(&mut self, hash: u64, age: Age, slot: u32) -> Holders {
+    /// Removes a record that was inserted under this age. Returns the others, if they are few.
+    pub(super) fn remove(&mut self, hash: u64, age: Age, slot: u32) -> Option<FewSlots> {
         let Entry::Occupied(mut entry) = self.shards[shard_of(hash)].entry(hash as u32) else {
-            return Holders::Nobody;
+            return Some(FewSlots::EMPTY);
         };
         match entry.get().get() {
             Slots::One(_) => {
                 entry.remove();
-                Holders::Nobody
+                Some(FewSlots::EMPTY)
             }
             Slots::Several(position) => {
                 let records = &mut self.shared[position as usize];
-                records.remove(&Place(age, slot));
-                if records.len() == 1
-                    && let Some(Place(_, slot)) = records.pop_first()
-                {
+                records.remove(Place(age, slot));
+                if let Some(slot) = records.only() {
                     entry.insert(Slots::One(slot).into());
                     self.unused.push(position);
-                    return Holders::One(slot);
                 }
-                Holders::Several
+                records.few()
             }
         }
     }
@@ -198,47 +189,46 @@ impl SlotsByKey {
         std::hint::black_box(self.shards[shard_of(hash)].contains_key(&(hash as u32)));
     }
 
-    pub(super) fn holders(&self, hash: u64) -> Holders {
-        match self.find_all(hash) {
-            (Some(slot), _) => Holders::One(slot),
-            (_, Some(_)) => Holders::Several,
-            (None, None) => Holders::Nobody,
-        }
+    /// Returns the slots with this hash, if they are few.
+    pub(super) fn few(&self, hash: u64) -> Option<FewSlots> {
+        let (few, many) = self.find_all(hash);
+        many.is_none().then_some(few)
     }
 
-    /// Returns the slots that share their hash with others.
-    pub(super) fn sharing_slots(&self) -> Vec<u32> {
-        self.shared.iter().flatten().map(|place| place.slot()).collect()
+    /// Returns the slots that share their hash with more than a few.
+    pub(super) fn crowded_slots(&self) -> Vec<u32> {
+        self.shared.iter().flat_map(|places| places.many_after(None)).map(Place::slot).collect()
     }
 
     /// Returns the slots with this hash, those with the lowest age first. A few others may be among
     /// them.
     pub(super) fn find(&self, hash: u64) -> impl Iterator<Item = u32> + '_ {
-        let (one, several) = self.find_all(hash);
-        one.into_iter().chain(several.into_iter().flatten().map(|place| place.slot()))
+        let (few, many) = self.find_all(hash);
+        few.slots().chain(many.into_iter().flat_map(|it| it.many_after(None)).map(Place::slot))
     }
 
     /// Continues [`SlotsByKey::find`] after this place, so that a long list can be read in
     /// portions.
-    pub(super) fn find_after(
-        &self,
+    pub(super) fn find_after<'a>(
+        &'a self,
         hash: u64,
         after: Option<Place>,
-        slab: &Slab,
-    ) -> impl Iterator<Item = Place> + use<'_> {
-        let (one, several) = self.find_all(hash);
-        let one = one.map(|slot| Place(slab.age(slot), slot));
-        let after = after.map_or(Unbounded, Excluded);
-        let several = several.into_iter().flat_map(move |places| places.range((after, Unbounded)));
-        one.into_iter().filter(move |one| (after, Unbounded).contains(one)).chain(several.copied())
+        slab: &'a Slab,
+    ) -> impl Iterator<Item = Place> + 'a {
+        let (few, many) = self.find_all(hash);
+        let few = few.slots().map(|slot| Place::of(slot, slab)).filter(move |it| Some(*it) > after);
+        few.chain(many.into_iter().flat_map(move |places| places.many_after(after)))
     }
 
-    /// Returns the only slot with this hash, or the places of several.
-    fn find_all(&self, hash: u64) -> (Option<u32>, Option<&BTreeSet<Place>>) {
+    /// Returns the few slots with this hash, or the places of many.
+    fn find_all(&self, hash: u64) -> (FewSlots, Option<&Places>) {
         match self.shards[shard_of(hash)].get(&(hash as u32)).map(|slots| slots.get()) {
-            None => (None, None),
-            Some(Slots::One(slot)) => (Some(slot), None),
-            Some(Slots::Several(position)) => (None, Some(&self.shared[position as usize])),
+            None => (FewSlots::EMPTY, None),
+            Some(Slots::One(slot)) => (FewSlots::one(slot), None),
+            Some(Slots::Several(position)) => match &self.shared[position as usize] {
+                Places::Few(few) => (*few, None),
+                many => (FewSlots::EMPTY, Some(many)),
+            },
         }
     }
 }
@@ -253,7 +243,7 @@ mod tests {
     use super::super::Table;
     use replication_ledger::view::contract;
     use replication_ledger::{
-        BindingState, ClientKey, LedgerTable, LedgerView, Line, LineCounts, Timestamp, VpnAddress,
+        BindingState, ClientKey, LeaseKey, LedgerTable, LedgerView, Line, LineCounts, Timestamp,
         VpnNumber,
     };
     use std::cell::Cell;
@@ -269,9 +259,9 @@ mod tests {
     fn with_history(len: u32, client_of: fn(u32) -> ClientKey) -> Table {
         let mut table = Table::default();
         let mut binding = contract::sample();
-        binding.relay_agent_information = vec![1, 1, 7, 2, 1, 8].into();
+        binding.details = replication_ledger::Details::relayed(vec![1, 1, 7, 2, 1, 8].into());
         for number in 0..len {
-            binding.address = VpnAddress::global((0x0a00_0000 + number).into());
+            binding.address = LeaseKey::global((0x0a00_0000 + number).into());
             binding.client = client_of(number);
             binding.cltt = Timestamp::from_seconds(number.into());
             binding.state = BindingState::Active;
@@ -298,7 +288,7 @@ mod tests {
             let mut table = with_history(RECORDS_LEN, client_of);
             let mut binding = contract::sample();
             binding.client = client_of(0);
-            binding.address = VpnAddress::global([10, 200, 0, 1].into());
+            binding.address = LeaseKey::global([10, 200, 0, 1].into());
             let count = comparisons(|| table.put(binding.clone()));
             // Two sets are searched, one level for each factor of at least six.
             assert!(count < 300, "{count} comparisons to add a record");
@@ -314,7 +304,7 @@ mod tests {
     #[test]
     fn what_a_device_holds_is_found_before_its_history() {
         let table = with_history(RECORDS_LEN, |_| ClientKey::from_identifier(&[1]));
-        let last = VpnAddress::global((0x0a00_0000 + RECORDS_LEN - 1).into());
+        let last = LeaseKey::global((0x0a00_0000 + RECORDS_LEN - 1).into());
         let held = table.binding(last).expect("the last one");
         let mut first = [None, None, None];
         let count = comparisons(|| {

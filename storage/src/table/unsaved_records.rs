@@ -14,7 +14,7 @@ use super::relay_indexes::{IndexKey, IndexedFields};
 use super::{NONE, Table};
 use replication_ledger::{
     Binding, BindingKey, ConfigRevision, Event, EventId, Globals, Holding, Host, HostRevision,
-    NameEntry, Settings, Version, VpnAddress,
+    LeaseKey, NameEntry, Settings, Version,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -49,7 +49,7 @@ pub(super) struct UnsavedRecords {
     /// The checksum is in the globals, and changes with every entry.
     checksum_changed: bool,
     /// Addresses whose DNS names changed.
-    names_changed: BTreeSet<VpnAddress>,
+    names_changed: BTreeSet<LeaseKey>,
     /// Names of hosts that changed.
     hosts_changed: BTreeSet<Box<str>>,
     /// New events.
@@ -87,7 +87,7 @@ pub(crate) struct ImageBeginning {
     /// Encoded settings, if they changed.
     pub(crate) settings: Option<Vec<u8>>,
     /// Changed DNS names; `None` if an address has none any more. Entries are shared, not copied.
-    pub(crate) names: Vec<(VpnAddress, Option<Arc<NameEntry>>)>,
+    pub(crate) names: Vec<(LeaseKey, Option<Arc<NameEntry>>)>,
     /// Changed hosts; `None` if there is no host with this name any more.
     pub(crate) hosts: Vec<(Box<str>, Option<Arc<Host>>)>,
     /// Events since the image before.
@@ -147,7 +147,7 @@ impl UnsavedRecords {
         HostRevision::join(self.host_revisions.entry(key), revision);
     }
 
-    pub(super) fn names_changed(&mut self, address: VpnAddress) {
+    pub(super) fn names_changed(&mut self, address: LeaseKey) {
         self.names_changed.insert(address);
     }
 
@@ -272,16 +272,17 @@ impl Table {
     }
 
     /// Lists the Remote-ID and the Relay-ID that a record had `before` its change, if it has lost
-    /// them. They must be remembered even if no image had them (draft-dtv §7.3).
+    /// them. Those of IPv4 must be remembered even if no image had them (draft-dtv §7.3).
     pub(super) fn list_former_identifiers(&mut self, number: u32, before: IndexedFields<'_>) {
         let (slot, former) = (self.slab.get_mut(number), &mut self.unsaved.former_identifiers);
         let remote_id = before.value(IndexKey::RemoteId);
-        if remote_id != IndexKey::RemoteId.value_of(&slot.binding) {
+        if slot.binding.is_ipv4() && remote_id != IndexKey::RemoteId.value_of(&slot.binding) {
             former.extend(remote_id.map(|value| BindingKey::RemoteId(value.into())));
         }
         let relay_id = before.value(IndexKey::RelayId);
         if relay_id != IndexKey::RelayId.value_of(&slot.binding) {
-            former.extend(relay_id.map(|value| BindingKey::RelayId(value.into())));
+            let remembered = relay_id.filter(|_| slot.binding.is_ipv4());
+            former.extend(remembered.map(|value| BindingKey::RelayId(value.into())));
             slot.save_state.relay_id_changed = true;
         }
     }
@@ -310,11 +311,12 @@ mod tests {
     fn change(table: &mut Table, address: u32, value: u64) {
         // The addresses alternate between two VPNs.
         let vpn = VpnNumber(address % 2);
-        let address = VpnAddress { vpn, ip: (address / 2).into() };
+        let address = LeaseKey { vpn, ip: (address / 2).into() };
         let amended = table.amend(address, |binding| {
             binding.until = Timestamp(value);
             if value.is_multiple_of(3) {
-                binding.relay_agent_information = vec![12, 1, value as u8].into();
+                binding.details =
+                    replication_ledger::Details::relayed(vec![12, 1, value as u8].into());
             }
         });
         if amended.is_none() || value.is_multiple_of(7) {
@@ -325,7 +327,7 @@ mod tests {
     }
 
     fn records(table: &Table) -> Vec<Binding> {
-        table.bindings_from(VpnAddress::FIRST).cloned().collect()
+        table.bindings_from(LeaseKey::FIRST).cloned().collect()
     }
 
     proptest! {
@@ -336,7 +338,7 @@ mod tests {
             steps in proptest::collection::vec((0..ADDRESSES, 0..4usize), 1..200),
         ) {
             let mut table = Table::default();
-            let mut disk: BTreeMap<VpnAddress, Binding> = BTreeMap::new();
+            let mut disk: BTreeMap<LeaseKey, Binding> = BTreeMap::new();
             let mut expected = records(&table);
             table.begin_image();
             for (value, (address, limit)) in (1..).zip(steps) {

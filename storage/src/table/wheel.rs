@@ -5,7 +5,7 @@
 
 use super::slab::TimerSet;
 use super::{NONE, Table};
-use replication_ledger::{Binding, BindingState, LedgerView, Timestamp, VpnAddress};
+use replication_ledger::{Binding, BindingState, LeaseKey, LedgerView, Timestamp};
 
 impl Table {
     /// Puts a slot into the wheel, or into `near_due`, `near_over` or `ended` if its time has come
@@ -74,10 +74,10 @@ impl Table {
                 self.reschedule(number, now);
             }
         }
-        let is_over = |address: &&VpnAddress| {
+        let is_over = |address: &&LeaseKey| {
             self.binding(**address).is_none_or(|binding| binding.until <= now)
         };
-        let over: Vec<VpnAddress> = self.near_over.iter().filter(is_over).copied().collect();
+        let over: Vec<LeaseKey> = self.near_over.iter().filter(is_over).copied().collect();
         for slot in over.into_iter().filter_map(|address| self.slot_of(address)).collect::<Vec<_>>()
         {
             self.reschedule(slot, now);

@@ -1,16 +1,16 @@
 use super::*;
 use replication_ledger::{
     Assertion, AuthenticationProtocol, Bind, ClientDnsNames, ClientKey, Command, Conflict,
-    ContactLoss, DnsNames, DnsResult, HardwareAddress, JournalKind, LeasequeryDialect,
-    LeasequeryKind, LeasequerySecret, LeasequerySettings, LossyRecovery, MemberId, MemberRecord,
-    Prefix, RequestedNames, RequestorSettings, ReservationKey, Role, RunningTime, Session,
-    Timestamp, VpnAddress, VpnNumber,
+    ContactLoss, Details, DnsNames, DnsResult, HardwareAddress, JournalKind, LeaseKey,
+    LeasequeryDialect, LeasequeryKind, LeasequerySecret, LeasequerySettings, LossyRecovery,
+    MemberId, MemberRecord, Prefix, RequestedNames, RequestorSettings, ReservationKey, Role,
+    RunningTime, Session, Timestamp, VpnNumber,
 };
 use std::net::Ipv4Addr;
 
 const V6: Version = Version(6);
 const V7: Version = Version(7);
-const RED: VpnAddress = VpnAddress { vpn: VpnNumber(0x94c1_7bd6), ip: Ipv4Addr::new(10, 0, 0, 1) };
+const RED: LeaseKey = LeaseKey { vpn: VpnNumber(0x94c1_7bd6), ip: Ipv4Addr::new(10, 0, 0, 1) };
 
 pub(crate) fn batch() -> Batch {
     let hardware = HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]);
@@ -21,9 +21,7 @@ pub(crate) fn batch() -> Batch {
         lease_seconds: 3600,
         reservation: None,
         giaddr: Ipv4Addr::new(10, 0, 0, 254),
-        relay_agent_information: vec![1, 1, 7].into(),
-        host_name: vec![].into(),
-        vendor_class_identifier: vec![].into(),
+        details: Details::relayed(vec![1, 1, 7].into()),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };
@@ -87,6 +85,7 @@ pub(crate) fn globals() -> Globals {
         until: Timestamp(5),
         cltt: Timestamp(6),
         committed: None,
+        ipv6: None,
     };
     let lossy = LossyRecovery { lease_seconds_max: 7, authority_over: true };
     let assertion = Assertion {
@@ -97,6 +96,7 @@ pub(crate) fn globals() -> Globals {
         lossy: Some(lossy),
         wait_until: Timestamp(9),
         lacks_entries: true,
+        ipv6_wait_until: Timestamp(0),
     };
     Globals {
         members: [(MemberId(1), member)].into(),
@@ -115,7 +115,7 @@ fn records() -> DnsNames {
 /// DNS names with a value in every field.
 pub(crate) fn name_entry() -> NameEntry {
     let client = ClientKey::from_identifier(&[7]);
-    let names = ClientDnsNames { client, records: records() };
+    let names = ClientDnsNames { client, records: records(), ipv6: None };
     NameEntry {
         address: RED,
         requested: Some(names.clone()),
@@ -146,9 +146,11 @@ pub(crate) fn journal_record() -> JournalRecord {
         base_index: 17,
         reservation: Some(ReservationKey::Hardware(hardware)),
         giaddr: Ipv4Addr::new(10, 0, 0, 254),
-        relay_agent_information: vec![1, 1, 7].into(),
-        host_name: vec![b'h'].into(),
-        vendor_class_identifier: vec![b'v'].into(),
+        details: Details::V4 {
+            relay_agent_information: vec![1, 1, 7].into(),
+            host_name: vec![b'h'].into(),
+            vendor_class_identifier: vec![b'v'].into(),
+        },
         classes: Default::default(),
         names: RequestedNames::Names(Box::new(records())),
     }

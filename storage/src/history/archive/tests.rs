@@ -1,7 +1,7 @@
 use super::*;
 use crate::{CheckPosition, HistoryKey, repairs_kept};
 use replication_ledger::view::contract;
-use replication_ledger::{LeaseEnd, VpnAddress, WallClock};
+use replication_ledger::{LeaseEnd, LeaseKey, WallClock};
 use std::fs;
 
 const ADDED: u32 = 2_000;
@@ -14,7 +14,7 @@ fn add(archive: &Archive, numbers: std::ops::RangeInclusive<u32>) {
     let last = position(*numbers.end());
     let ended = |number: u32| {
         let mut binding = contract::sample();
-        binding.address = VpnAddress::global(number.into());
+        binding.address = LeaseKey::global(number.into());
         let (time, index) = position(number);
         let holding = Holding::of(&binding, time.at, &WallClock::default());
         (EventId { at: time.at, index, number: 0 }, Event::LeaseEnded(holding, LeaseEnd::Expired))
@@ -71,7 +71,7 @@ fn check_all(archive: &Archive) {
 }
 
 fn found(archive: &Archive, number: u32) -> usize {
-    let key = HistoryKey::Address(VpnAddress::global(number.into()));
+    let key = HistoryKey::Address(LeaseKey::global(number.into()));
     archive.with(|history| history.find(&key, Timestamp(0), 9)).expect("reads").len()
 }
 

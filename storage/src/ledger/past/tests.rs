@@ -2,7 +2,9 @@ use super::*;
 use crate::ledger::store::tests::{bind, entry, open, preamble, reopen_when_free};
 use crate::{CommittedEntry, EntryContent, IndexKey};
 use proptest::prelude::*;
-use replication_ledger::{Command, HardwareAddress, LedgerView, ReferencePast, ReferenceTable};
+use replication_ledger::{
+    Command, Details, HardwareAddress, LedgerView, ReferencePast, ReferenceTable,
+};
 
 /// Addresses and identifiers are few, so that many steps use the same ones.
 const ADDRESSES: u32 = 12;
@@ -13,8 +15,8 @@ fn bind_behind(offset: u32, remote_id: Option<u8>, relay_id: Option<u8>) -> Comm
     let Command::Bind(mut bound) = bind(offset, offset, 0) else { unreachable!("bind binds") };
     let sub_option = |code, value: Option<u8>| value.map(|value| vec![code, 1, value]);
     let both = [sub_option(2, remote_id), sub_option(12, relay_id)];
-    bound.relay_agent_information =
-        both.into_iter().flatten().flatten().collect::<Vec<u8>>().into();
+    bound.details =
+        Details::relayed(both.into_iter().flatten().flatten().collect::<Vec<u8>>().into());
     Command::Bind(bound)
 }
 
@@ -40,7 +42,7 @@ fn keys() -> Vec<BindingKey> {
 }
 
 /// Reads all addresses in pages, as a bulk leasequery does.
-fn pages(past: &impl PastView, key: &BindingKey, limit: usize) -> Vec<VpnAddress> {
+fn pages(past: &impl PastView, key: &BindingKey, limit: usize) -> Vec<LeaseKey> {
     let (mut all, mut after) = (Vec::new(), None);
     loop {
         let page = past.addresses(key, after, limit).expect("read");
@@ -60,7 +62,7 @@ fn check(store: &LedgerStore, past: &Past, model: &ReferencePast) {
     }
     // A bulk leasequery reads unchanged records from memory, and changed ones from the past.
     let view = store.view();
-    for present in view.bindings_from(VpnAddress::FIRST) {
+    for present in view.bindings_from(LeaseKey::FIRST) {
         let unchanged = present.changed_index <= past.index();
         let seen = match unchanged {
             true => Some(present.clone()),

@@ -3,11 +3,11 @@ use crate::EntryContent;
 use crate::IndexKey;
 use crate::ledger::key_search::SearchKey;
 use crate::snapshot_summary;
-use replication_ledger::VpnAddress;
+use replication_ledger::LeaseKey;
 use replication_ledger::{
-    AddressRange, Batch, Bind, BindingState, ClientKey, Command, DnsNames, HardwareAddress,
-    LogTime, MemberId, Prefix, Proposal, RequestedNames, Role, Session, Settings, Subnet,
-    Timestamp, Version, Vpn, invariants,
+    AddressRange, Batch, Bind, BindingState, ClientKey, Command, Details, DnsNames,
+    HardwareAddress, LogTime, MemberId, Prefix, Proposal, RequestedNames, Role, Session, Settings,
+    Subnet, Timestamp, Version, Vpn, invariants,
 };
 use std::net::Ipv4Addr;
 
@@ -44,10 +44,10 @@ fn names(client: u32) -> RequestedNames {
 }
 
 /// Returns addresses of two VPNs in turn. Each IP address is used in both.
-fn at(offset: u32) -> VpnAddress {
+fn at(offset: u32) -> LeaseKey {
     let vpn = if offset.is_multiple_of(2) { red() } else { Vpn::GLOBAL };
     let first = u32::from(Ipv4Addr::new(10, 0, 0, 0));
-    VpnAddress { vpn: vpn.number(), ip: (first + offset.div_ceil(2)).into() }
+    LeaseKey { vpn: vpn.number(), ip: (first + offset.div_ceil(2)).into() }
 }
 
 fn red() -> Vpn {
@@ -63,9 +63,7 @@ pub(crate) fn bind(offset: u32, client: u32, circuit: u8) -> Command {
         lease_seconds: 3600,
         reservation: None,
         giaddr: Ipv4Addr::new(10, 0, 255, 254),
-        relay_agent_information: vec![1, 1, circuit, 2, 2, 9, circuit].into(),
-        host_name: Vec::new().into(),
-        vendor_class_identifier: Vec::new().into(),
+        details: Details::relayed(vec![1, 1, circuit, 2, 2, 9, circuit].into()),
         classes: Default::default(),
         names: names(client),
     }))
@@ -103,7 +101,7 @@ pub(crate) fn open(dir: &tempfile::TempDir) -> LedgerStore {
 
 fn bound(store: &LedgerStore) -> usize {
     let view = store.view();
-    view.bindings_from(VpnAddress::FIRST).filter(|b| b.state == BindingState::Active).count()
+    view.bindings_from(LeaseKey::FIRST).filter(|b| b.state == BindingState::Active).count()
 }
 
 #[test]
@@ -218,7 +216,7 @@ fn bindings_are_found_by_every_key_as_of_now() {
         .apply_all(vec![entry(3, vec![bind(1, 1, 5), bind(2, 2, 5), bind(3, 3, 6)])])
         .expect("applied");
     let check = |index: IndexKey, value: &[u8], expected: &[u32]| {
-        let expected: Vec<VpnAddress> = expected.iter().map(|offset| at(*offset)).collect();
+        let expected: Vec<LeaseKey> = expected.iter().map(|offset| at(*offset)).collect();
         assert_eq!(store.addresses_by(index, value).expect("read"), expected, "{index:?}");
     };
     check(IndexKey::CircuitId, &[5], &[1, 2]);

@@ -135,7 +135,7 @@ frozen_structs! {
         survivor: MemberId,
         lossy: Option<LossyRecovery>,
         wait_until: Timestamp,
-    } with { known_index: 0, lacks_entries: false };
+    } with { ipv6_wait_until: Timestamp(0), known_index: 0, lacks_entries: false };
     PartnerDown {
         epoch: u64,
         survivor: MemberId,
@@ -156,7 +156,7 @@ frozen_structs! {
         until: Timestamp,
         cltt: Timestamp,
         committed: Option<CommittedBinding>,
-    };
+    } with { ipv6: None };
     CommittedBinding {
         client: ClientKey,
         hardware: HardwareAddress,
@@ -177,9 +177,7 @@ frozen_structs! {
         changed_index: u64,
         promised_by: MemberId,
         giaddr: Ipv4Addr,
-        relay_agent_information: Octets,
-        host_name: Octets,
-        vendor_class_identifier: Octets,
+        details: Details,
         classes: LimitedClasses,
     } with { held_since: Default::default() };
     Bind {
@@ -189,12 +187,23 @@ frozen_structs! {
         lease_seconds: u32,
         reservation: Option<ReservationKey>,
         giaddr: Ipv4Addr,
-        relay_agent_information: Octets,
-        host_name: Octets,
-        vendor_class_identifier: Octets,
+        details: Details,
         classes: LimitedClasses,
         names: RequestedNames,
     };
+}
+
+/// Options 82, 12 and 60.
+#[derive(Deserialize)]
+pub(in crate::format::v5) struct Details(Octets, Octets, Octets);
+
+impl Frozen for Details {
+    type Today = today::Details;
+
+    fn today(self) -> today::Details {
+        let Details(relay_agent_information, host_name, vendor_class_identifier) = self;
+        today::Details::V4 { relay_agent_information, host_name, vendor_class_identifier }
+    }
 }
 
 frozen_enums! {
@@ -266,9 +275,7 @@ pub(in crate::format::v5) struct JournalRecord {
     pub(in crate::format::v5) given_up: bool,
     pub(in crate::format::v5) reservation: Option<ReservationKey>,
     pub(in crate::format::v5) giaddr: Ipv4Addr,
-    pub(in crate::format::v5) relay_agent_information: Octets,
-    pub(in crate::format::v5) host_name: Octets,
-    pub(in crate::format::v5) vendor_class_identifier: Octets,
+    pub(in crate::format::v5) details: Details,
     pub(in crate::format::v5) classes: LimitedClasses,
     pub(in crate::format::v5) names: RequestedNames,
 }

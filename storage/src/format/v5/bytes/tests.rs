@@ -78,7 +78,7 @@ fn leases_and_their_commands_are_read() {
     let bind = bind.today();
     assert_eq!((bind.address.vpn, bind.lease_seconds), (VpnNumber(0x94c1_7bd6), 3600));
     assert_eq!(bind.client, ClientKey::from_hardware(&hardware()));
-    assert_eq!(bind.relay_agent_information[..], [1, 1, 7]);
+    assert_eq!(bind.details.relay_agent_information(), [1, 1, 7]);
 
     let record: JournalRecord = golden(JOURNAL_RECORD);
     assert!(record.kind == JournalKind::Decline && record.given_up);

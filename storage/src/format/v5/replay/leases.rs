@@ -26,9 +26,7 @@ impl Ledger {
             changed_index: self.index(),
             promised_by: sender,
             giaddr: bind.giaddr,
-            relay_agent_information: bind.relay_agent_information.clone(),
-            host_name: bind.host_name.clone(),
-            vendor_class_identifier: bind.vendor_class_identifier.clone(),
+            details: bind.details.clone(),
             classes: bind.classes.clone(),
         };
         let is_continued = |earlier: &&Binding| {
@@ -105,7 +103,8 @@ impl Ledger {
     pub(super) fn put(&mut self, binding: Binding) {
         let earlier = self.bindings.get(&binding.address);
         if let Some(earlier) = earlier
-            && earlier.relay_agent_information != binding.relay_agent_information
+            && earlier.details.relay_agent_information()
+                != binding.details.relay_agent_information()
         {
             self.identifiers.extend(BindingKey::remembered_of(earlier));
         }
@@ -172,15 +171,7 @@ impl Ledger {
 /// Lets a new, active binding continue an earlier one. It keeps the details that the client's last
 /// message lacked.
 pub(super) fn inherit(binding: &mut Binding, earlier: &Binding) {
-    for (new, known) in [
-        (&mut binding.relay_agent_information, &earlier.relay_agent_information),
-        (&mut binding.host_name, &earlier.host_name),
-        (&mut binding.vendor_class_identifier, &earlier.vendor_class_identifier),
-    ] {
-        if new.is_empty() {
-            new.clone_from(known);
-        }
-    }
+    binding.details = std::mem::take(&mut binding.details).or(Some(&earlier.details));
     if binding.giaddr.is_unspecified() {
         binding.giaddr = earlier.giaddr;
     }

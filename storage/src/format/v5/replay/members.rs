@@ -103,8 +103,16 @@ impl Ledger {
             at.plus_seconds(longest.saturating_add(settings.margin_seconds))
         });
         let lacks_entries = lossy.is_some();
-        globals.assertion =
-            Some(Assertion { at, index, survivor, known_index, lossy, wait_until, lacks_entries });
+        globals.assertion = Some(Assertion {
+            at,
+            index,
+            survivor,
+            known_index,
+            lossy,
+            wait_until,
+            lacks_entries,
+            ipv6_wait_until: Default::default(),
+        });
         for range in set_aside {
             self.change_ownership(range, |_| Some(Ownership::Disowned { last: None, index }));
         }

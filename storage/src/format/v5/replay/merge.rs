@@ -66,9 +66,7 @@ impl Ledger {
             changed_index: self.index(),
             promised_by: record.member,
             giaddr: record.giaddr,
-            relay_agent_information: record.relay_agent_information,
-            host_name: record.host_name,
-            vendor_class_identifier: record.vendor_class_identifier,
+            details: record.details.today(),
             classes: record.classes,
         };
         let meeting = self.meeting(&binding, record.reservation.today().as_ref());
@@ -176,6 +174,7 @@ impl Ledger {
             until,
             cltt,
             committed,
+            ipv6: None,
         });
         self.globals.conflicts = self.globals.conflicts.saturating_add(1);
     }

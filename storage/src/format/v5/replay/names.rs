@@ -20,7 +20,8 @@ impl Ledger {
                 if self.requested(address).is_some_and(|r| r.client == *client) => {}
             RequestedNames::Unsaid | RequestedNames::Nothing => self.set_requested(address, None),
             RequestedNames::Names(records) | RequestedNames::Again(records) => {
-                let names = ClientDnsNames { client: client.clone(), records: *records };
+                let names =
+                    ClientDnsNames { client: client.clone(), records: *records, ipv6: None };
                 self.set_requested(address, Some(names));
             }
         }

@@ -1,0 +1,81 @@
+//! The indexes of IPv6 records, compared with those of the simple table.
+
+use super::*;
+use proptest::prelude::*;
+use replication_ledger::view::contract;
+use replication_ledger::{Details, Details6, Prefix6, ReferenceTable, RelayPath};
+use std::net::Ipv6Addr;
+
+/// Returns a record. A value of 0 is missing, so records share a key with none, few or many others.
+fn record(key: u32, state: usize, [duid, mac, link, circuit, remote]: [u8; 5]) -> Binding {
+    let mut path = [&[0; 18][..], &[12, 0], &[link % 2; 16], &[0; 16]].concat();
+    path.extend([0, 18, 0, 1, circuit].iter().filter(|_| circuit > 0));
+    path.extend([0, 37, 0, 5, 0, 0, 0, 9, remote].iter().filter(|_| remote > 0));
+    let mut plain =
+        Details6::new(VpnNumber::GLOBAL, Prefix6::single(Ipv6Addr::LOCALHOST), &[duid], 1);
+    let path = RelayPath::from_octets(&path).expect("it fits");
+    plain.device_mut().path = path;
+    Binding {
+        address: LeaseKey::new(VpnNumber(u32::MAX - 1 - key % 2), key << 20),
+        state: BindingState::ALL[state],
+        hardware: if mac == 0 {
+            HardwareAddress::default()
+        } else {
+            HardwareAddress::new(1, &[mac])
+        },
+        details: Details::V6(plain),
+        ..contract::sample()
+    }
+}
+
+/// Returns the records and the counts that a table has for the keys of this record.
+fn answers(view: &impl LedgerView, of: &Binding) -> ([BTreeSet<LeaseKey>; 3], Vec<LineCounts>) {
+    let remote_id = of.relay_sub_option(2).unwrap_or_default();
+    let found: [Vec<&Binding>; 3] = [
+        view.bindings_of_duid(of.ipv6().expect("it is IPv6").duid()).collect(),
+        view.bindings_of_hardware(&of.hardware).filter(|it| has_hardware(it)).collect(),
+        view.bindings_of_remote_id(remote_id).collect(),
+    ];
+    assert!(found.iter().all(|list| list.is_sorted_by_key(|it| !it.is_held())));
+    let counts =
+        [of.line(), Line::Remote(remote_id)].map(|it| view.counts_of_line(of.address.vpn, it));
+    (found.map(|list| list.iter().map(|it| it.address).collect()), counts.into())
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(40))]
+    #[test]
+    fn duids_and_lines_are_indexed_through_changes_and_a_restart(
+        steps in prop::collection::vec((0..24u32, 0..6usize, prop::array::uniform5(0..8u8), any::<bool>()), 200),
+    ) {
+        let (mut table, mut model) = (Table::default(), ReferenceTable::default());
+        for (step, (key, state, values, amends)) in steps.into_iter().enumerate() {
+            let new = record(key, state, values);
+            if amends {
+                // A line keeps its record when its router, and so the DUID, is replaced.
+                let change = |it: &mut Binding| (it.state, it.details) = (new.state, new.details.clone());
+                assert_eq!(table.amend(new.address, change), model.amend(new.address, change));
+            } else {
+                table.put(new.clone());
+                model.put(new.clone());
+            }
+            if step == 100 {
+                let bindings = table.bindings_from(LeaseKey::FIRST).cloned();
+                table = Table::from_image(Globals::default(), bindings).expect("a thread");
+            }
+            assert_eq!(answers(&table, &new), answers(&model, &new));
+            assert_eq!(table.bindings_of_hardware(&HardwareAddress::default()).count(), 0);
+        }
+    }
+}
+
+#[test]
+fn the_leases_of_one_client_share_their_relay_path_also_after_a_renewal() {
+    let lease = |key| record(key, 0, [1; 5]);
+    let mut table = Table::from_image(Globals::default(), (0..2).map(lease)).expect("a thread");
+    table.put(lease(2));
+    table.amend(lease(1).address, |binding| binding.details.update(lease(1).details));
+    let paths = table.bindings_of_duid(&[1]).filter_map(|it| Some(it.ipv6()?.path().as_ptr()));
+    let paths: Vec<_> = paths.collect();
+    assert_eq!(paths, [paths[0]; 3]);
+}
