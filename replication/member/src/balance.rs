@@ -6,9 +6,11 @@
 
 use crate::limits;
 use replication_ledger::{
-    Command, Globals, LedgerView, MemberId, Ownership, VpnAddress, VpnRange, authority_over,
-    reserved_in, settled_by, settled_everywhere,
+    Command, Globals, KeyRange, KeyUse, Layout, LeaseKey, LedgerView, MemberId, MemberRecord,
+    Ownership, authority_over, clear_parts, ipv6_wait, is_clear, may_grant, settled_everywhere,
+    waits_for_unseen, waits_for_unseen_in,
 };
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// For the leader: ends promises and quarantines that are over, at most `limit`.
@@ -19,34 +21,58 @@ pub fn plan_expiry(view: &impl LedgerView, limit: usize) -> Vec<Command> {
 /// For the leader: frees ended addresses whose end is settled everywhere, at most `limit`.
 pub fn plan_frees(view: &impl LedgerView, limit: usize) -> Vec<Command> {
     let globals = view.globals();
-    let is_ready = |address: &VpnAddress| {
+    let is_ready = |address: &LeaseKey| {
         view.binding(*address).is_some_and(|binding| settled_everywhere(globals, binding.end_index))
     };
-    let ready: Vec<VpnAddress> = view.ended(limit).into_iter().filter(is_ready).collect();
+    // [AV-S8] IPv6 leases that still wait must not take the places of IPv4 addresses.
+    let only_ipv6_waits = ipv6_wait(globals).is_some() && !waits_for_unseen(globals);
+    let ended = view.ended(if only_ipv6_waits { usize::MAX } else { limit }).into_iter();
+    let ended = ended.filter(|key| !waits_for_unseen_in(globals, key.vpn)).take(limit);
+    let ready: Vec<LeaseKey> = ended.filter(is_ready).collect();
     listed(ready, |addresses| Command::Free { addresses })
 }
 
 /// The free addresses of each pool by server, counted once for one plan.
 struct FreeCounts<'a, V> {
     view: &'a V,
-    counts: BTreeMap<VpnRange, Vec<(MemberId, u64)>>,
+    counts: BTreeMap<KeyRange, Vec<(MemberId, u64)>>,
 }
 
 impl<V: LedgerView> FreeCounts<'_, V> {
+    fn of(&mut self, pool: KeyRange) -> &mut [(MemberId, u64)] {
+        let view = self.view;
+        self.counts.entry(pool).or_insert_with(|| {
+            let sharing = view.globals().sharing().into_iter();
+            sharing.map(|id| (id, view.free_count(id, pool))).collect()
+        })
+    }
+
+    /// The pieces of a disowned part of this pool that no lease of another length overlaps [AV-S3].
+    /// Such leases end in any order, and would cut the map of owners into a range for each. So pieces
+    /// are taken only while the pool runs low, the largest first.
+    fn clear_pieces(&mut self, pool: KeyRange, part: KeyRange) -> Vec<KeyRange> {
+        if is_clear(self.view, part) {
+            return vec![part];
+        }
+        if self.of(pool).iter().all(|(_, count)| *count >= limits::FREE_PREFIXES_MIN) {
+            return Vec::new();
+        }
+        let mut pieces = clear_parts(self.view, part);
+        pieces.sort_by_key(|piece| Reverse(piece.size()));
+        pieces.truncate(limits::MOVES_MAX);
+        pieces
+    }
+
     /// The server with the fewest free addresses in this pool. `added` more are on their way to it.
     /// Of several, it is the next after the `last` owner, so that a single address reaches each.
     fn take_poorest(
         &mut self,
-        pool: VpnRange,
+        pool: KeyRange,
         added: u64,
         last: Option<MemberId>,
     ) -> Option<MemberId> {
-        let view = self.view;
-        let counts = self.counts.entry(pool).or_insert_with(|| {
-            let sharing = view.globals().sharing().into_iter();
-            sharing.map(|id| (id, view.free_count(id, pool))).collect()
-        });
-        let poorest = counts.iter_mut().min_by_key(|(id, count)| (*count, Some(*id) <= last, *id));
+        let poorest =
+            self.of(pool).iter_mut().min_by_key(|(id, count)| (*count, Some(*id) <= last, *id));
         let (owner, count) = poorest?;
         *count += added;
         Some(*owner)
@@ -71,12 +97,8 @@ pub fn plan_grants(view: &impl LedgerView) -> Vec<Command> {
                     commands.push(Command::Disown { range });
                 }
             }
-            Ownership::Disowned { last, index } => {
-                let ready = match last {
-                    Some(last) => settled_by(globals, last, index),
-                    None => settled_everywhere(globals, index),
-                };
-                if ready {
+            Ownership::Disowned { last, .. } => {
+                if may_grant(globals, range, ownership) {
                     grant_range(&mut free, range, last, &mut commands);
                 }
             }
@@ -88,27 +110,26 @@ pub fn plan_grants(view: &impl LedgerView) -> Vec<Command> {
 
 fn grant_range<V: LedgerView>(
     free: &mut FreeCounts<'_, V>,
-    range: VpnRange,
+    range: KeyRange,
     last: Option<MemberId>,
     commands: &mut Vec<Command>,
 ) {
-    let globals = free.view.globals();
-    let whole = Command::Grant { range, owner: None };
+    let (view, layout) = (free.view, Layout::of(free.view));
     // Addresses that are reserved or in no pool get no owner. The others are granted pool by pool.
-    let pools: Vec<VpnRange> =
-        globals.settings.pools_near(range).filter_map(|pool| pool.intersection(&range)).collect();
-    let in_pools: u64 = pools.iter().map(VpnRange::size).sum();
-    let reserved = reserved_in(&globals.settings, free.view.hosts(), range).next().is_some();
-    if in_pools < range.size() || reserved {
-        commands.push(whole);
+    let needs_no_owner = |(part, key_use)| match key_use {
+        KeyUse::Outside => true,
+        KeyUse::Reserved => is_clear(view, part),
+        KeyUse::Pool => false,
+    };
+    if layout.parts(range).into_iter().any(needs_no_owner) {
+        commands.push(Command::Grant { range, owner: None });
     }
-    for part in pools {
-        let subnet = globals.settings.subnet_of(part.first_address());
-        let pool = subnet.and_then(|subnet| subnet.pool_of(part.first));
-        let pool = pool.map(|pool| pool.within(part.vpn));
-        let poorest = pool.and_then(|pool| free.take_poorest(pool, part.size(), last));
-        if let Some(owner) = poorest {
-            commands.push(Command::Grant { range: part, owner: Some(owner) });
+    for pool in layout.pools_near(range) {
+        let Some(part) = pool.intersection(&range) else { continue };
+        for piece in free.clear_pieces(pool, part) {
+            if let Some(owner) = free.take_poorest(pool, piece.size(), last) {
+                commands.push(Command::Grant { range: piece, owner: Some(owner) });
+            }
         }
     }
 }
@@ -122,7 +143,7 @@ fn grant_range<V: LedgerView>(
 pub fn plan_disowns(
     view: &impl LedgerView,
     me: MemberId,
-    held_in: impl Fn(VpnRange) -> Vec<VpnAddress>,
+    held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
 ) -> Vec<Command> {
     let globals = view.globals();
     if globals.draining.contains(&me) {
@@ -133,7 +154,7 @@ pub fn plan_disowns(
         return Vec::new();
     }
     let mut commands = Vec::new();
-    for pool in globals.settings.pools() {
+    for pool in Layout::of(view).pools() {
         if commands.len() >= limits::MOVES_MAX {
             break;
         }
@@ -156,19 +177,19 @@ pub fn plan_disowns(
 pub fn plan_last_addresses(
     view: &impl LedgerView,
     me: MemberId,
-    starved: impl Iterator<Item = (MemberId, VpnAddress)>,
-    held_in: impl Fn(VpnRange) -> Vec<VpnAddress>,
+    starved: impl Iterator<Item = (MemberId, LeaseKey)>,
+    held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
 ) -> Vec<Command> {
     let globals = view.globals();
-    let pool_of = |(server, first): (MemberId, VpnAddress)| {
-        let pool = globals.settings.subnet_of(first)?.pool_of(first.ip)?.within(first.vpn);
+    let pool_of = |(server, first): (MemberId, LeaseKey)| {
+        let pool = Layout::of(view).pool_of(first)?;
         (globals.sharing().contains(&server) && view.free_count(server, pool) == 0).then_some(pool)
     };
     let mut commands = Vec::new();
     for pool in starved.filter_map(pool_of).collect::<BTreeSet<_>>() {
         // Of two or more, `plan_disowns` gives half.
         if view.free_count(me, pool) == 1 && !is_moving(globals, pool) {
-            let last = view.next_free(me, pool).map(VpnRange::one);
+            let last = view.next_free(me, pool).map(KeyRange::one);
             let range = last.filter(|last| held_in(*last).is_empty());
             commands.extend(range.map(|range| Command::Disown { range }));
         }
@@ -176,9 +197,17 @@ pub fn plan_last_addresses(
     commands
 }
 
-fn is_moving(globals: &Globals, pool: VpnRange) -> bool {
-    let mut parts = globals.ownership.within(pool);
-    parts.any(|(_, ownership)| matches!(ownership, Ownership::Disowned { .. }))
+fn is_moving(globals: &Globals, pool: KeyRange) -> bool {
+    // IPv6 keys may wait for weeks (AV-S3, AV-S8). The rest of their pool is balanced meanwhile.
+    let may_wait = globals.spaces.is_ipv6(pool.vpn) && !waits_for_unseen(globals);
+    let serves = |id| globals.members.get(&id).is_some_and(MemberRecord::serves);
+    let epoch_index = globals.assertion.map_or(0, |assertion| assertion.index);
+    globals.ownership.within(pool).any(|(_, ownership)| match ownership {
+        Ownership::Disowned { last, index } => {
+            !may_wait || last.is_some_and(serves) && index > epoch_index
+        }
+        Ownership::Owned(_) | Ownership::Reserved => false,
+    })
 }
 
 /// For a drained server: disowns everything that it owns, free or not, except for addresses on
@@ -187,7 +216,7 @@ fn is_moving(globals: &Globals, pool: VpnRange) -> bool {
 fn plan_drain(
     globals: &Globals,
     me: MemberId,
-    held_in: impl Fn(VpnRange) -> Vec<VpnAddress>,
+    held_in: impl Fn(KeyRange) -> Vec<LeaseKey>,
 ) -> Vec<Command> {
     if !globals.gives_away(me) {
         return Vec::new();
@@ -240,12 +269,12 @@ pub fn drain_left(globals: &Globals, member: MemberId, since: u64) -> DrainLeft 
 fn disown_from_the_end(
     view: &impl LedgerView,
     me: MemberId,
-    pool: VpnRange,
+    pool: KeyRange,
     mut count: u64,
-    held_in: &impl Fn(VpnRange) -> Vec<VpnAddress>,
+    held_in: &impl Fn(KeyRange) -> Vec<LeaseKey>,
     commands: &mut Vec<Command>,
 ) {
-    let owned: Vec<VpnRange> = view
+    let owned: Vec<KeyRange> = view
         .globals()
         .ownership
         .within(pool)
@@ -266,7 +295,7 @@ fn disown_from_the_end(
 }
 
 /// The shortest end of `range` with at least `count` free addresses, found by bisection.
-fn tail_with_free(view: &impl LedgerView, me: MemberId, range: VpnRange, count: u64) -> VpnRange {
+fn tail_with_free(view: &impl LedgerView, me: MemberId, range: KeyRange, count: u64) -> KeyRange {
     let (mut low, mut high) = (u32::from(range.first), u32::from(range.last));
     while low < high {
         let middle = low + (high - low).div_ceil(2);
@@ -281,18 +310,8 @@ fn tail_with_free(view: &impl LedgerView, me: MemberId, range: VpnRange, count: 
 }
 
 /// The parts of a range that are left without these addresses. The addresses must ascend.
-fn without(range: VpnRange, held: &[VpnAddress]) -> Vec<VpnRange> {
-    let (mut next, end) = (u64::from(u32::from(range.first)), u64::from(u32::from(range.last)) + 1);
-    let cuts = held.iter().map(|address| u64::from(u32::from(address.ip))).chain([end]);
-    let mut pieces = Vec::new();
-    for cut in cuts {
-        if next < cut {
-            // Both ends lie inside `range`, so they fit into 32 bits.
-            pieces.push(range.part((next as u32).into(), ((cut - 1) as u32).into()));
-        }
-        next = cut + 1;
-    }
-    pieces
+fn without(range: KeyRange, held: &[LeaseKey]) -> Vec<KeyRange> {
+    range.without(held.iter().copied().map(KeyRange::one))
 }
 
 /// For the leader: the bucket map that the servers in contact should have, if it differs from the
@@ -316,6 +335,6 @@ pub fn plan_buckets(globals: &Globals, deaf: &[MemberId]) -> Option<Command> {
     (buckets != globals.buckets).then_some(Command::SetBuckets { buckets })
 }
 
-fn listed(addresses: Vec<VpnAddress>, command: fn(Vec<VpnAddress>) -> Command) -> Vec<Command> {
+fn listed(addresses: Vec<LeaseKey>, command: fn(Vec<LeaseKey>) -> Command) -> Vec<Command> {
     if addresses.is_empty() { Vec::new() } else { vec![command(addresses)] }
 }

@@ -5,7 +5,7 @@ use crate::lease_clock::StoredClock;
 use crate::lookout::Sign;
 use crate::repair::Repair;
 use crate::report::Report;
-use replication_ledger::{Command, MemberId, Outcome, Session, VpnAddress};
+use replication_ledger::{Command, LeaseKey, MemberId, Outcome, Session};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -62,7 +62,7 @@ pub enum Observation {
     /// With `true`, this member has lost all of its client links. With `false`, it has one again.
     Deaf(bool),
     /// A client got no address of the pool that begins with this one, although another server has one.
-    Starved(VpnAddress),
+    Starved(LeaseKey),
 }
 
 /// An action that the driver carries out for its member.

@@ -3,7 +3,7 @@
 
 use crate::authority::BootTime;
 use crate::authority_terms::AuthorityTerms;
-use replication_ledger::{MemberId, Timestamp, VpnAddress, VpnRange};
+use replication_ledger::{KeyRange, LeaseKey, MemberId, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Everything that a member decides on at one moment, besides its own state and the ledger.
@@ -22,7 +22,7 @@ pub struct Facts<'a> {
     /// The state of the disk.
     pub disk: DiskFacts,
     /// Lists the addresses of a range that are on offer to clients, ascending.
-    pub offered: &'a dyn Fn(VpnRange) -> Vec<VpnAddress>,
+    pub offered: &'a dyn Fn(KeyRange) -> Vec<LeaseKey>,
 }
 
 /// The state of Raft, as this member sees it.

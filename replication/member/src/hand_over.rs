@@ -3,8 +3,8 @@
 use crate::event::ReplacedReason;
 use crate::journal::PromiseTime;
 use replication_ledger::{
-    Binding, BindingState, JournalKind, JournalRecord, LedgerView, MemberId, RequestedNames,
-    Reserved, Session, VpnAddress,
+    Binding, BindingState, JournalKind, JournalRecord, LeaseKey, LedgerView, MemberId,
+    RequestedNames, Reserved, Session,
 };
 
 /// The state of the newer epoch, as far as the member that hands over needs it.
@@ -39,7 +39,7 @@ pub fn plan_hand_over<'a>(
     // partner-down itself has entries of its own after that.
     let own = all.globals().assertion.map_or(u64::MAX, |assertion| assertion.known_index);
     let known_index = receiver.known_index.min(own);
-    let standing = all.bindings_from(VpnAddress::FIRST);
+    let standing = all.bindings_from(LeaseKey::FIRST);
     let standing = standing
         .filter(move |binding| receiver.needs_log && binding.changed_index > known_index)
         .filter(|binding| binding.state == BindingState::Active)
@@ -90,12 +90,9 @@ fn record_of(
         // [AV-T2] The lease has also run while this machine was off since its last contact.
         off_millis: now.contact_off_millis,
         base_index: binding.changed_index,
-        reservation: reservation
-            .and_then(|r| r.key_of(&binding.client, &binding.hardware).cloned()),
+        reservation: reservation.and_then(|r| r.key_of_holder(binding).cloned()),
         giaddr: binding.giaddr,
-        relay_agent_information: binding.relay_agent_information.clone(),
-        host_name: binding.host_name.clone(),
-        vendor_class_identifier: binding.vendor_class_identifier.clone(),
+        details: binding.details.clone(),
         classes: binding.classes.clone(),
         names: names_of(all, binding),
         first: None,
@@ -136,9 +133,7 @@ mod tests {
             base_index: 0,
             reservation: None,
             giaddr: bind.giaddr,
-            relay_agent_information: Vec::new().into(),
-            host_name: Vec::new().into(),
-            vendor_class_identifier: Vec::new().into(),
+            details: replication_ledger::Details::default(),
             classes: Default::default(),
             names: RequestedNames::Unsaid,
         }

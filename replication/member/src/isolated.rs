@@ -23,8 +23,8 @@ use crate::limits;
 use crate::narrowing::Narrowing;
 use replication_ledger::{
     Bind, Binding, BindingState, BucketMap, ClientKey, Globals, JournalKind, JournalRecord,
-    LedgerView, MemberId, Octets, Ownership, Refusal, RequestedNames, Reserved, RunningTime,
-    Session, Timestamp, VpnAddress, VpnRange,
+    KeyRange, Layout, LeaseKey, LedgerView, MemberId, Ownership, Refusal, RequestedNames, Reserved,
+    RunningTime, Session, Timestamp,
 };
 use std::net::Ipv4Addr;
 
@@ -38,7 +38,7 @@ pub struct Isolated {
     me: MemberId,
     session: Session,
     narrowing: Narrowing,
-    barred: Vec<VpnRange>,
+    barred: Vec<KeyRange>,
     /// The globals for packet threads. Free addresses that might not be promised are missing here.
     globals: Globals,
     lease_limit_seconds: u32,
@@ -65,7 +65,7 @@ impl Isolated {
         me: MemberId,
         session: Session,
         narrowing: Narrowing,
-        barred: Vec<VpnRange>,
+        barred: Vec<KeyRange>,
     ) -> Isolated {
         let globals = applied.globals().clone();
         let (lease_limit_seconds, is_limited) = (0, true);
@@ -82,6 +82,9 @@ impl Isolated {
         if self.globals.settings.revision != globals.settings.revision {
             self.globals = globals.clone();
         }
+        if self.globals.spaces.iter().len() != globals.spaces.iter().len() {
+            self.globals.spaces.clone_from(&globals.spaces);
+        }
         self.globals.applied_index = globals.applied_index;
         self.globals.log_time = globals.log_time;
         self.globals.members.clone_from(&globals.members);
@@ -95,8 +98,9 @@ impl Isolated {
     fn take_away(&mut self, applied: &Globals, journal: &Journal) {
         self.globals.buckets = BucketMap::default().shared_by(&[self.me]);
         let singles = self.narrowing.single_addresses().chain(journal.new_addresses());
-        let mut away: Vec<VpnRange> = singles.map(VpnRange::one).collect();
+        let mut away: Vec<KeyRange> = singles.map(KeyRange::one).collect();
         away.extend(self.narrowing.ranges().iter().chain(&self.barred));
+        away.extend(self.narrowing.keys_of_hosts(&applied.spaces).map(KeyRange::one));
         away.extend(applied.imports.iter().flat_map(|import| &import.ranges));
         if self.narrowing.has_settings() {
             away.extend(applied.ownership.iter().map(|(range, _)| range));
@@ -104,7 +108,7 @@ impl Isolated {
         away.into_iter().for_each(|range| self.give_away(range));
     }
 
-    fn give_away(&mut self, range: VpnRange) {
+    fn give_away(&mut self, range: KeyRange) {
         let nobody = Ownership::Disowned { last: None, index: self.globals.applied_index };
         let parts: Vec<_> = self.globals.ownership.within(range).map(|(part, _)| part).collect();
         for part in parts {
@@ -129,7 +133,7 @@ impl Isolated {
         let mclt_seconds = self.narrowing.mclt_seconds(&applied.globals().settings);
         let lease = limit.lease_seconds_max(now.boot, mclt_seconds);
         let lease_max = lease.ok_or(Refusal::NoAuthority)?;
-        if !self.narrowing.allows(bind.address, &bind.client, applied) {
+        if !self.narrowing.allows(bind.claim(), applied) {
             return Err(Refusal::NotWhileIsolated);
         }
         let binding = self.binding_in(applied, journal, bind.address);
@@ -148,7 +152,7 @@ impl Isolated {
             return Err(Refusal::NoAuthority);
         }
         let end = now.running_of(now.lease.lease_end(lease_seconds));
-        let before = journal.promised_before(bind.address, &bind.client);
+        let before = journal.promised_before(bind.claim());
         let record = JournalRecord {
             // [AV-J1] An address has one record, with the latest end that was promised to its
             // client.
@@ -177,18 +181,16 @@ impl Isolated {
         now: PromiseTime,
         limit: PromiseLimit,
     ) -> Result<(), Refusal> {
-        let globals = applied.globals();
-        let reservation = Reserved::of(applied, bind.address);
-        if reservation.is_some_and(|r| !r.has_key(bind.reservation.as_ref())) {
-            return Err(Refusal::ReservedForAnother);
-        }
-        if reservation.is_none() && !globals.settings.in_pool(bind.address) {
-            return Err(Refusal::NoPool);
-        }
+        let claim = bind.claim();
+        let reservation = Layout::of(applied).admit(claim)?;
         let taken = binding.filter(|binding| binding.state != BindingState::Free);
         let Some(binding) = taken else { return self.may_allocate(applied, bind) };
-        let theirs = binding.client == bind.client
-            || reservation.is_some_and(|r| r.is_one_device() && r.names_holder(binding));
+        let is_same_device = |r: Reserved<'_>| {
+            r.is_one_device(claim.ipv6.is_some())
+                && r.passes(binding, claim)
+                && !claim.has_other_interface(binding)
+        };
+        let theirs = claim.continues(binding) || reservation.is_some_and(is_same_device);
         match (binding.state, theirs) {
             // [AV-I4] A member whose service has a common end does not revive a binding that has
             // expired in its view.
@@ -210,7 +212,7 @@ impl Isolated {
     // It must not lie in a block that was in use before a crash.
     fn may_allocate(&self, applied: &impl LedgerView, bind: &Bind) -> Result<(), Refusal> {
         let address = bind.address;
-        if self.narrowing.lets_go(address) {
+        if self.narrowing.lets_go(address, &applied.globals().spaces) {
             return Err(Refusal::Disowned);
         }
         if self.barred.iter().any(|range| range.contains(address)) {
@@ -226,9 +228,12 @@ impl Isolated {
             // Another member may serve the other one.
             Some(Ownership::Reserved) => {
                 let key = bind.reservation.as_ref();
-                let is_one_client = Reserved::of(applied, address)
-                    .is_some_and(|r| r.is_one_device())
-                    && key.is_some_and(|key| key.names_client(&bind.client, &bind.hardware));
+                let is_named = key
+                    .is_some_and(|key| key.names_client(&bind.client, &bind.hardware))
+                    || bind.claim().is_reserved_by_duid();
+                let is_one_client = is_named
+                    && Reserved::of(applied, address)
+                        .is_some_and(|r| r.is_one_device(bind.client.is_ipv6()));
                 if is_one_client { Ok(()) } else { Err(Refusal::NotWhileIsolated) }
             }
             Some(Ownership::Owned(_)) => Err(Refusal::NotOwner),
@@ -246,7 +251,7 @@ impl Isolated {
         &self,
         applied: &impl LedgerView,
         journal: &Journal,
-        address: VpnAddress,
+        address: LeaseKey,
         client: &ClientKey,
         quarantine_seconds: Option<u32>,
         now: PromiseTime,
@@ -265,11 +270,9 @@ impl Isolated {
             client: client.clone(),
             hardware: binding.hardware,
             lease_seconds: 0,
-            reservation: reservation.and_then(|r| r.key_of(client, &binding.hardware).cloned()),
+            reservation: reservation.and_then(|r| r.key_of_holder(binding).cloned()),
             giaddr: Ipv4Addr::UNSPECIFIED,
-            relay_agent_information: Octets::default(),
-            host_name: Octets::default(),
-            vendor_class_identifier: Octets::default(),
+            details: binding.details.clone(),
             classes: binding.classes.clone(),
             names: RequestedNames::Unsaid,
         };
@@ -292,10 +295,8 @@ impl Isolated {
         // [AV-J1] The record replaces the one before it, so it repeats what this message lacks. A
         // renewal by unicast has no option 82.
         let known = self.binding_in(applied, journal, bind.address);
-        let known = known.filter(|it| it.state == BindingState::Active && it.client == bind.client);
-        let or_known = |new: &Octets, of: fn(&Binding) -> &Octets| {
-            known.filter(|_| new.is_empty()).map_or(new, of).clone()
-        };
+        let known =
+            known.filter(|it| it.state == BindingState::Active && bind.claim().continues(it));
         let record = JournalRecord {
             member: self.me,
             session: self.session,
@@ -313,13 +314,7 @@ impl Isolated {
             giaddr: known
                 .filter(|_| bind.giaddr.is_unspecified())
                 .map_or(bind.giaddr, |it| it.giaddr),
-            relay_agent_information: or_known(&bind.relay_agent_information, |it| {
-                &it.relay_agent_information
-            }),
-            host_name: or_known(&bind.host_name, |it| &it.host_name),
-            vendor_class_identifier: or_known(&bind.vendor_class_identifier, |it| {
-                &it.vendor_class_identifier
-            }),
+            details: bind.details.clone().or(known.map(|it| &it.details)),
             classes: bind.classes.clone(),
             names: bind.names.clone(),
             first: None,
@@ -339,7 +334,7 @@ impl Isolated {
         if applied.binding(record.address).is_none() {
             // The address is no longer offered to new clients, and the search for free addresses
             // skips it.
-            self.give_away(VpnRange::one(record.address));
+            self.give_away(KeyRange::one(record.address));
         }
         journal.take(applied, record, now)
     }
@@ -363,7 +358,7 @@ impl Isolated {
         &self,
         applied: &'a impl LedgerView,
         journal: &'a Journal,
-        address: VpnAddress,
+        address: LeaseKey,
     ) -> Option<&'a Binding> {
         journal.shown(applied, self.me, address).or_else(|| applied.binding(address))
     }

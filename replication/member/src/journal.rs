@@ -20,9 +20,9 @@
 
 use crate::authority::BootTime;
 use replication_ledger::{
-    Binding, BindingState, ClassNumber, ClientKey, Command, FirstTransaction, HardwareAddress,
-    HeldSince, JournalKind, JournalRecord, LedgerView, Line, LineCounts, MemberId, Merge, Octets,
-    RunningTime, Timestamp, VpnAddress, VpnNumber, merged_sequence,
+    Binding, BindingState, Claim, ClassNumber, ClientKey, Command, FirstTransaction,
+    HardwareAddress, HeldSince, JournalKind, JournalRecord, LeaseKey, LedgerView, Line, LineCounts,
+    MemberId, Merge, Prefix6, RunningTime, Timestamp, VpnNumber, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -69,10 +69,15 @@ impl PromiseTime {
 /// The records of one member that are not merged yet.
 #[derive(Clone, Debug, Default)]
 pub struct Journal {
-    records: BTreeMap<VpnAddress, Kept>,
+    records: BTreeMap<LeaseKey, Kept>,
     /// Keys by which the applied state does not find a record: the hash of the key, with the
     /// address.
-    by_key: BTreeSet<(u64, VpnAddress)>,
+    by_key: BTreeSet<(u64, LeaseKey)>,
+    /// The keys of IPv6 records whose space the applied state lacked at the start. A repair keeps
+    /// the journal, but may take back the entry that made the space.
+    without_space: BTreeMap<(VpnNumber, Prefix6), LeaseKey>,
+    /// The prefix lengths of these records.
+    lengths_without_space: BTreeSet<u8>,
     /// For each class with a limit: how many more promises run than in the applied state.
     in_classes: BTreeMap<ClassNumber, i64>,
     /// For each line, by its hash: how many more promises and quarantines it has than in the
@@ -98,7 +103,7 @@ pub(crate) struct Kept {
 
 impl Kept {
     fn is_continued_by(&self, record: &JournalRecord) -> bool {
-        self.binding.has_holder(&record.client, &record.hardware, &record.relay_agent_information)
+        self.binding.has_holder(&record.client, &record.hardware, &record.details)
     }
 }
 
@@ -108,6 +113,7 @@ pub(crate) enum Key<'a> {
     Client(&'a ClientKey),
     Hardware(&'a HardwareAddress),
     RemoteId(&'a [u8]),
+    Duid(&'a [u8]),
 }
 
 impl Key<'_> {
@@ -115,6 +121,7 @@ impl Key<'_> {
         match self {
             Key::Client(client) => binding.client == **client,
             Key::Hardware(hardware) => binding.hardware == **hardware,
+            Key::Duid(duid) => binding.ipv6().is_some_and(|lease| *lease.duid() == **duid),
             Key::RemoteId(remote_id) => {
                 binding.relay_sub_option(AGENT_REMOTE_ID) == Some(*remote_id)
             }
@@ -124,7 +131,10 @@ impl Key<'_> {
     fn of(binding: &Binding) -> impl Iterator<Item = Key<'_>> {
         let remote_id = binding.relay_sub_option(AGENT_REMOTE_ID).map(Key::RemoteId);
         let always = [Key::Client(&binding.client), Key::Hardware(&binding.hardware)];
-        always.into_iter().chain(remote_id)
+        always
+            .into_iter()
+            .chain(remote_id)
+            .chain(binding.ipv6().map(|lease| Key::Duid(lease.duid())))
     }
 }
 
@@ -149,6 +159,12 @@ impl Journal {
             Journal { last_sequence: last_sequence.max(merged), ..Journal::default() };
         for record in records.filter(|record| record.sequence > merged) {
             journal.take(applied, &record, now);
+            if let Some(lease) = record.details.v6()
+                && applied.globals().spaces.key_of(lease.vpn(), lease.prefix).is_none()
+            {
+                journal.without_space.insert((lease.vpn(), lease.prefix), record.address);
+                journal.lengths_without_space.insert(lease.prefix.len);
+            }
         }
         journal
     }
@@ -246,9 +262,9 @@ impl Journal {
     }
 
     /// The record of a promise that this client has already. A new promise must not end earlier.
-    pub(crate) fn promised_before(&self, address: VpnAddress, client: &ClientKey) -> Option<&Kept> {
-        let kept = self.records.get(&address)?;
-        let theirs = kept.binding.client == *client && kept.binding.state == BindingState::Active;
+    pub(crate) fn promised_before(&self, claim: Claim<'_>) -> Option<&Kept> {
+        let kept = self.records.get(&claim.address)?;
+        let theirs = claim.continues(&kept.binding) && kept.binding.state == BindingState::Active;
         theirs.then_some(kept)
     }
 
@@ -266,7 +282,7 @@ impl Journal {
         &self,
         applied: &impl LedgerView,
         me: MemberId,
-        address: VpnAddress,
+        address: LeaseKey,
     ) -> Option<&Binding> {
         let kept = self.records.get(&address)?;
         let is_newer = |known: &Binding| {
@@ -280,7 +296,7 @@ impl Journal {
     fn newest<'a>(
         &'a self,
         applied: &'a impl LedgerView,
-        address: VpnAddress,
+        address: LeaseKey,
     ) -> Option<&'a Binding> {
         let committed = applied.binding(address);
         match self.records.get(&address) {
@@ -297,22 +313,29 @@ impl Journal {
 
     /// Addresses of records that have this key, if the applied state does not find them by it,
     /// ascending. Equal hashes may add other addresses.
-    pub(crate) fn addresses_by(&self, key: Key<'_>) -> impl Iterator<Item = VpnAddress> + '_ {
+    pub(crate) fn addresses_by(&self, key: Key<'_>) -> impl Iterator<Item = LeaseKey> + '_ {
         let hash = hash_of(key);
-        let all = (hash, VpnAddress::FIRST)..=(hash, VpnAddress::LAST);
+        let all = (hash, LeaseKey::FIRST)..=(hash, LeaseKey::LAST);
         self.by_key.range(all).map(|(_, address)| *address)
     }
 
+    /// The key of an IPv6 record whose space was missing at the start.
+    pub(crate) fn key_without_space(&self, vpn: VpnNumber, prefix: Prefix6) -> Option<LeaseKey> {
+        self.without_space.get(&(vpn, prefix)).copied()
+    }
+
+    /// The prefix lengths of all such records.
+    pub(crate) fn lengths_without_space(&self) -> impl Iterator<Item = u8> + '_ {
+        self.lengths_without_space.iter().copied()
+    }
+
     /// Addresses from `first` on that have a record, ascending.
-    pub(crate) fn addresses_from(
-        &self,
-        first: VpnAddress,
-    ) -> impl Iterator<Item = VpnAddress> + '_ {
+    pub(crate) fn addresses_from(&self, first: LeaseKey) -> impl Iterator<Item = LeaseKey> + '_ {
         self.records.range(first..).map(|(address, _)| *address)
     }
 
     /// Addresses that have a record, but no committed binding, ascending.
-    pub(crate) fn new_addresses(&self) -> impl Iterator<Item = VpnAddress> + '_ {
+    pub(crate) fn new_addresses(&self) -> impl Iterator<Item = LeaseKey> + '_ {
         let new = self.records.iter().filter(|(_, kept)| kept.binding.changed_index == 0);
         new.map(|(address, _)| *address)
     }
@@ -341,12 +364,8 @@ impl Journal {
 
 /// Returns the binding of an address after a journal record. `known` is the binding before it.
 fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -> Binding {
-    let or = |new: &Octets, known: Option<&Octets>| match known {
-        Some(known) if new.is_empty() => known.clone(),
-        _ => new.clone(),
-    };
     let same =
-        known.filter(|known| known.state != BindingState::Free && known.client == record.client);
+        known.filter(|known| known.state != BindingState::Free && record.claim().continues(known));
     let continues = same.filter(|known| known.state == BindingState::Active);
     let until = now.lease_of(record.until);
     let (state, until) = match record.kind {
@@ -370,11 +389,7 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
         held_since: continues
             .filter(|it| {
                 it.has_open_holding()
-                    && it.has_holder(
-                        &record.client,
-                        &record.hardware,
-                        &record.relay_agent_information,
-                    )
+                    && it.has_holder(&record.client, &record.hardware, &record.details)
             })
             .map_or(HeldSince::at(now.lease_of(first)), |known| known.held_since),
         until,
@@ -388,15 +403,7 @@ fn bound_by(known: Option<&Binding>, record: &JournalRecord, now: PromiseTime) -
             Some(known) if record.giaddr.is_unspecified() => known.giaddr,
             _ => record.giaddr,
         },
-        relay_agent_information: or(
-            &record.relay_agent_information,
-            same.map(|known| &known.relay_agent_information),
-        ),
-        host_name: or(&record.host_name, same.map(|known| &known.host_name)),
-        vendor_class_identifier: or(
-            &record.vendor_class_identifier,
-            same.map(|known| &known.vendor_class_identifier),
-        ),
+        details: record.details.clone().or(same.map(|known| &known.details)),
         classes: record.classes.clone(),
     }
 }

@@ -19,7 +19,7 @@ use crate::journal::{Journal, PromiseTime};
 use crate::member_view::MemberView;
 use crate::narrowing::Narrowing;
 use replication_ledger::{
-    Command, JournalRecord, LedgerView, MemberId, Outcome, Refusal, Session, VpnRange,
+    Command, JournalRecord, KeyRange, LedgerView, MemberId, Outcome, Refusal, Session,
     merged_sequence,
 };
 
@@ -84,7 +84,7 @@ impl JournalGate {
         session: Session,
         applied: &impl LedgerView,
         unconfirmed: Unconfirmed,
-        barred: Vec<VpnRange>,
+        barred: Vec<KeyRange>,
     ) {
         self.journal.skip_to(merged_sequence(applied.globals(), self.me));
         let Unconfirmed { narrowing, log_changes } = unconfirmed;
@@ -144,7 +144,7 @@ impl JournalGate {
                 let promise = isolated.promise(applied, journal, bind, now, limit)?;
                 if promise.lease_seconds < bind.lease_seconds {
                     // The reply is already prepared, with a lease time that is longer than
-                    // permitted.
+                    // permitted. [AV-S6] That includes the rest of a committed lifetime.
                     return Err(Refusal::NoAuthority);
                 }
                 let until = now.lease.lease_end(promise.lease_seconds);

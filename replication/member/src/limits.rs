@@ -86,11 +86,17 @@ pub const SETTLE_IDLE_INTERVAL_MILLIS: i64 = 1_000;
 pub const HOUSEKEEPING_INTERVAL_MILLIS: i64 = 250;
 /// Ranges that one plan moves to other servers, before it is sent. More follow with the next plan.
 pub const MOVES_MAX: usize = 1_000;
+/// After a change of the delegated length, a server with fewer free prefixes in a pool gets the gaps
+/// between the old leases.
+pub const FREE_PREFIXES_MIN: u64 = 16_384;
 /// Addresses in one housekeeping command, at most.
 pub const HOUSEKEEPING_ADDRESSES_MAX: usize = 4096;
 
 /// A promise is answered within this time, or not at all.
 pub const ANSWER_MILLIS: i64 = 2_000;
+/// A committed promise that took longer is not answered, even if no timer could run. This leaves a
+/// DHCPv6 reply one second for its way.
+pub const PERMIT_MILLIS: i64 = 4_000;
 /// A client may request an offered lease up to this much later. Without a quorum, the offered lease
 /// is therefore shorter by this much where the authority limits it.
 pub const OFFER_AHEAD_MILLIS: i64 = 2_000;

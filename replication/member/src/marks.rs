@@ -13,7 +13,7 @@
 //! mark is a *window* of the next free addresses, and old windows are dropped. Each write replaces
 //! all marks. It has the windows, and every address whose proposal is not decided.
 
-use replication_ledger::{Command, LedgerView, MemberId, VpnAddress, VpnRange};
+use replication_ledger::{Command, KeyRange, Layout, LeaseKey, LedgerView, MemberId};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The windows of a pool have at most one in so many of the member's free addresses there. A new
@@ -29,11 +29,11 @@ const WINDOWS_MAX: usize = 256;
 pub struct Marks {
     me: MemberId,
     /// The marks that the disk had when the process started.
-    barred: Vec<VpnRange>,
+    barred: Vec<KeyRange>,
     /// Oldest first. Each is in every write from its first one on.
     windows: VecDeque<Window>,
     /// The free addresses of each proposal without an outcome.
-    undecided: BTreeMap<Undecided, Vec<VpnAddress>>,
+    undecided: BTreeMap<Undecided, Vec<LeaseKey>>,
     /// The number of the newest proposal. A write has that of its proposal.
     number: u64,
     /// The number of the newest write that is durable.
@@ -44,7 +44,7 @@ pub struct Marks {
 
 #[derive(Clone, Copy, Debug)]
 struct Window {
-    range: VpnRange,
+    range: KeyRange,
     first_write: u64,
 }
 
@@ -59,12 +59,12 @@ pub struct Marking {
     pub proposal: Undecided,
     /// The marks that must replace those on the disk before it is sent; `None` if it is marked.
     /// Writes must be queued in the order of the calls of [`Marks::mark`].
-    pub write: Option<Vec<VpnRange>>,
+    pub write: Option<Vec<KeyRange>>,
 }
 
 impl Marks {
     /// Creates the marks from those that the disk holds.
-    pub fn load(me: MemberId, barred: Vec<VpnRange>) -> Marks {
+    pub fn load(me: MemberId, barred: Vec<KeyRange>) -> Marks {
         let (windows, undecided) = (VecDeque::new(), BTreeMap::new());
         Marks { me, barred, windows, undecided, number: 0, durable: 0, returned: 0 }
     }
@@ -72,7 +72,7 @@ impl Marks {
     /// Marks the free addresses that these commands promise. Returns `None` if there are none.
     pub fn mark(&mut self, commands: &[Command], view: &impl LedgerView) -> Option<Marking> {
         let addresses = commands.iter().filter_map(Command::bind).map(|bind| bind.address);
-        let free: Vec<VpnAddress> = addresses.filter(|address| view.is_free(*address)).collect();
+        let free: Vec<LeaseKey> = addresses.filter(|address| view.is_free(*address)).collect();
         if free.is_empty() {
             return None;
         }
@@ -82,7 +82,7 @@ impl Marks {
             let window = self.windows.iter().rev().find(|it| it.range.contains(*address));
             must_write |= window.is_none_or(|window| window.first_write > self.durable);
             if window.is_none()
-                && let Some(pool) = pool_of(*address, view)
+                && let Some(pool) = Layout::of(view).pool_of(*address)
                 // Addresses that are drawn at random would each push out the window before.
                 && opened.insert(pool)
             {
@@ -95,7 +95,7 @@ impl Marks {
     }
 
     /// Adds a window that begins with this address, and drops those that are too many then.
-    fn open_window(&mut self, address: VpnAddress, pool: VpnRange, view: &impl LedgerView) {
+    fn open_window(&mut self, address: LeaseKey, pool: KeyRange, view: &impl LedgerView) {
         let free_in = |range| view.free_count(self.me, range);
         let marked_max = free_in(pool) / FREE_PER_MARKED;
         let rest = pool.part(address.ip, pool.last);
@@ -121,21 +121,10 @@ impl Marks {
     }
 
     /// Returns all marks, ascending and apart from each other.
-    fn all(&self) -> Vec<VpnRange> {
-        let undecided = self.undecided.values().flatten().map(|it| VpnRange::one(*it));
+    fn all(&self) -> Vec<KeyRange> {
+        let undecided = self.undecided.values().flatten().map(|it| KeyRange::one(*it));
         let windows = self.windows.iter().map(|window| window.range);
-        let mut all: Vec<VpnRange> =
-            self.barred.iter().copied().chain(windows).chain(undecided).collect();
-        all.sort_unstable();
-        all.dedup_by(|next, joined| {
-            let touches = next.vpn == joined.vpn
-                && u32::from(next.first) <= u32::from(joined.last).saturating_add(1);
-            if touches {
-                joined.last = joined.last.max(next.last);
-            }
-            touches
-        });
-        all
+        KeyRange::union(self.barred.iter().copied().chain(windows).chain(undecided).collect())
     }
 
     /// Notes that the write for this proposal is durable. Returns false if the member has returned
@@ -151,7 +140,7 @@ impl Marks {
     }
 
     /// The addresses that must not be given out without a quorum, even if they are free.
-    pub fn barred_ranges(&self) -> Vec<VpnRange> {
+    pub fn barred_ranges(&self) -> Vec<KeyRange> {
         self.barred.clone()
     }
 
@@ -161,9 +150,4 @@ impl Marks {
         let (number, returned) = (self.number, self.number);
         *self = Marks { number, returned, ..Marks::load(self.me, Vec::new()) };
     }
-}
-
-fn pool_of(address: VpnAddress, view: &impl LedgerView) -> Option<VpnRange> {
-    let subnet = view.globals().settings.subnet_of(address)?;
-    Some(subnet.pool_of(address.ip)?.within(address.vpn))
 }

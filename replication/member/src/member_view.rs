@@ -10,9 +10,11 @@
 use crate::isolated::{Isolated, JournalView};
 use crate::journal::Journal;
 use replication_ledger::{
-    Binding, ClassNumber, ClientKey, Globals, HardwareAddress, HostTable, LedgerView, Line,
-    LineCounts, MemberId, NameTable, Timestamp, VpnAddress, VpnNumber, VpnRange,
+    Binding, BindingKey, Claim, ClassNumber, ClientKey, Globals, HardwareAddress, HostTable,
+    KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Prefix6, Timestamp,
+    VpnNumber,
 };
+use std::net::Ipv6Addr;
 
 /// A member's view of the ledger: its applied state, with its journal over it unless that is empty.
 #[derive(Debug)]
@@ -41,13 +43,19 @@ impl<'a, V: LedgerView> MemberView<'a, V> {
     }
 
     /// The bindings from `first` on that differ from the applied ones, ascending by address.
-    pub fn journaled_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+    pub fn journaled_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
         self.journal.iter().flat_map(move |journal| journal.journaled_from(first))
     }
 
-    /// Journal records of addresses that have no committed binding, ascending by address.
+    /// Journal records that the indexes of the applied state may not find, ascending by address:
+    /// the address has no committed binding, or one of another client or line [AV-I6].
     pub fn new_records(&self) -> impl Iterator<Item = &Binding> + '_ {
-        self.journal.iter().flat_map(|journal| journal.new_records())
+        self.journaled_from(LeaseKey::FIRST).filter(|new| {
+            self.applied.binding(new.address).is_none_or(|old| {
+                (&old.client, old.hardware) != (&new.client, new.hardware)
+                    || BindingKey::remembered_of(new).any(|key| !key.matches(old))
+            })
+        })
     }
 }
 
@@ -76,7 +84,7 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, globals())
     }
 
-    fn binding(&self, address: VpnAddress) -> Option<&Binding> {
+    fn binding(&self, address: LeaseKey) -> Option<&Binding> {
         ask!(self, binding(address))
     }
 
@@ -101,6 +109,18 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         records!(self, bindings_of_remote_id(remote_id))
     }
 
+    fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
+        records!(self, bindings_of_duid(duid))
+    }
+
+    fn binding6(&self, vpn: VpnNumber, prefix: Prefix6) -> Option<&Binding> {
+        ask!(self, binding6(vpn, prefix))
+    }
+
+    fn bindings_around(&self, vpn: VpnNumber, address: Ipv6Addr) -> impl Iterator<Item = &Binding> {
+        records!(self, bindings_around(vpn, address))
+    }
+
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts {
         ask!(self, counts_of_line(vpn, line))
     }
@@ -111,12 +131,12 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
 
     fn bindings_changed_after(
         &self,
-        after: (u64, VpnAddress),
+        after: (u64, LeaseKey),
     ) -> impl Iterator<Item = &Binding> + '_ {
         records!(self, bindings_changed_after(after))
     }
 
-    fn bindings_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+    fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
         records!(self, bindings_from(first))
     }
 
@@ -124,19 +144,19 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, held_in_class(class))
     }
 
-    fn next_free(&self, owner: MemberId, range: VpnRange) -> Option<VpnAddress> {
+    fn next_free(&self, owner: MemberId, range: KeyRange) -> Option<LeaseKey> {
         ask!(self, next_free(owner, range))
     }
 
-    fn free_count(&self, owner: MemberId, range: VpnRange) -> u64 {
+    fn free_count(&self, owner: MemberId, range: KeyRange) -> u64 {
         ask!(self, free_count(owner, range))
     }
 
-    fn due(&self, limit: usize) -> Vec<VpnAddress> {
+    fn due(&self, limit: usize) -> Vec<LeaseKey> {
         self.applied.due(limit)
     }
 
-    fn ended(&self, limit: usize) -> Vec<VpnAddress> {
+    fn ended(&self, limit: usize) -> Vec<LeaseKey> {
         self.applied.ended(limit)
     }
 
@@ -152,15 +172,15 @@ impl<V: LedgerView> LedgerView for MemberView<'_, V> {
         ask!(self, lease_limit_seconds())
     }
 
-    fn may_offer(&self, address: VpnAddress, client: &ClientKey, now: Timestamp) -> bool {
-        ask!(self, may_offer(address, client, now))
+    fn may_offer(&self, claim: Claim<'_>, now: Timestamp) -> bool {
+        ask!(self, may_offer(claim, now))
     }
 
     fn awaits_settling(&self) -> bool {
         ask!(self, awaits_settling())
     }
 
-    fn is_free(&self, address: VpnAddress) -> bool {
+    fn is_free(&self, address: LeaseKey) -> bool {
         ask!(self, is_free(address))
     }
 }

@@ -6,19 +6,22 @@
 //! may go only to the client that is named there. A narrowing never permits anything.
 
 use replication_ledger::{
-    ClientKey, Command, JournalKind, LedgerView, MemberId, Settings, VpnAddress, VpnRange,
+    Claim, Claim6, ClientKey, Command, JournalKind, KeyRange, LeaseKey, LedgerView, MemberId,
+    Prefix6, Settings, Spaces, VpnNumber,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The restrictions that follow from a list of commands.
 #[derive(Clone, Debug, Default)]
 pub struct Narrowing {
-    named: BTreeMap<VpnAddress, Named>,
-    ended: BTreeSet<VpnAddress>,
-    let_go: Vec<VpnRange>,
+    named: BTreeMap<LeaseKey, Named>,
+    ended: BTreeSet<LeaseKey>,
+    let_go: Vec<KeyRange>,
     settings: Vec<Settings>,
     /// Names of hosts that may have changed.
     hosts: BTreeSet<Box<str>>,
+    /// IPv6 addresses and prefixes that these hosts may have got.
+    leases_of_hosts: Vec<(VpnNumber, Prefix6)>,
     /// Members whose loss or removal is among the commands.
     lost: BTreeSet<MemberId>,
     nothing: bool,
@@ -26,7 +29,8 @@ pub struct Narrowing {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Named {
-    Only(ClientKey),
+    // [AV-S2] Two IPv6 addresses may share a key, so the address is named with the client.
+    Only(ClientKey, Option<Prefix6>),
     Nobody,
 }
 
@@ -44,14 +48,14 @@ impl Narrowing {
 
     fn note(&mut self, command: &Command) {
         match command {
-            Command::Bind(bind) | Command::Adopt(bind) => self.name(bind.address, &bind.client),
+            Command::Bind(bind) | Command::Adopt(bind) => self.name(bind.claim()),
             Command::AnnounceImport(ranges) => self.let_go.extend(ranges),
             Command::ImportLeases(leases) => {
-                leases.iter().for_each(|lease| self.name(lease.bind.address, &lease.bind.client));
+                leases.iter().for_each(|lease| self.name(lease.bind.claim()));
             }
             Command::Merge(merge) => {
                 let record = &merge.record;
-                self.name(record.address, &record.client);
+                self.name(record.claim());
                 // The others may have settled this end and freed the address, so even its last
                 // client may not have it.
                 if record.kind != JournalKind::Promise {
@@ -72,8 +76,9 @@ impl Narrowing {
             Command::ChangeHosts { hosts, .. } => {
                 for change in hosts {
                     self.hosts.insert(change.name.clone());
-                    let addresses = change.host.iter().flat_map(|host| host.vpn_addresses());
-                    self.let_go.extend(addresses.map(VpnRange::one));
+                    let Some(host) = &change.host else { continue };
+                    self.let_go.extend(host.vpn_addresses().map(KeyRange::one));
+                    self.leases_of_hosts.extend(host.leases6().map(|lease| (host.vpn, lease)));
                 }
             }
             Command::ContactLost { member } | Command::Remove { member } => {
@@ -95,37 +100,40 @@ impl Narrowing {
             | Command::AddTokens { .. }
             | Command::RemoveTokens(_)
             | Command::SetLegacyOutput(_)
+            | Command::SetSalt(_)
+            | Command::Register(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }
     }
 
-    fn name(&mut self, address: VpnAddress, client: &ClientKey) {
-        let named = self.named.entry(address).or_insert_with(|| Named::Only(client.clone()));
-        if *named != Named::Only(client.clone()) {
+    fn name(&mut self, claim: Claim<'_>) {
+        let only = Named::Only(claim.client.clone(), claim.prefix());
+        let named = self.named.entry(claim.address).or_insert_with(|| only.clone());
+        if *named != only {
             *named = Named::Nobody;
         }
     }
 
     /// False if these restrictions forbid a promise of the address to this client.
-    pub fn allows(
-        &self,
-        address: VpnAddress,
-        client: &ClientKey,
-        applied: &impl LedgerView,
-    ) -> bool {
+    pub fn allows(&self, claim: Claim<'_>, applied: &impl LedgerView) -> bool {
+        let Claim { address, client, .. } = claim;
         let named = match self.named.get(&address) {
             None => true,
-            Some(Named::Only(only)) => only == client,
+            Some(Named::Only(only, prefix)) => only == client && *prefix == claim.prefix(),
             Some(Named::Nobody) => false,
         };
-        named && !self.nothing && !self.ended.contains(&address) && self.is_kept(address, applied)
+        let is_kept = || match claim.ipv6 {
+            Some(lease) => self.is_kept6(address, lease, applied),
+            None => self.is_kept(address, applied),
+        };
+        named && !self.nothing && !self.ended.contains(&address) && is_kept()
     }
 
     /// True if every unconfirmed configuration agrees with the applied one on the address: on its
     /// subnet, its reservation, and on whether it is in a pool. A host that may have changed may
     /// have lost its address.
-    fn is_kept(&self, address: VpnAddress, applied: &impl LedgerView) -> bool {
+    fn is_kept(&self, address: LeaseKey, applied: &impl LedgerView) -> bool {
         let kind = |settings: &Settings| {
             let subnet = settings.subnet_of(address).map(|subnet| subnet.prefix);
             let key = settings.reservation_of(address).map(|reservation| reservation.key.clone());
@@ -137,18 +145,42 @@ impl Narrowing {
             && host.is_none_or(|host| !self.hosts.contains(&host.name))
     }
 
+    /// The same for IPv6. A reservation of another address counts if it has the same key.
+    fn is_kept6(&self, key: LeaseKey, lease: Claim6<'_>, applied: &impl LedgerView) -> bool {
+        let (globals, Claim6 { vpn, prefix, .. }) = (applied.globals(), lease);
+        let around = Prefix6::new(prefix.address, prefix.len.min(64));
+        let has_key =
+            |it: &Prefix6| around.covers(it) && globals.spaces.key_of(vpn, *it) == Some(key);
+        let kind = |settings: &Settings| {
+            let mut all =
+                settings.ipv6.reservations().filter(|(subnet, _)| subnet.vpn.number() == vpn);
+            let reserved =
+                all.find_map(|(_, it)| Some((it.leases().find(has_key)?, it.key.clone())));
+            (reserved, settings.ipv6.in_pool(vpn, prefix))
+        };
+        let host = applied.hosts().with_lease_key(key);
+        self.settings.iter().all(|settings| kind(settings) == kind(&globals.settings))
+            && !host.is_some_and(|host| self.hosts.contains(&host.name))
+    }
+
     /// True if the address may be moving to another owner.
-    pub fn lets_go(&self, address: VpnAddress) -> bool {
+    pub fn lets_go(&self, address: LeaseKey, spaces: &Spaces) -> bool {
         self.let_go.iter().any(|range| range.contains(address))
+            || spaces.is_ipv6(address.vpn) && self.keys_of_hosts(spaces).any(|key| key == address)
+    }
+
+    /// IPv6 keys that may have become reserved. Nobody owns those of a space that is still missing.
+    pub(crate) fn keys_of_hosts(&self, spaces: &Spaces) -> impl Iterator<Item = LeaseKey> {
+        self.leases_of_hosts.iter().filter_map(|(vpn, lease)| spaces.key_of(*vpn, *lease))
     }
 
     /// Single addresses that are named or ended. They are not offered to new clients.
-    pub(crate) fn single_addresses(&self) -> impl Iterator<Item = VpnAddress> + '_ {
+    pub(crate) fn single_addresses(&self) -> impl Iterator<Item = LeaseKey> + '_ {
         self.named.keys().chain(&self.ended).copied()
     }
 
     /// Ranges that may be moving to another owner.
-    pub(crate) fn ranges(&self) -> &[VpnRange] {
+    pub(crate) fn ranges(&self) -> &[KeyRange] {
         &self.let_go
     }
 

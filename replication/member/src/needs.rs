@@ -2,7 +2,7 @@
 
 use crate::authority::BootTime;
 use crate::limits;
-use replication_ledger::VpnAddress;
+use replication_ledger::LeaseKey;
 use std::collections::BTreeMap;
 
 /// The needs of a server.
@@ -11,18 +11,18 @@ pub struct Needs {
     /// It has lost all of its client links, so others should answer its clients.
     pub is_deaf: bool,
     /// The first addresses of the pools in which it has found nothing for a client, ascending.
-    pub starved: Vec<VpnAddress>,
+    pub starved: Vec<LeaseKey>,
 }
 
 /// The needs of this member.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OwnNeeds {
     pub(crate) is_deaf: bool,
-    starved_at: BTreeMap<VpnAddress, BootTime>,
+    starved_at: BTreeMap<LeaseKey, BootTime>,
 }
 
 impl OwnNeeds {
-    pub(crate) fn starved(&mut self, pool: VpnAddress, now: BootTime) {
+    pub(crate) fn starved(&mut self, pool: LeaseKey, now: BootTime) {
         self.starved_at.retain(|_, at| now.millis_since(*at) < limits::KEPT_MILLIS);
         if self.starved_at.len() < limits::STARVED_POOLS_MAX || self.starved_at.contains_key(&pool)
         {
@@ -32,7 +32,7 @@ impl OwnNeeds {
 
     /// True if a client of this member may be about to ask again for an address of this pool. Two
     /// servers that both have such a client would otherwise pass the last address to and fro.
-    pub(crate) fn expects_client(&self, pool: VpnAddress, now: BootTime) -> bool {
+    pub(crate) fn expects_client(&self, pool: LeaseKey, now: BootTime) -> bool {
         self.starved_at.get(&pool).is_some_and(|at| now.millis_since(*at) < limits::KEPT_MILLIS)
     }
 

@@ -14,8 +14,8 @@ use crate::facts::Facts;
 use crate::member::Member;
 use crate::phase::Phase;
 use replication_ledger::{
-    BindingState, Command, Globals, LedgerView, LossyRecovery, MemberId, Ownership, PartnerDown,
-    Refusal, Role, VpnAddress, VpnRange, lease_seconds_max,
+    BindingState, Command, Globals, KeyRange, LeaseKey, LedgerView, LossyRecovery, MemberId,
+    Ownership, PartnerDown, Refusal, Role, lease_seconds_max, valid_seconds_max,
 };
 use std::time::Duration;
 
@@ -35,6 +35,8 @@ pub struct PartnerDownCase {
     pub entries_behind: u64,
     /// For how many seconds addresses stay unused that the others owned or may have extended.
     pub wait_seconds: u64,
+    /// The same for IPv6, if that is longer [AV-S8].
+    pub ipv6_wait_seconds: Option<u64>,
 }
 
 /// Why partner-down cannot be asserted.
@@ -93,13 +95,16 @@ pub fn partner_down_case(
         let millis = state.map(|state| facts.boot.millis_since(state.received_at).max(0));
         (*other, millis.map(|millis| Duration::from_millis(millis.unsigned_abs())))
     };
+    let with_margin = |seconds: u32| u64::from(seconds) + u64::from(settings.margin_seconds);
+    let ipv6_wait = valid_seconds_max(globals).filter(|valid| lossy && *valid > wait);
     Ok(PartnerDownCase {
         epoch: epoch + 1,
         others: others.iter().map(reported).collect(),
         lossy,
         authority_over: limit.lease_seconds_max(facts.boot, settings.mclt_seconds).is_none(),
         entries_behind: last.saturating_sub(facts.raft.last_index),
-        wait_seconds: u64::from(wait) + u64::from(settings.margin_seconds),
+        wait_seconds: with_margin(wait),
+        ipv6_wait_seconds: ipv6_wait.map(with_margin),
     })
 }
 
@@ -116,7 +121,7 @@ pub fn plan_assertion(
     all: &impl LedgerView,
     survivor: MemberId,
     unknown: &[Command],
-    barred: &[VpnRange],
+    barred: &[KeyRange],
     lossy: Option<LossyRecovery>,
 ) -> Result<PartnerDown, Refusal> {
     let known = all.globals().members.get(&survivor);
@@ -150,7 +155,7 @@ pub fn plan_assertion(
 }
 
 /// Ranges that the survivor owns only if the uncommitted end of its log counts.
-fn gained_ranges(committed: &Globals, all: &Globals, survivor: MemberId) -> Vec<VpnRange> {
+fn gained_ranges(committed: &Globals, all: &Globals, survivor: MemberId) -> Vec<KeyRange> {
     let mut gained = Vec::new();
     let owned =
         all.ownership.iter().filter(|(_, ownership)| *ownership == Ownership::Owned(survivor));
@@ -178,19 +183,21 @@ fn gained_ranges(committed: &Globals, all: &Globals, survivor: MemberId) -> Vec<
 fn set_aside_changed(
     committed: &impl LedgerView,
     all: &impl LedgerView,
-    set_aside: &mut Vec<VpnRange>,
-    ended: &mut Vec<VpnAddress>,
+    set_aside: &mut Vec<KeyRange>,
+    ended: &mut Vec<LeaseKey>,
 ) {
-    let after = (committed.globals().applied_index, VpnAddress::LAST);
+    let after = (committed.globals().applied_index, LeaseKey::LAST);
     for binding in all.bindings_changed_after(after) {
         let before = committed.binding(binding.address);
         let promised = before.is_some_and(|before| {
-            before.state == BindingState::Active && before.client == binding.client
+            before.state == BindingState::Active
+                && before.client == binding.client
+                && before.ipv6().map(|it| it.prefix) == binding.ipv6().map(|it| it.prefix)
         });
         let was_free = before.is_none_or(|before| before.state == BindingState::Free);
         match binding.state {
             BindingState::Active if !promised => ended.push(binding.address),
-            BindingState::Free if !was_free => set_aside.push(VpnRange::one(binding.address)),
+            BindingState::Free if !was_free => set_aside.push(KeyRange::one(binding.address)),
             _ => {}
         }
     }
@@ -201,12 +208,12 @@ fn set_aside_changed(
 fn set_aside_unknown(
     command: &Command,
     all: &impl LedgerView,
-    set_aside: &mut Vec<VpnRange>,
-    ended: &mut Vec<VpnAddress>,
+    set_aside: &mut Vec<KeyRange>,
+    ended: &mut Vec<LeaseKey>,
 ) {
     match command {
         Command::Bind(bind) | Command::Adopt(bind) if all.is_free(bind.address) => {
-            set_aside.push(VpnRange::one(bind.address))
+            set_aside.push(KeyRange::one(bind.address))
         }
         Command::Release { address, .. }
         | Command::Decline { address, .. }

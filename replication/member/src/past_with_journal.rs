@@ -1,7 +1,7 @@
 //! The past for leasequeries over TCP, while the journal is not empty: an earlier committed state
 //! together with the journal.
 
-use replication_ledger::{Binding, BindingKey, PastUnreadable, PastView, VpnAddress};
+use replication_ledger::{Binding, BindingKey, LeaseKey, PastUnreadable, PastView};
 
 /// An earlier state of the ledger, with the records that only the journal has. So a requestor that
 /// asks for all bindings of a client also gets those that were promised in isolation (AV-I6).
@@ -24,7 +24,7 @@ impl<P: PastView> PastWithJournal<P> {
         PastWithJournal { past, journaled }
     }
 
-    fn journaled(&self, address: VpnAddress) -> Option<&Binding> {
+    fn journaled(&self, address: LeaseKey) -> Option<&Binding> {
         let found = self.journaled.binary_search_by_key(&address, |binding| binding.address);
         found.ok().and_then(|position| self.journaled.get(position))
     }
@@ -35,7 +35,7 @@ impl<P: PastView> PastView for PastWithJournal<P> {
         self.past.index()
     }
 
-    fn binding(&self, address: VpnAddress) -> Result<Option<Binding>, PastUnreadable> {
+    fn binding(&self, address: LeaseKey) -> Result<Option<Binding>, PastUnreadable> {
         let committed = self.past.binding(address)?;
         Ok(committed.or_else(|| self.journaled(address).cloned()))
     }
@@ -43,9 +43,9 @@ impl<P: PastView> PastView for PastWithJournal<P> {
     fn addresses(
         &self,
         key: &BindingKey,
-        after: Option<VpnAddress>,
+        after: Option<LeaseKey>,
         limit: usize,
-    ) -> Result<Vec<VpnAddress>, PastUnreadable> {
+    ) -> Result<Vec<LeaseKey>, PastUnreadable> {
         let mut addresses = self.past.addresses(key, after, limit)?;
         let matching = self.journaled.iter().filter(|binding| key.matches(binding));
         let matching = matching.map(|binding| binding.address);
@@ -58,7 +58,7 @@ impl<P: PastView> PastView for PastWithJournal<P> {
     }
 
     fn knows(&self, key: &BindingKey) -> Result<bool, PastUnreadable> {
-        let promised = self.journaled.iter().any(|binding| key.matches(binding));
+        let promised = self.journaled.iter().any(|it| it.is_ipv4() && key.matches(it));
         Ok(promised || self.past.knows(key)?)
     }
 }
@@ -69,14 +69,14 @@ mod tests {
     use replication_ledger::view::contract;
     use replication_ledger::{LedgerTable, LedgerView, LogTime, ReferenceTable, Timestamp};
 
-    fn ip(last: u8) -> VpnAddress {
-        VpnAddress::global([10, 0, 0, last].into())
+    fn ip(last: u8) -> LeaseKey {
+        LeaseKey::global([10, 0, 0, last].into())
     }
 
     /// A binding of this address. Its option 82 has this Remote-ID.
     fn record(last: u8, remote_id: u8) -> Binding {
-        let relay_agent_information = vec![2, 1, remote_id].into();
-        Binding { address: ip(last), relay_agent_information, ..contract::sample() }
+        let details = replication_ledger::Details::relayed(vec![2, 1, remote_id].into());
+        Binding { address: ip(last), details, ..contract::sample() }
     }
 
     /// The committed state: .1, .3 and .5 have Remote-ID 7, and .2 and .9 have Remote-ID 8.

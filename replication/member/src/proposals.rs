@@ -70,8 +70,9 @@ pub struct Proposals<C, W> {
     pending: BTreeMap<u64, Pending<C, W>>,
     pending_commands: usize,
     unsent: VecDeque<u64>,
-    /// Proposals that are applied, but not yet durable here, ascending by log index.
-    undurable: VecDeque<(u64, W, Vec<Outcome>)>,
+    /// Proposals that are applied, but not yet durable here, ascending by log index. Each has the
+    /// time at which it was proposed.
+    undurable: VecDeque<(u64, W, Vec<Outcome>, BootTime)>,
     /// Proposals that were sent and given up, but may be in the log.
     unknown: BTreeMap<u64, C>,
     unknown_commands: usize,
@@ -199,7 +200,7 @@ impl<C: Content, W> Proposals<C, W> {
         (self.open, self.has_session) = (None, false);
         self.unsent.clear();
         let undurable = std::mem::take(&mut self.undurable);
-        let mut waiters: Vec<W> = undurable.into_iter().map(|(_, waiter, _)| waiter).collect();
+        let mut waiters: Vec<W> = undurable.into_iter().map(|(_, waiter, ..)| waiter).collect();
         for (sequence, pending) in std::mem::take(&mut self.pending) {
             waiters.push(self.give_up(sequence, pending));
         }
@@ -298,6 +299,7 @@ impl<C: Content, W> Proposals<C, W> {
         durable_index: Option<u64>,
         sequence: u64,
         outcomes: Vec<Outcome>,
+        now: BootTime,
     ) -> Option<(W, Vec<GatedOutcome>)> {
         if let Some(content) = self.unknown.remove(&sequence) {
             self.unknown_commands -= content.commands_len();
@@ -305,19 +307,21 @@ impl<C: Content, W> Proposals<C, W> {
         let pending = self.pending.remove(&sequence)?;
         self.pending_commands -= pending.content.commands_len();
         if durable_index >= Some(index) {
-            return Some((pending.waiter, gated(outcomes)));
+            return Some((pending.waiter, gated(outcomes, pending.proposed_at, now)));
         }
-        self.undurable.push_back((index, pending.waiter, outcomes));
+        self.undurable.push_back((index, pending.waiter, outcomes, pending.proposed_at));
         None
     }
 
     /// Notes that this member's log is durable up to this index. Returns the waiters that may be
     /// answered, each with its log index and its outcomes.
-    pub fn durable(&mut self, index: u64) -> Vec<(u64, W, Vec<GatedOutcome>)> {
+    pub fn durable(&mut self, index: u64, now: BootTime) -> Vec<(u64, W, Vec<GatedOutcome>)> {
         let mut ready = Vec::new();
-        while self.undurable.front().is_some_and(|(applied, _, _)| *applied <= index) {
+        while self.undurable.front().is_some_and(|(applied, ..)| *applied <= index) {
             let next = self.undurable.pop_front();
-            ready.extend(next.map(|(index, waiter, outcomes)| (index, waiter, gated(outcomes))));
+            ready.extend(
+                next.map(|(index, waiter, outcomes, at)| (index, waiter, gated(outcomes, at, now))),
+            );
         }
         ready
     }
@@ -357,8 +361,14 @@ impl<C: Content, W> Proposals<C, W> {
     }
 }
 
-fn gated(outcomes: Vec<Outcome>) -> Vec<GatedOutcome> {
-    outcomes.into_iter().map(GatedOutcome::durable).collect()
+// [AV-S5] After a pause of the process, an outcome may come before the driver closes the gate. A client
+// that counts from so late a reply would use its lease after the end in the ledger.
+fn gated(outcomes: Vec<Outcome>, proposed_at: BootTime, now: BootTime) -> Vec<GatedOutcome> {
+    let is_late = now.millis_since(proposed_at) > limits::PERMIT_MILLIS;
+    let gate = |outcome| {
+        if is_late { GatedOutcome::from(outcome) } else { GatedOutcome::durable(outcome) }
+    };
+    outcomes.into_iter().map(gate).collect()
 }
 
 #[cfg(test)]
@@ -419,7 +429,7 @@ mod tests {
         propose(&mut gate, client, 'b').expect("open");
         let late = gate.number(client, 2, BootTime(0)).expect("open");
         assert_eq!(gate.pending_commands_len(), 4);
-        assert!(gate.applied(9, Some(9), applied, Vec::new()).is_some());
+        assert!(gate.applied(9, Some(9), applied, Vec::new(), BootTime(0)).is_some());
         gate.close();
         gate.begin_session(Session(4));
         // A proposal whose session ended before it was queued was never counted.
@@ -431,15 +441,35 @@ mod tests {
         assert!(gate.number(Proposer::Client(8), full - 1, BootTime(0)).is_ok());
     }
 
+    // proves [AV-S5]
+    #[test]
+    fn a_promise_that_is_durable_too_late_gets_no_permit() {
+        let at = replication_ledger::Timestamp(1);
+        for (millis, is_permitted) in [(2_000, true), (4_500, false)] {
+            let (mut gate, now) = (open(), BootTime(millis));
+            let [one, other] =
+                ['a', 'b'].map(|it| propose(&mut gate, Proposer::Member, it).unwrap());
+            let bound = || vec![Outcome::Bound { until: at, cltt: at }];
+            let (_, outcomes) = gate.applied(4, Some(4), one, bound(), now).unwrap();
+            assert_eq!(outcomes[0].permit.is_some(), is_permitted);
+            assert_eq!(gate.applied(5, Some(4), other, bound(), BootTime(0)), None);
+            assert_eq!(gate.durable(5, now)[0].2[0].permit.is_some(), is_permitted);
+        }
+    }
+
     // proves [AV-Q1]
     #[test]
     fn an_outcome_waits_for_this_members_own_disk() {
         let mut gate = open();
         let first = propose(&mut gate, Proposer::Member, 'a').expect("a session has begun");
-        assert_eq!(gate.applied(5, Some(4), first, Vec::new()), None);
-        assert_eq!(gate.durable(4), []);
-        assert_eq!(gate.durable(5), [(5, 'a', Vec::new())]);
-        assert_eq!(gate.applied(6, Some(9), first, Vec::new()), None, "nobody waits twice");
+        assert_eq!(gate.applied(5, Some(4), first, Vec::new(), BootTime(0)), None);
+        assert_eq!(gate.durable(4, BootTime(0)), []);
+        assert_eq!(gate.durable(5, BootTime(0)), [(5, 'a', Vec::new())]);
+        assert_eq!(
+            gate.applied(6, Some(9), first, Vec::new(), BootTime(0)),
+            None,
+            "nobody waits twice"
+        );
     }
 
     #[test]

@@ -8,7 +8,7 @@
 //! addresses, and it settles nothing for one MCLT. Until then AV-Q4 and AV-Q5 give no address to
 //! another client or owner (AV-F3).
 
-use replication_ledger::{Command, Globals, MemberId, Ownership, Resumed, Timestamp, VpnRange};
+use replication_ledger::{Command, Globals, KeyRange, MemberId, Ownership, Resumed, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -49,7 +49,7 @@ impl Repair {
         }
         let owned = globals.ownership.iter().filter(|(_, owner)| *owner == Ownership::Owned(me));
         let vpns: BTreeSet<_> = owned.map(|(range, _)| range.vpn).collect();
-        let all = |vpn| VpnRange { vpn, first: Ipv4Addr::UNSPECIFIED, last: Ipv4Addr::BROADCAST };
+        let all = |vpn| KeyRange { vpn, first: Ipv4Addr::UNSPECIFIED, last: Ipv4Addr::BROADCAST };
         vpns.into_iter().map(|vpn| Command::Disown { range: all(vpn) }).collect()
     }
 

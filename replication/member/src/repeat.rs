@@ -13,7 +13,7 @@ use crate::authority::BootTime;
 use crate::mode::Mode;
 use crate::report::Peers;
 use replication_ledger::{
-    Bind, Binding, BindingState, Globals, LedgerView, MemberId, Timestamp, may_bind,
+    Bind, Binding, BindingState, Globals, LedgerView, MemberId, Timestamp, may_promise,
 };
 
 /// The state of a member beside its ledger. It must be read while the view of the ledger is held.
@@ -45,8 +45,7 @@ impl RepeatFacts {
             && binding.changed_index <= self.durable_index
             && !self.is_end_pending
             && self.is_level_with_all(view.globals())
-            && may_bind(view, self.me, bind.address, &bind.client, bind.reservation.as_ref())
-                .is_ok()
+            && may_promise(view, self.me, bind.claim()).is_ok()
     }
 
     /// False if another server may have a release in its journal, or has applied more than this one.
@@ -65,7 +64,8 @@ impl RepeatFacts {
 pub enum BeyondRate {
     /// Acknowledge the lease now, for this time.
     Repeat {
-        /// The lease time in seconds. It ends before the committed lease does.
+        /// The lease time in seconds. It ends before the committed lease does. As in a [`Bind`], a valid
+        /// lifetime is [`replication_ledger::REPLY_SECONDS`] shorter.
         lease_seconds: u32,
         /// The permit for the DHCPACK.
         permit: AckPermit,
@@ -89,6 +89,7 @@ pub fn beyond_rate(
     let is_held = |binding: &&Binding| {
         binding.state == BindingState::Active
             && binding.client == bind.client
+            && bind.claim().is_for(binding)
             && binding.until > now
     };
     let Some(binding) = view.binding(bind.address).filter(is_held) else { return BeyondRate::Drop };

@@ -6,7 +6,7 @@ use crate::distance::RoundTrips;
 use crate::limits;
 use crate::mode::{Mode, SilentReason};
 use crate::needs::Needs;
-use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version, VpnAddress};
+use replication_ledger::{Checksum, LeaseKey, MemberId, Session, Timestamp, Version};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A member's report about itself.
@@ -279,7 +279,7 @@ impl Peers {
     }
 
     /// Members in contact that need an address, each with the first address of the pool.
-    pub(crate) fn starved(&self, now: BootTime) -> impl Iterator<Item = (MemberId, VpnAddress)> {
+    pub(crate) fn starved(&self, now: BootTime) -> impl Iterator<Item = (MemberId, LeaseKey)> {
         let in_contact = self.iter().filter(move |(id, _)| self.in_contact(*id, now).is_some());
         let needs = in_contact.filter_map(|(id, state)| Some((id, state.report.needs.as_ref()?)));
         needs.flat_map(|(id, needs)| needs.starved.iter().map(move |pool| (id, *pool)))

@@ -1,17 +1,17 @@
 //! Helpers for unit tests.
 
 use replication_ledger::{
-    Bind, ClientKey, Command, HardwareAddress, Octets, RequestedNames, VpnAddress,
+    Bind, ClientKey, Command, Details, HardwareAddress, LeaseKey, RequestedNames,
 };
 use std::net::Ipv4Addr;
 
 /// An address of the global VPN.
-pub(crate) fn ip(text: &str) -> VpnAddress {
-    VpnAddress::global(text.parse().expect("an address"))
+pub(crate) fn ip(text: &str) -> LeaseKey {
+    LeaseKey::global(text.parse().expect("an address"))
 }
 
 /// A command that promises this address for a minute.
-pub(crate) fn bind(address: VpnAddress) -> Command {
+pub(crate) fn bind(address: LeaseKey) -> Command {
     let hardware = HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]);
     Command::Bind(Box::new(Bind {
         address,
@@ -20,9 +20,7 @@ pub(crate) fn bind(address: VpnAddress) -> Command {
         lease_seconds: 60,
         reservation: None,
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: Octets::default(),
-        host_name: Octets::default(),
-        vendor_class_identifier: Octets::default(),
+        details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }))

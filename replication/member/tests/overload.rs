@@ -41,7 +41,7 @@ fn answered(offered: u64, stall: i64) -> u64 {
         queue.extend(sent);
         if !(5_000..5_000 + stall).contains(&now) {
             for sequence in queue.drain(..COMMANDS.min(queue.len())) {
-                let outcome = gate.applied(1, Some(1), sequence, Vec::new());
+                let outcome = gate.applied(1, Some(1), sequence, Vec::new(), at);
                 answered += u64::from(outcome.is_some() && now >= 14_000);
             }
         }

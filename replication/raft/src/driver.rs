@@ -32,7 +32,7 @@ use openraft::async_runtime::Select3;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{AsyncRuntime, Instant, ServerState};
 use parking_lot::RwLock;
-use replication_ledger::{Command, LedgerView, MemberId, Outcome, VpnAddress, VpnRange};
+use replication_ledger::{Command, KeyRange, LeaseKey, LedgerView, MemberId, Outcome};
 use replication_member::{
     Action, BootTime, DiskFacts, Event, Facts, LogEvent, Member, Mode, Phase, PromiseLimit,
     PromiseTime, Proposer, RaftFacts, Repair, Ticket, limits, plan_merges,
@@ -45,7 +45,7 @@ use storage::{LogStore, StorageError};
 use tokio::sync::{mpsc, oneshot};
 
 /// Returns the addresses of a range that are on offer to clients, in ascending order.
-pub type OfferedCheck = Arc<dyn Fn(VpnRange) -> Vec<VpnAddress> + Send + Sync>;
+pub type OfferedCheck = Arc<dyn Fn(KeyRange) -> Vec<LeaseKey> + Send + Sync>;
 /// Receives every new mode. It runs on the driver's thread and must return quickly.
 pub type ModeListener = Arc<dyn Fn(Mode) + Send + Sync>;
 

@@ -14,8 +14,9 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use replication_ledger::{
-    Checksum, ClientKey, Command, Fingerprint, HardwareAddress, JournalKind, JournalRecord, Merge,
-    Proposal, Refusal, RequestedNames, RunningTime, Session, Timestamp, VpnAddress,
+    Checksum, ClientKey, Command, Details, Fingerprint, HardwareAddress, JournalKind,
+    JournalRecord, LeaseKey, Merge, Proposal, Refusal, RequestedNames, RunningTime, Session,
+    Timestamp,
 };
 use replication_member::{BootTime, Mode, Report, SendTime};
 use std::collections::{BTreeMap, BTreeSet};
@@ -83,7 +84,7 @@ fn merge() -> Merge {
         session: Session(4),
         sequence: 1,
         kind: JournalKind::Promise,
-        address: VpnAddress::LAST,
+        address: LeaseKey::LAST,
         client: ClientKey::from_hardware(&hardware),
         hardware,
         until: RunningTime(9),
@@ -94,9 +95,11 @@ fn merge() -> Merge {
         base_index: 5,
         reservation: None,
         giaddr: [10, 0, 0, 1].into(),
-        relay_agent_information: vec![1, 1, 7].into(),
-        host_name: vec![b'h'].into(),
-        vendor_class_identifier: Vec::new().into(),
+        details: Details::V4 {
+            relay_agent_information: vec![1, 1, 7].into(),
+            host_name: vec![b'h'].into(),
+            vendor_class_identifier: Vec::new().into(),
+        },
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };
@@ -149,7 +152,7 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
 }
 
 fn forwarded(member: u64) -> Vec<u8> {
-    let commands = vec![Command::Reset { address: VpnAddress::LAST }; 2];
+    let commands = vec![Command::Reset { address: LeaseKey::LAST }; 2];
     let (member, session) = (MemberId(member), Session(4));
     let proposal = Proposal { member, session, sequence: 1, commands };
     encode_forwarded(&[encode_proposal(Version::FIRST, &proposal).expect("encodes")]).to_vec()

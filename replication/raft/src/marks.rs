@@ -4,7 +4,7 @@
 use crate::consensus::types::MemberAddress;
 use crate::proposals::address_marks;
 use bytes::Bytes;
-use replication_ledger::{PartnerDown, Session, VpnRange};
+use replication_ledger::{KeyRange, PartnerDown, Session};
 use replication_member::{Repair, ReplacedReason, StoredAuthority, StoredClock};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -59,7 +59,7 @@ pub(crate) struct StoredMarks {
     pub(crate) clocks: Option<StoredClocks>,
     pub(crate) replaced: Option<ReplacedReason>,
     pub(crate) repair: Option<Repair>,
-    pub(crate) barred: Vec<VpnRange>,
+    pub(crate) barred: Vec<KeyRange>,
     pub(crate) assertion: Option<PartnerDown>,
 }
 

@@ -13,8 +13,8 @@ use crate::secrets::ClusterKey;
 use openraft::{AsyncRuntime, Instant};
 use parking_lot::RwLock;
 use replication_ledger::{
-    Binding, Command, LedgerView, LogTime, MemberId, Outcome, PastUnreadable, Role, Timestamp,
-    VpnAddress,
+    Binding, Command, LeaseKey, LedgerView, LogTime, MemberId, Outcome, PastUnreadable, Role,
+    Timestamp,
 };
 use replication_member::{
     DrainProgress, Event, LeaseClock, MemberView, Mode, Observation, PartnerDownCase,
@@ -97,7 +97,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
 
     /// Returns the facts that decide whether the lease of this address may be repeated [AV-Q10].
     /// The caller must hold the view: a command then is either in the view or still pending.
-    pub fn repeat_facts(&self, address: VpnAddress) -> RepeatFacts {
+    pub fn repeat_facts(&self, address: LeaseKey) -> RepeatFacts {
         let context = &self.context;
         let published = context.publication.load();
         RepeatFacts {

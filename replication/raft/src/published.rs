@@ -3,7 +3,7 @@
 
 use crate::clock::Clocks;
 use arc_swap::ArcSwap;
-use replication_ledger::{Globals, MemberId, Timestamp, VpnAddress, VpnRange};
+use replication_ledger::{Globals, KeyRange, LeaseKey, MemberId, Timestamp};
 use replication_member::{BootTime, DiskFacts, Facts, Member, Mode, RaftFacts, Report, Standing};
 use std::sync::Arc;
 
@@ -54,6 +54,6 @@ impl Published {
     }
 }
 
-fn nothing_offered(_: VpnRange) -> Vec<VpnAddress> {
+fn nothing_offered(_: KeyRange) -> Vec<LeaseKey> {
     Vec::new()
 }

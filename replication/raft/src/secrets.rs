@@ -59,6 +59,12 @@ impl ClusterKey {
         opened.ok().map(|secret| (&*secret).into())
     }
 
+    /// Returns the secret from which the Reconfigure keys of DHCPv6 clients are made. It is stored
+    /// nowhere, and the same on all servers.
+    pub fn reconfigure_secret(&self) -> Octets {
+        self.encrypt(b"reconfigure", &[0; 16])
+    }
+
     /// Encrypts the keys of DNS servers, and the secrets of requestors and hooks. The source text
     /// is left as it is.
     pub fn encrypt_settings(&self, settings: &mut Settings) {

@@ -2,21 +2,21 @@ use super::*;
 use crate::journal::plan_merges;
 use crate::member_view::MemberView;
 use replication_ledger::{
-    Batch, ClassNumber, Command, HardwareAddress, LedgerTable, Line, LogTime, Merge, Outcome,
-    Prefix, Proposal, ReferenceTable, Reservation, ReservationKey, Role, RunningTime, Settings,
-    Subnet, Timestamp, Vpn, VpnNumber, apply,
+    Batch, ClassNumber, Command, Details, HardwareAddress, LedgerTable, Line, LogTime, Merge,
+    Outcome, Prefix, Proposal, ReferenceTable, Reservation, ReservationKey, Role, RunningTime,
+    Settings, Subnet, Timestamp, Vpn, VpnNumber, apply,
 };
 
 const A: MemberId = MemberId(1);
 const B: MemberId = MemberId(2);
 const NOW: u64 = 1_000_000;
 
-fn ip(last: u8) -> VpnAddress {
-    VpnAddress::global(Ipv4Addr::new(10, 0, 0, last))
+fn ip(last: u8) -> LeaseKey {
+    LeaseKey::global(Ipv4Addr::new(10, 0, 0, last))
 }
 
-fn range(first: u8, last: u8) -> VpnRange {
-    VpnRange { last: ip(last).ip, ..VpnRange::one(ip(first)) }
+fn range(first: u8, last: u8) -> KeyRange {
+    KeyRange { last: ip(last).ip, ..KeyRange::one(ip(first)) }
 }
 
 fn hardware(client: u8) -> HardwareAddress {
@@ -36,9 +36,7 @@ fn bind(address: u8, number: u8) -> Bind {
         lease_seconds: 40_000,
         reservation: reservation.filter(|_| number == 42),
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: vec![2, 1, number].into(),
-        host_name: Octets::default(),
-        vendor_class_identifier: Octets::default(),
+        details: Details::relayed(vec![2, 1, number].into()),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }
@@ -60,7 +58,7 @@ fn red() -> Vpn {
 }
 
 fn in_red(address: u8, number: u8) -> Bind {
-    Bind { address: VpnAddress { vpn: red().number(), ..ip(address) }, ..bind(address, number) }
+    Bind { address: LeaseKey { vpn: red().number(), ..ip(address) }, ..bind(address, number) }
 }
 
 /// The committed state. A owns .1 to .4, and B owns .5 to .8. Client 1 has .1, client 2 had .2 and
@@ -111,7 +109,7 @@ struct IsolatedMember {
 }
 
 impl IsolatedMember {
-    fn new(unconfirmed: &[Command], barred: Vec<VpnRange>) -> IsolatedMember {
+    fn new(unconfirmed: &[Command], barred: Vec<KeyRange>) -> IsolatedMember {
         let (table, _) = applied();
         let mut narrowing = Narrowing::default();
         narrowing.by_log(unconfirmed);
@@ -137,7 +135,7 @@ impl IsolatedMember {
         self.record(promise.expect("it may be promised").record, seconds)
     }
 
-    fn end(&mut self, address: VpnAddress, number: u8, seconds: u64) -> Result<u64, Refusal> {
+    fn end(&mut self, address: LeaseKey, number: u8, seconds: u64) -> Result<u64, Refusal> {
         let (table, journal) = (&self.table, &self.journal);
         let record =
             self.isolated.end(table, journal, address, &client(number), None, at(seconds))?;
@@ -157,7 +155,7 @@ impl IsolatedMember {
 /// The result of promising the address to the client under these restrictions.
 fn promised(
     unconfirmed: &[Command],
-    barred: Vec<VpnRange>,
+    barred: Vec<KeyRange>,
     address: u8,
     number: u8,
 ) -> Result<u32, Refusal> {
@@ -384,7 +382,7 @@ fn a_reservation_that_several_clients_may_use_is_given_to_nobody_new() {
 fn promises_of_the_journal_count_for_their_lines() {
     let mut member = IsolatedMember::new(&[], vec![]);
     let behind = |bind: Bind, line: u8| Bind {
-        relay_agent_information: vec![1, 1, line, 2, 1, 7].into(),
+        details: Details::relayed(vec![1, 1, line, 2, 1, 7].into()),
         ..bind
     };
     let check = |member: &IsolatedMember, line: u8, expected: (u32, u32)| {
@@ -437,13 +435,16 @@ fn promises_of_the_journal_count_for_their_classes() {
 fn a_record_keeps_the_line_and_the_beginning_of_those_that_it_replaces() {
     let mut member = IsolatedMember::new(&[], Vec::new());
     let first = member.promise(&bind(3, 3), 10);
-    let by_unicast = Bind { relay_agent_information: Octets::default(), ..bind(3, 3) };
+    let by_unicast = Bind { details: Details::default(), ..bind(3, 3) };
     let renewal = member.promise(&by_unicast, 20);
     let release =
         member.isolated.end(&member.table, &member.journal, ip(3), &client(3), None, at(30));
     assert_eq!(first.first.map(|first| first.at), Some(at(10).running));
     for later in [renewal, release.expect("it has the address")] {
-        assert_eq!(later.relay_agent_information, first.relay_agent_information);
+        assert_eq!(
+            later.details.relay_agent_information(),
+            first.details.relay_agent_information()
+        );
         assert_eq!(later.first, first.first);
     }
 }
@@ -453,7 +454,7 @@ fn a_record_keeps_the_line_and_the_beginning_of_those_that_it_replaces() {
 fn the_records_of_some_former_lines_stay() {
     let mut member = IsolatedMember::new(&[], Vec::new());
     let mut replaces_another = |line: u8| {
-        let bind = Bind { relay_agent_information: vec![1, 1, line].into(), ..bind(3, 3) };
+        let bind = Bind { details: Details::relayed(vec![1, 1, line].into()), ..bind(3, 3) };
         let IsolatedMember { table, journal, isolated } = &mut member;
         let now = at(line.into());
         let promise = isolated.promise(&*table, journal, &bind, now, PromiseLimit::Open);

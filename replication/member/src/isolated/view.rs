@@ -4,9 +4,11 @@
 use super::Isolated;
 use crate::journal::{Journal, Key};
 use replication_ledger::{
-    Binding, BindingState, ClassNumber, ClientKey, Globals, HardwareAddress, HostTable, LedgerView,
-    Line, LineCounts, MemberId, NameTable, Ownership, Timestamp, VpnAddress, VpnNumber, VpnRange,
+    Binding, BindingState, Claim, ClassNumber, ClientKey, Globals, HardwareAddress, HostTable,
+    KeyRange, LeaseKey, LedgerView, Line, LineCounts, MemberId, NameTable, Ownership, Prefix6,
+    Reserved, Timestamp, VpnNumber,
 };
+use std::net::Ipv6Addr;
 
 /// A member's view while it is isolated, or while its journal is not empty.
 #[derive(Debug)]
@@ -28,11 +30,11 @@ impl<'a, V: LedgerView> JournalView<'a, V> {
         JournalView { applied, journal, me, isolated }
     }
 
-    fn journaled(&self, address: VpnAddress) -> Option<&Binding> {
+    fn journaled(&self, address: LeaseKey) -> Option<&Binding> {
         self.journal.shown(self.applied, self.me, address)
     }
 
-    pub(crate) fn journaled_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+    pub(crate) fn journaled_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
         self.journal.addresses_from(first).filter_map(|address| self.journaled(address))
     }
 
@@ -66,7 +68,7 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.isolated.map_or(self.applied.globals(), |isolated| &isolated.globals)
     }
 
-    fn binding(&self, address: VpnAddress) -> Option<&Binding> {
+    fn binding(&self, address: LeaseKey) -> Option<&Binding> {
         self.journaled(address).or_else(|| self.applied.binding(address))
     }
 
@@ -91,13 +93,35 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.by_key(self.applied.bindings_of_remote_id(remote_id), Key::RemoteId(remote_id))
     }
 
+    fn bindings_of_duid<'a>(&'a self, duid: &'a [u8]) -> impl Iterator<Item = &'a Binding> + 'a {
+        self.by_key(self.applied.bindings_of_duid(duid), Key::Duid(duid))
+    }
+
+    // [AV-I6] A record is found by its prefix even if the applied state cannot compute its key.
+    fn binding6(&self, vpn: VpnNumber, prefix: Prefix6) -> Option<&Binding> {
+        let binding = match self.globals().spaces.key_of(vpn, prefix) {
+            Some(key) => self.binding(key),
+            None => self.journaled(self.journal.key_without_space(vpn, prefix)?),
+        };
+        binding.filter(|it| it.ipv6().is_some_and(|lease| lease.prefix == prefix))
+    }
+
+    fn bindings_around(&self, vpn: VpnNumber, address: Ipv6Addr) -> impl Iterator<Item = &Binding> {
+        let spaces = &self.globals().spaces;
+        let is_missing = |len: &u8| spaces.lengths().all(|known| known != *len);
+        // The journal's records are the newer ones.
+        let lengths =
+            self.journal.lengths_without_space().filter(is_missing).chain(spaces.lengths());
+        lengths.filter_map(move |len| self.binding6(vpn, Prefix6::new(address, len)))
+    }
+
     fn counts_of_line(&self, vpn: VpnNumber, line: Line<'_>) -> LineCounts {
         self.journal.counts_of_line(self.applied.counts_of_line(vpn, line), vpn, line)
     }
 
     fn bindings_changed_after(
         &self,
-        after: (u64, VpnAddress),
+        after: (u64, LeaseKey),
     ) -> impl Iterator<Item = &Binding> + '_ {
         // A journal record has no log index of its own. It keeps the index of the binding that it
         // changed, or 0 if there was none.
@@ -106,7 +130,7 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         new.chain(applied.map(|binding| self.journaled(binding.address).unwrap_or(binding)))
     }
 
-    fn bindings_from(&self, first: VpnAddress) -> impl Iterator<Item = &Binding> + '_ {
+    fn bindings_from(&self, first: LeaseKey) -> impl Iterator<Item = &Binding> + '_ {
         let mut applied =
             self.applied.bindings_from(first).map(|binding| binding.address).peekable();
         let mut journaled = self.journal.addresses_from(first).peekable();
@@ -124,20 +148,20 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         applied.saturating_add_signed(self.journal.held_in_class(class))
     }
 
-    fn next_free(&self, owner: MemberId, range: VpnRange) -> Option<VpnAddress> {
+    fn next_free(&self, owner: MemberId, range: KeyRange) -> Option<LeaseKey> {
         let free = |part| self.applied.next_free(owner, part);
         self.owned(owner, range).find_map(free)
     }
 
-    fn free_count(&self, owner: MemberId, range: VpnRange) -> u64 {
+    fn free_count(&self, owner: MemberId, range: KeyRange) -> u64 {
         self.owned(owner, range).map(|part| self.applied.free_count(owner, part)).sum()
     }
 
-    fn due(&self, limit: usize) -> Vec<VpnAddress> {
+    fn due(&self, limit: usize) -> Vec<LeaseKey> {
         self.applied.due(limit)
     }
 
-    fn ended(&self, limit: usize) -> Vec<VpnAddress> {
+    fn ended(&self, limit: usize) -> Vec<LeaseKey> {
         self.applied.ended(limit)
     }
 
@@ -153,21 +177,30 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
         self.isolated.map(|isolated| isolated.lease_limit_seconds)
     }
 
-    fn may_offer(&self, address: VpnAddress, client: &ClientKey, now: Timestamp) -> bool {
+    fn may_offer(&self, claim: Claim<'_>, now: Timestamp) -> bool {
         let Some(isolated) = self.isolated else { return true };
+        let taken = self.binding(claim.address).filter(|it| it.state != BindingState::Free);
         let usable = |binding: &Binding| match binding.state {
             BindingState::Active => !(isolated.is_limited && binding.until <= now),
             state => !state.is_ended(),
         };
-        isolated.narrowing.allows(address, client, self.applied)
-            && self.binding(address).is_none_or(usable)
+        // [AV-I2] A reservation that may fit several devices is only renewed. If it were offered,
+        // its client would request it in vain until there is a quorum.
+        let needs_quorum = || {
+            !taken.is_some_and(|binding| claim.continues(binding))
+                && Reserved::of(self.applied, claim.address)
+                    .is_some_and(|reserved| !reserved.is_one_device(claim.ipv6.is_some()))
+        };
+        isolated.narrowing.allows(claim, self.applied)
+            && taken.is_none_or(usable)
+            && !needs_quorum()
     }
 }
 
 impl<V: LedgerView> JournalView<'_, V> {
     /// Ranges that this owner may offer from. While the member is isolated, they exclude all
     /// addresses that it might not be allowed to promise.
-    fn owned(&self, owner: MemberId, range: VpnRange) -> impl Iterator<Item = VpnRange> + '_ {
+    fn owned(&self, owner: MemberId, range: KeyRange) -> impl Iterator<Item = KeyRange> + '_ {
         let parts = self.globals().ownership.within(range);
         parts.filter(move |(_, of)| *of == Ownership::Owned(owner)).map(|(part, _)| part)
     }

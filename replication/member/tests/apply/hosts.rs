@@ -187,8 +187,11 @@ fn a_change_that_may_be_committed_permits_nothing() {
     cluster.change(vec![host("a", &[7], &["10.0.0.99"]), host("b", &[8], &["10.0.0.98"])]);
     let mut narrowing = Narrowing::default();
     narrowing.by_log(&[command(vec![host("a", &[9], &["10.0.0.2"])])]);
-    let allows = |address, number| narrowing.allows(ip(address), &client(number), &cluster.table);
+    let allows = |address, number| {
+        narrowing.allows(Claim::ipv4(ip(address), &client(number), None), &cluster.table)
+    };
     assert!(!allows("10.0.0.99", 7), "the host may have another client now");
     assert!(allows("10.0.0.98", 8));
-    assert!(narrowing.lets_go(ip("10.0.0.2")) && !narrowing.lets_go(ip("10.0.0.3")));
+    let lets_go = |address| narrowing.lets_go(ip(address), &cluster.table.globals().spaces);
+    assert!(lets_go("10.0.0.2") && !lets_go("10.0.0.3"));
 }

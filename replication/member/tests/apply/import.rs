@@ -2,7 +2,7 @@
 
 use super::*;
 use replication_ledger::{
-    AnnouncedImport, Host, HostChange, ImportedLease, LossyRecovery, ReplacedHost,
+    AnnouncedImport, Details, Host, HostChange, ImportedLease, LossyRecovery, ReplacedHost,
 };
 use replication_member::{Narrowing, PromiseLimit, plan_assertion};
 
@@ -67,7 +67,7 @@ fn a_lease_of_a_line_is_taken_over_if_the_address_is_reserved_for_the_line() {
     cluster.done(A, Command::ChangeHosts { change: Box::default(), hosts: vec![change] });
     let behind = |option_82: &[u8]| {
         let mut lease = lease("10.0.0.99", 7, 300);
-        lease.bind.relay_agent_information = option_82.into();
+        lease.bind.details = Details::relayed(option_82.into());
         vec![lease]
     };
     assert_eq!(import(&mut cluster, behind(b"\x02\x04away")), Outcome::Done { count: 0 });

@@ -100,7 +100,7 @@ fn a_survivor_sets_aside_what_it_gains_by_entries_that_nobody_confirmed() {
     let theirs = ip("10.0.0.8");
     assert_eq!(cluster.owner("10.0.0.8"), Some(Ownership::Owned(B)));
     let committed = cluster.table.clone();
-    let range = VpnRange::one(theirs);
+    let range = KeyRange::one(theirs);
     cluster.done(B, Command::Disown { range });
     cluster.settle(&[A, B]);
     cluster.done(A, Command::Grant { range, owner: Some(A) });

@@ -2,10 +2,10 @@
 //! cluster.
 
 use replication_ledger::{
-    Batch, Bind, Binding, BindingState, ClientKey, Command, HardwareAddress, LedgerView, LogTime,
-    MemberId, Octets, Outcome, Ownership, Prefix, Proposal, ReferenceTable, Refusal,
-    RequestedNames, Reservation, ReservationKey, Role, Session, Settings, Subnet, Timestamp,
-    Version, Vpn, VpnAddress, VpnNumber, VpnRange, apply, invariants,
+    Batch, Bind, Binding, BindingState, Claim, ClientKey, Command, Details, HardwareAddress,
+    KeyRange, LeaseKey, LedgerView, LogTime, MemberId, Outcome, Ownership, Prefix, Proposal,
+    ReferenceTable, Refusal, RequestedNames, Reservation, ReservationKey, Role, Session, Settings,
+    Subnet, Timestamp, Version, Vpn, VpnNumber, apply, invariants,
 };
 use replication_member::{
     DrainLeft, drain_left, plan_buckets, plan_disowns, plan_expiry, plan_frees, plan_grants,
@@ -16,6 +16,7 @@ use std::net::Ipv4Addr;
 mod ends;
 mod hosts;
 mod import;
+mod ipv6;
 mod isolation;
 mod marks;
 mod needs;
@@ -64,6 +65,7 @@ impl Cluster {
         let batch = Batch { log_time, proposals: vec![proposal] };
         let mut outcomes = apply(&mut self.table, self.index, batch);
         assert!(invariants::addresses_sum(&self.table), "pools do not sum at {}", self.index);
+        assert_eq!(invariants::prefixes_are_apart(&self.table), Ok(()));
         outcomes.remove(0).remove(0)
     }
 
@@ -113,12 +115,12 @@ fn time(second: u64) -> Timestamp {
 }
 
 /// An address. `10.0.0.1%red` lies in the VPN `red`.
-fn ip(text: &str) -> VpnAddress {
+fn ip(text: &str) -> LeaseKey {
     let (ip, vpn) = match text.split_once('%') {
         Some((ip, name)) => (ip, vpn(name)),
         None => (text, Vpn::GLOBAL),
     };
-    VpnAddress { vpn: vpn.number(), ip: ip.parse().expect("an address") }
+    LeaseKey { vpn: vpn.number(), ip: ip.parse().expect("an address") }
 }
 
 fn vpn(name: &str) -> Vpn {
@@ -126,10 +128,10 @@ fn vpn(name: &str) -> Vpn {
 }
 
 /// A range of addresses in one VPN.
-fn range(first: &str, last: &str) -> VpnRange {
+fn range(first: &str, last: &str) -> KeyRange {
     let (first, last) = (ip(first), ip(last));
     assert_eq!(first.vpn, last.vpn);
-    VpnRange { vpn: first.vpn, first: first.ip, last: last.ip }
+    KeyRange { vpn: first.vpn, first: first.ip, last: last.ip }
 }
 
 fn hardware(client: u8) -> HardwareAddress {
@@ -152,9 +154,7 @@ fn bind_by(address: &str, number: u8, reservation: Option<ReservationKey>) -> Co
         lease_seconds: 600,
         reservation,
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: Octets::default(),
-        host_name: Octets::default(),
-        vendor_class_identifier: Octets::default(),
+        details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }))
@@ -388,7 +388,7 @@ fn a_server_that_runs_low_gets_half_of_the_difference() {
     let count =
         |cluster: &Cluster| (cluster.table.free_count(A, pool), cluster.table.free_count(B, pool));
     assert_eq!(count(&cluster), (4, 1));
-    let held_in = |range: VpnRange| -> Vec<VpnAddress> {
+    let held_in = |range: KeyRange| -> Vec<LeaseKey> {
         [ip("10.0.0.4")].into_iter().filter(|held| range.contains(*held)).collect()
     };
     let plan = plan_disowns(&cluster.table, A, held_in);
@@ -592,7 +592,7 @@ fn the_version_only_rises() {
 fn a_drained_server_gives_up_its_buckets_and_then_all_that_is_not_on_offer() {
     let mut cluster = Cluster::new();
     cluster.housekeeping();
-    let held_in = |range: VpnRange| -> Vec<VpnAddress> {
+    let held_in = |range: KeyRange| -> Vec<LeaseKey> {
         [ip("10.0.0.2")].into_iter().filter(|held| range.contains(*held)).collect()
     };
     let nothing_held = |_| Vec::new();

@@ -7,7 +7,7 @@ use replication_member::{Marks, Undecided};
 struct Server {
     cluster: Cluster,
     marks: Marks,
-    on_disk: Vec<VpnRange>,
+    on_disk: Vec<KeyRange>,
     writes: usize,
 }
 
@@ -20,17 +20,17 @@ impl Server {
         Server { cluster, marks: Marks::load(A, Vec::new()), on_disk: Vec::new(), writes: 0 }
     }
 
-    fn free(&self) -> Vec<VpnAddress> {
+    fn free(&self) -> Vec<LeaseKey> {
         let all = (1..=250).map(|host| ip(&format!("10.0.0.{host}")));
         let table = &self.cluster.table;
-        all.filter(|it| table.next_free(A, VpnRange::one(*it)).is_some()).collect()
+        all.filter(|it| table.next_free(A, KeyRange::one(*it)).is_some()).collect()
     }
 
-    fn is_marked(&self, address: VpnAddress) -> bool {
+    fn is_marked(&self, address: LeaseKey) -> bool {
         self.on_disk.iter().any(|range| range.contains(address))
     }
 
-    fn propose(&mut self, address: VpnAddress) -> (Undecided, Command) {
+    fn propose(&mut self, address: LeaseKey) -> (Undecided, Command) {
         let command = bind(&address.ip.to_string(), address.ip.octets()[3]);
         let marking = self.marks.mark(std::slice::from_ref(&command), &self.cluster.table);
         let marking = marking.expect("the address is free");

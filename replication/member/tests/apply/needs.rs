@@ -12,7 +12,7 @@ fn the_last_address_goes_to_the_server_that_has_a_client_for_it() {
     }
     let last = ip("10.0.0.8");
     for (owner, needy) in [(B, A), (A, B)] {
-        let plan = |starved: &[MemberId], held: &[VpnAddress]| {
+        let plan = |starved: &[MemberId], held: &[LeaseKey]| {
             let starved = starved.iter().map(|server| (*server, ip("10.0.0.1")));
             plan_last_addresses(&cluster.table, owner, starved, |_| held.to_vec())
         };

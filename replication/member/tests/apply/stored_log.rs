@@ -15,7 +15,7 @@ impl Draws {
 
 /// Expires, frees and grants every address for which that is possible.
 fn sweep(cluster: &mut Cluster, owner: MemberId) {
-    let addresses: Vec<VpnAddress> = (1..=8).map(|host| ip(&format!("10.0.0.{host}"))).collect();
+    let addresses: Vec<LeaseKey> = (1..=8).map(|host| ip(&format!("10.0.0.{host}"))).collect();
     cluster.command(W, Command::Expire { addresses: addresses.clone() });
     cluster.command(W, Command::Free { addresses });
     let range = range("10.0.0.1", "10.0.0.8");

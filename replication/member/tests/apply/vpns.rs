@@ -55,7 +55,7 @@ fn an_address_is_another_client_s_in_another_vpn() {
         assert_eq!(cluster.bind(A, twin, number + 1), refused(Refusal::HeldByAnother), "{twin}");
     }
     assert_eq!(cluster.bind(A, "10.0.0.1%green", 1), refused(Refusal::NoPool));
-    let held: Vec<_> = cluster.table.bindings_from(VpnAddress::FIRST).map(|b| b.address).collect();
+    let held: Vec<_> = cluster.table.bindings_from(LeaseKey::FIRST).map(|b| b.address).collect();
     let mut expected = TWINS.map(ip);
     expected.sort();
     assert_eq!(held, expected);
@@ -125,7 +125,7 @@ fn a_server_that_runs_low_in_one_vpn_is_helped_there() {
     }
     // An address on offer in another VPN does not count.
     let held = [ip("10.0.0.4"), ip("10.0.0.4%blue"), ip("10.0.0.3%red")];
-    let held_in = |range: VpnRange| -> Vec<VpnAddress> {
+    let held_in = |range: KeyRange| -> Vec<LeaseKey> {
         held.into_iter().filter(|held| range.contains(*held)).collect()
     };
     let plan = plan_disowns(&cluster.table, A, held_in);
@@ -169,7 +169,9 @@ fn what_is_not_known_to_be_committed_restricts_its_vpn_alone() {
     ];
     let mut narrowing = Narrowing::default();
     narrowing.by_log(&unconfirmed);
-    let allows = |address, number| narrowing.allows(ip(address), &client(number), &cluster.table);
+    let allows = |address, number| {
+        narrowing.allows(Claim::ipv4(ip(address), &client(number), None), &cluster.table)
+    };
     for (address, number, expected) in [
         (TWINS[1], 1, true),
         (TWINS[1], 2, false),
@@ -180,13 +182,14 @@ fn what_is_not_known_to_be_committed_restricts_its_vpn_alone() {
     ] {
         assert_eq!(allows(address, number), expected, "{address} to {number}");
     }
-    assert!(narrowing.lets_go(ip("10.0.0.3%red")) && !narrowing.lets_go(ip("10.0.0.3")));
+    let lets_go = |address| narrowing.lets_go(ip(address), &cluster.table.globals().spaces);
+    assert!(lets_go("10.0.0.3%red") && !lets_go("10.0.0.3"));
 
     let configure = Command::Configure { replaces_revision: 2, settings: Box::new(narrowed) };
     let mut narrowing = Narrowing::default();
     narrowing.by_log(&[configure]);
     for twin in TWINS.map(ip) {
-        let kept = narrowing.allows(twin, &client(1), &cluster.table);
+        let kept = narrowing.allows(Claim::ipv4(twin, &client(1), None), &cluster.table);
         assert_eq!(kept, twin.vpn != gone_vpn, "{twin}");
     }
 }
@@ -205,7 +208,7 @@ fn an_assertion_sets_aside_and_ends_in_the_vpn_that_is_meant() {
     let lossy = LossyRecovery { lease_seconds_max: 600, authority_over: false };
     let plan = plan_assertion(&committed, &cluster.table, A, &unknown, &barred, Some(lossy));
     let plan = plan.expect("a server of a pair");
-    let sorted = |mut ranges: Vec<VpnRange>| {
+    let sorted = |mut ranges: Vec<KeyRange>| {
         ranges.sort();
         ranges
     };

@@ -10,7 +10,7 @@ use super::types::{Entry, Payload, voter_sets};
 use crate::error::Malformed;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use replication_ledger::{Command, MemberId, VpnAddress};
+use replication_ledger::{Command, LeaseKey, MemberId};
 use replication_member::{AuthorityTerms, Narrowing};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,7 +37,7 @@ enum TailEntry {
         bytes: Bytes,
         curbs: OnceCell<Curbs>,
         /// The addresses whose leases it ends, also read when needed. `None` if it is unreadable.
-        ends: OnceCell<Option<Vec<VpnAddress>>>,
+        ends: OnceCell<Option<Vec<LeaseKey>>>,
     },
     Voters(Vec<BTreeSet<MemberId>>),
 }
@@ -128,12 +128,12 @@ impl LogTail {
 
     /// False if no entry ends the lease of this address. True also if the entries are too long to
     /// search.
-    pub(crate) fn may_end(&self, address: VpnAddress) -> bool {
+    pub(crate) fn may_end(&self, address: LeaseKey) -> bool {
         let mut searched = 0;
         self.entries.lock().values().any(|entry| {
             let TailEntry::Batch { bytes, ends, .. } = entry else { return false };
             searched += bytes.len();
-            let has_address = |ends: &Vec<VpnAddress>| ends.contains(&address);
+            let has_address = |ends: &Vec<LeaseKey>| ends.contains(&address);
             searched > SEARCHED_BYTES_MAX
                 || ends.get_or_init(|| ends_in(bytes)).as_ref().is_none_or(has_address)
         })
@@ -182,7 +182,7 @@ fn curbs_in(batch: &[u8]) -> Curbs {
     curbs
 }
 
-fn ends_in(batch: &[u8]) -> Option<Vec<VpnAddress>> {
+fn ends_in(batch: &[u8]) -> Option<Vec<LeaseKey>> {
     let batch = encoding::decode_batch(batch).ok()?;
     let commands = batch.proposals.iter().flat_map(|proposal| &proposal.commands);
     Some(commands.filter_map(Command::ended_address).collect())

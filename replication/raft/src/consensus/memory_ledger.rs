@@ -6,8 +6,8 @@ use crate::consensus::types::{AppliedMark, SnapshotChunks, SnapshotData};
 use bytes::Bytes;
 use parking_lot::{MappedRwLockReadGuard, RwLock, RwLockReadGuard};
 use replication_ledger::{
-    Binding, BindingKey, ConfigRevision, Globals, LedgerTable, LedgerView, NameEntry, Octets,
-    ReferencePast, ReferenceTable, VpnAddress,
+    Binding, BindingKey, ConfigRevision, Globals, LeaseKey, LedgerTable, LedgerView, NameEntry,
+    Octets, ReferencePast, ReferenceTable,
 };
 use std::io;
 use std::ops::Deref;
@@ -64,7 +64,7 @@ impl MemoryLedger {
 
 impl State {
     fn encode(&self) -> Bytes {
-        let bindings: Vec<Binding> = self.table.bindings_from(VpnAddress::FIRST).cloned().collect();
+        let bindings: Vec<Binding> = self.table.bindings_from(LeaseKey::FIRST).cloned().collect();
         let (position, membership) = (self.mark.position.clone(), self.mark.membership.clone());
         let globals = self.table.globals().clone();
         let remembered = self.table.remembered().filter_map(|key| match key {
@@ -72,7 +72,7 @@ impl State {
             BindingKey::RelayId(value) => Some((false, value.clone())),
             BindingKey::Hardware(_) | BindingKey::ClientIdentifier(_) => None,
         });
-        let names = self.table.names().from(VpnAddress::FIRST);
+        let names = self.table.names().from(LeaseKey::FIRST);
         let names = names.map(|entry| NameEntry::clone(entry)).collect();
         let revisions = self.table.revisions().cloned().collect();
         let state = (position, membership, bindings);

@@ -4,7 +4,7 @@ use crate::consensus::codec::{self, Reader};
 use crate::error::Malformed;
 use crate::limits;
 use bytes::Bytes;
-use replication_ledger::{Checksum, MemberId, Session, Timestamp, Version, VpnAddress};
+use replication_ledger::{Checksum, LeaseKey, MemberId, Session, Timestamp, Version};
 use replication_member::{Mode, Needs, Report, limits::STARVED_POOLS_MAX};
 
 /// Format 6 numbers the rules of `apply` apart from the version. They have only this number.
@@ -69,7 +69,7 @@ pub(crate) fn decode_answer(body: Bytes) -> Result<(Report, Option<String>), Mal
 
 fn read_needs(reader: &mut Reader) -> Result<Needs, Malformed> {
     let is_deaf = reader.u8()? != 0;
-    let starved = reader.list(|reader| reader.u64().map(VpnAddress::from_bits))?;
+    let starved = reader.list(|reader| reader.u64().map(LeaseKey::from_bits))?;
     match starved.len() <= STARVED_POOLS_MAX {
         true => Ok(Needs { is_deaf, starved }),
         false => Err(reader.malformed()),
@@ -132,7 +132,7 @@ mod tests {
                 reached: vec![MemberId(2), MemberId(3)],
                 needs: None,
             };
-            let needs = Some(Needs { is_deaf: true, starved: vec![VpnAddress::LAST] });
+            let needs = Some(Needs { is_deaf: true, starved: vec![LeaseKey::LAST] });
             let needy = Report { needs, ..report.clone() };
             assert_eq!(decode_answer(encode_report(&needy)), Ok((needy, None)));
             let bytes = encode_report(&report);

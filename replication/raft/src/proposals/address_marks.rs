@@ -5,7 +5,7 @@
 
 use crate::marks::{self, BLOCKS};
 use bytes::Bytes;
-use replication_ledger::{Version, VpnAddress, VpnRange};
+use replication_ledger::{KeyRange, LeaseKey, Version};
 use std::collections::BTreeSet;
 use storage::StorageError;
 
@@ -16,7 +16,7 @@ type Blocks = BTreeSet<u64>;
 /// The first and the last address of each range, with the number of its VPN.
 type Ranges = Vec<(u64, u64)>;
 
-pub(crate) fn encode(ranges: &[VpnRange], version: Version) -> Bytes {
+pub(crate) fn encode(ranges: &[KeyRange], version: Version) -> Bytes {
     let ends = ranges.iter().map(|it| (it.first_address().to_bits(), it.last_address().to_bits()));
     if version > Version::FIRST {
         return marks::encode(&(Blocks::new(), ends.collect::<Ranges>()));
@@ -27,15 +27,15 @@ pub(crate) fn encode(ranges: &[VpnRange], version: Version) -> Bytes {
 
 /// # Errors
 /// If the mark cannot be decoded.
-pub(crate) fn decode(value: Option<&Bytes>) -> Result<Vec<VpnRange>, StorageError> {
+pub(crate) fn decode(value: Option<&Bytes>) -> Result<Vec<KeyRange>, StorageError> {
     let of_version_6 = |_| marks::decode(value, BLOCKS).map(|it| it.map(|it| (it, Ranges::new())));
     let stored: Option<(Blocks, Ranges)> = marks::decode(value, BLOCKS).or_else(of_version_6)?;
     let (blocks, ranges) = stored.unwrap_or_default();
     let firsts = blocks.into_iter().map(|block| block << BLOCK_BITS);
     let ends = firsts.map(|first| (first, first | !(u64::MAX << BLOCK_BITS))).chain(ranges);
     let range = |(first, last)| {
-        let VpnAddress { vpn, ip: first } = VpnAddress::from_bits(first);
-        VpnRange { vpn, first, last: VpnAddress::from_bits(last).ip.max(first) }
+        let LeaseKey { vpn, ip: first } = LeaseKey::from_bits(first);
+        KeyRange { vpn, first, last: LeaseKey::from_bits(last).ip.max(first) }
     };
     Ok(ends.map(range).collect())
 }
@@ -48,7 +48,7 @@ mod tests {
     // proves [AV-Q8]
     #[test]
     fn version_6_stores_the_blocks_that_contain_the_marks() {
-        let range = |first: [u8; 4], last: [u8; 4]| VpnRange {
+        let range = |first: [u8; 4], last: [u8; 4]| KeyRange {
             vpn: VpnNumber(7),
             first: first.into(),
             last: last.into(),

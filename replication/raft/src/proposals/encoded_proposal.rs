@@ -4,7 +4,7 @@
 use crate::consensus::codec::{self, Reader};
 use crate::error::{Malformed, ProposalFault};
 use bytes::Bytes;
-use replication_ledger::{Command, MemberId, Proposal, Role, Version, VpnAddress};
+use replication_ledger::{Command, LeaseKey, MemberId, Proposal, Role, Version};
 use storage::encoding::{self, TooNew};
 
 /// An encoded proposal, with the facts that the leader needs of it.
@@ -20,7 +20,7 @@ pub(crate) struct EncodedProposal {
     /// True if all commands come from messages of clients.
     pub(crate) is_of_clients: bool,
     /// The addresses whose leases it ends.
-    pub(crate) ends: Vec<VpnAddress>,
+    pub(crate) ends: Vec<LeaseKey>,
 }
 
 impl AsRef<[u8]> for EncodedProposal {
@@ -110,6 +110,8 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::AddTokens { .. }
         | Command::RemoveTokens(_)
         | Command::SetLegacyOutput(_)
+        | Command::SetSalt(_)
+        | Command::Register(_)
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,
         Command::RecordTokenUses(_) => Proposes::Members,
@@ -164,7 +166,7 @@ mod tests {
     }
 
     fn reset() -> Proposal {
-        proposal(Command::Reset { address: VpnAddress::LAST })
+        proposal(Command::Reset { address: LeaseKey::LAST })
     }
 
     fn check(

@@ -8,7 +8,7 @@ use crate::consensus::state_machine::AppliedListener;
 use crate::error::ProposeError;
 use crate::metrics;
 use parking_lot::Mutex;
-use replication_ledger::{Command, LogTime, MemberId, Outcome, Proposal, Session, VpnAddress};
+use replication_ledger::{Command, LeaseKey, LogTime, MemberId, Outcome, Proposal, Session};
 use replication_member::{Content, GatedOutcome, Proposals, Proposer, Rejected, limits};
 use std::sync::Arc;
 use std::time::Duration;
@@ -100,7 +100,7 @@ impl ProposalGate {
         let weak = Arc::downgrade(&gate);
         log.listen_durable(Arc::new(move |index| {
             let Some(gate) = weak.upgrade() else { return };
-            let ready = gate.proposals.lock().durable(index);
+            let ready = gate.proposals.lock().durable(index, gate.clocks.boot());
             ready.into_iter().for_each(|(_, waiter, outcomes)| gate.succeed(waiter, outcomes));
         }));
         gate
@@ -215,7 +215,7 @@ impl ProposalGate {
     }
 
     /// True if an own command that may still be applied ends the lease of this address.
-    pub(crate) fn may_end(&self, address: VpnAddress) -> bool {
+    pub(crate) fn may_end(&self, address: LeaseKey) -> bool {
         self.proposals.lock().undecided().any(|proposal| proposal.ends.contains(&address))
     }
 
@@ -258,7 +258,8 @@ impl AppliedListener for ProposalGate {
             for ProposalOutcome { sequence, outcomes, .. } in own {
                 // The durable index is read with the lock held. When that index moves, its listener
                 // takes the same lock afterwards. So no outcome is missed.
-                ready.extend(known.applied(index, self.log.durable_index(), sequence, outcomes));
+                let (durable, now) = (self.log.durable_index(), self.clocks.boot());
+                ready.extend(known.applied(index, durable, sequence, outcomes, now));
             }
         }
         ready.into_iter().for_each(|(waiter, outcomes)| self.succeed(waiter, outcomes));

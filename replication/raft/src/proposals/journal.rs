@@ -16,7 +16,7 @@ use crate::marks;
 use crate::published::Publication;
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{
-    Command, JournalRecord, LedgerView, MemberId, Outcome, Refusal, Session, VpnRange,
+    Command, JournalRecord, KeyRange, LedgerView, MemberId, Outcome, Refusal, Session,
     merged_sequence,
 };
 use replication_member::{
@@ -149,7 +149,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
 
     fn store_marks_and_propose(
         &self,
-        (proposal, all): (Undecided, &[VpnRange]),
+        (proposal, all): (Undecided, &[KeyRange]),
         proposer: Proposer,
         commands: Vec<Command>,
         on_outcome: OnGatedOutcome,

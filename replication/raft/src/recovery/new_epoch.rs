@@ -47,9 +47,8 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use openraft::vote::RaftLeaderId;
 use replication_ledger::{
-    Command, JournalRecord, LedgerTable, LedgerView, LossyRecovery, MemberId, Ownership,
-    PartnerDown, ReferenceTable, Refusal, Version, VpnAddress, VpnRange, lease_seconds_max,
-    merged_sequence,
+    Command, JournalRecord, KeyRange, LeaseKey, LedgerTable, LedgerView, LossyRecovery, MemberId,
+    Ownership, PartnerDown, ReferenceTable, Refusal, Version, lease_seconds_max, merged_sequence,
 };
 use replication_member::{NoCase, PartnerDownCase, Repair, partner_down_case, plan_assertion};
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,7 +69,7 @@ struct AssertedPartnerDown {
     /// This member's own commands of unknown outcome.
     unknown: Vec<Command>,
     /// The addresses that AV-Q8 bars.
-    barred: Vec<VpnRange>,
+    barred: Vec<KeyRange>,
     /// The newest entry that was known to be committed.
     committed_index: u64,
 }
@@ -374,7 +373,7 @@ pub(crate) fn apply_up_to<S: StateMachineStore>(
 }
 
 /// Returns the addresses in the commands of all entries after this index.
-fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<VpnAddress>, ReplicationError> {
+fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<LeaseKey>, ReplicationError> {
     let mut named = BTreeSet::new();
     for (index, record) in log.read(index + 1..u64::MAX)? {
         let Payload::Normal(batch) = codec::entry_of_record(index, record)?.payload else {

@@ -42,7 +42,7 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::{
     Batch, Command, LedgerView, LogTime, LossyRecovery, MemberId, Outcome, PartnerDown, Proposal,
-    Role, Session, Timestamp, lease_seconds_max,
+    Role, Session, Timestamp, ipv6_wait, lease_seconds_max,
 };
 use replication_member::plan_assertion;
 use std::net::{Ipv4Addr, TcpStream, ToSocketAddrs};
@@ -125,6 +125,8 @@ pub struct Restored {
     pub epoch: u64,
     /// Until this time, no address is promised to a new client.
     pub wait_until: Timestamp,
+    /// The same for IPv6, if that is later.
+    pub ipv6_wait_until: Option<Timestamp>,
 }
 
 /// The cluster that a restored ledger comes from.
@@ -216,7 +218,8 @@ fn continue_cluster(
     let wait_until = globals
         .assertion
         .map_or(restoration.now, |assertion| globals.log_time.to_wall(assertion.wait_until));
-    Ok(Restored { cluster, epoch: globals.epoch, wait_until })
+    let ipv6_wait_until = ipv6_wait(&globals).map(|wait| globals.log_time.to_wall(wait.until));
+    Ok(Restored { cluster, epoch: globals.epoch, wait_until, ipv6_wait_until })
 }
 
 /// The log entries that begin the new epoch. They follow the last one of the backup, and are

@@ -1,7 +1,7 @@
 //! Draining a member and bringing it back, over real sockets and real disks, in one process.
 
 use crate::support::*;
-use replication_ledger::{LedgerView, MemberId, Outcome, Refusal, Role, VpnAddress};
+use replication_ledger::{LeaseKey, LedgerView, MemberId, Outcome, Refusal, Role};
 use replication_member::Mode;
 use replication_raft::{ProductionMember, ReplicationError, TokioRuntime};
 use tempfile::TempDir;
@@ -31,7 +31,7 @@ fn is_drained(at: &ProductionMember, member: u64) -> bool {
     drain.is_some_and(|progress| progress.is_done())
 }
 
-async fn bound(at: &ProductionMember, client: u32, address: VpnAddress) {
+async fn bound(at: &ProductionMember, client: u32, address: LeaseKey) {
     let outcome = at.propose(bind(client, address)).await.expect("a quorum takes it");
     assert!(matches!(outcome, Outcome::Bound { .. }), "{outcome:?}");
 }

@@ -6,8 +6,8 @@ use crate::support::*;
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use replication_ledger::{
-    AutoPartnerDown, Bind, Command, LedgerView, MemberId, Outcome, Refusal, Role, Settings,
-    VpnAddress,
+    AutoPartnerDown, Bind, Command, LeaseKey, LedgerView, MemberId, Outcome, Refusal, Role,
+    Settings,
 };
 use replication_member::Mode;
 use replication_raft::ProposeError;
@@ -37,7 +37,7 @@ async fn in_mode(member: &SimMember, expected: Mode) {
 
 /// Returns a bind as the packet path of a member without a quorum creates it. Its lease is no
 /// longer than the member's view allows.
-fn short(member: &SimMember, client: u32, at: VpnAddress) -> Command {
+fn short(member: &SimMember, client: u32, at: LeaseKey) -> Command {
     let limit = member.with_view(|view| view.lease_limit_seconds());
     let Command::Bind(long) = bind(client, at) else { unreachable!("bind makes binds") };
     let lease_seconds = limit.map_or(long.lease_seconds, |limit| limit.min(long.lease_seconds));
@@ -45,7 +45,7 @@ fn short(member: &SimMember, client: u32, at: VpnAddress) -> Command {
 }
 
 /// Requests an address for a client. Returns true if the client would get it.
-async fn ask(member: &SimMember, client: u32, at: VpnAddress) -> Result<bool, ProposeError> {
+async fn ask(member: &SimMember, client: u32, at: LeaseKey) -> Result<bool, ProposeError> {
     let outcome = member.propose(short(member, client, at)).await?;
     if let Outcome::Refused(refusal) = outcome {
         assert_eq!(refusal, Refusal::NotWhileIsolated, "no client may get a reason");
@@ -53,19 +53,19 @@ async fn ask(member: &SimMember, client: u32, at: VpnAddress) -> Result<bool, Pr
     Ok(matches!(outcome, Outcome::Bound { .. }))
 }
 
-fn client_of(member: &SimMember, at: VpnAddress) -> Option<replication_ledger::ClientKey> {
+fn client_of(member: &SimMember, at: LeaseKey) -> Option<replication_ledger::ClientKey> {
     member.with_view(|view| view.binding(at).map(|binding| binding.client.clone()))
 }
 
 fn key(client: u32) -> replication_ledger::ClientKey {
-    let Command::Bind(bind) = bind(client, VpnAddress::FIRST) else {
+    let Command::Bind(bind) = bind(client, LeaseKey::FIRST) else {
         unreachable!("bind makes binds")
     };
     bind.client
 }
 
 /// Returns a release as the packet path creates it.
-fn release(member: &SimMember, address: VpnAddress, client: u32) -> Command {
+fn release(member: &SimMember, address: LeaseKey, client: u32) -> Command {
     let base_index =
         member.with_view(|view| view.binding(address).map_or(0, |binding| binding.changed_index));
     Command::Release { address, client: key(client), base_index }
@@ -80,7 +80,7 @@ async fn settled(machines: &[Machine]) {
     until::<SimRuntime>("journals are empty and ledgers equal", || {
         let views: Vec<_> = machines.iter().map(|machine| machine.member.view()).collect();
         let equal = views.windows(2).all(|pair| {
-            let first = VpnAddress::FIRST;
+            let first = LeaseKey::FIRST;
             pair[0].bindings_from(first).eq(pair[1].bindings_from(first))
         });
         equal && machines.iter().all(|machine| machine.log.journal_bounds().first.is_none())

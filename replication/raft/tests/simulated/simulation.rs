@@ -8,7 +8,7 @@ use crate::support::*;
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use parking_lot::Mutex;
-use replication_ledger::{LedgerView, Role, VpnAddress};
+use replication_ledger::{LeaseKey, LedgerView, Role};
 use replication_member::Mode;
 use replication_raft::transport::memory::MemoryNetwork;
 use replication_raft::{Clock, ProposeError};
@@ -107,7 +107,7 @@ async fn converged(machines: &[Machine]) {
         let equal = views.windows(2).all(|pair| {
             let (left, right) = (&*pair[0], &*pair[1]);
             left.globals() == right.globals()
-                && left.bindings_from(VpnAddress::FIRST).eq(right.bindings_from(VpnAddress::FIRST))
+                && left.bindings_from(LeaseKey::FIRST).eq(right.bindings_from(LeaseKey::FIRST))
         });
         *same.lock() = equal;
         equal
@@ -167,8 +167,7 @@ fn a_member_of_no_cluster_answers_every_command_at_once_and_marks_nothing() {
         let machine = Machine::new(1, Role::Server, &network, &Arc::default()).await;
         let received = Arc::new(Mutex::new(None));
         let receiver = Arc::clone(&received);
-        let commands =
-            [FIRST, FIRST + 1].map(|ip| bind(ip, VpnAddress::global(ip.into()))).to_vec();
+        let commands = [FIRST, FIRST + 1].map(|ip| bind(ip, LeaseKey::global(ip.into()))).to_vec();
         let on_outcome = Box::new(move |outcomes| *receiver.lock() = Some(outcomes));
         machine.member.propose_many(commands, on_outcome);
         assert_eq!(received.lock().take(), Some(vec![Err(ProposeError::NoQuorum); 2]));

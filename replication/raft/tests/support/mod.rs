@@ -8,8 +8,8 @@ pub mod simulated;
 use openraft::AsyncRuntime;
 use parking_lot::Mutex;
 use replication_ledger::{
-    Bind, ClientKey, Command, HardwareAddress, LedgerView, MemberId, Outcome, Prefix,
-    RequestedNames, Role, Settings, Subnet, Vpn, VpnAddress, VpnNumber, VpnRange,
+    Bind, ClientKey, Command, Details, HardwareAddress, KeyRange, LeaseKey, LedgerView, MemberId,
+    Outcome, Prefix, RequestedNames, Role, Settings, Subnet, Vpn, VpnNumber,
 };
 use replication_member::Mode;
 use replication_raft::transport::tcp::TcpTransport;
@@ -111,8 +111,8 @@ pub fn red() -> Vpn {
     Vpn::named(b"\0red"[..].into())
 }
 
-fn pool_of(vpn: VpnNumber) -> VpnRange {
-    VpnRange { vpn, first: FIRST.into(), last: (FIRST + POOL_LEN - 1).into() }
+fn pool_of(vpn: VpnNumber) -> KeyRange {
+    KeyRange { vpn, first: FIRST.into(), last: (FIRST + POOL_LEN - 1).into() }
 }
 
 /// Configures one subnet with one pool in the global VPN, and the same in [`red`].
@@ -126,12 +126,12 @@ pub async fn configure<RT: AsyncRuntime, S: StateMachineStore>(member: &MemberHa
     let outcome = member.propose(configure).await.expect("a quorum takes it");
     assert!(matches!(outcome, Outcome::Done { .. }), "{outcome:?}");
     let me = member.member_id();
-    let owns = |pool: &VpnRange| member.view().free_count(me, *pool) > 0;
+    let owns = |pool: &KeyRange| member.view().free_count(me, *pool) > 0;
     until::<RT>("owns a part of both pools", || pools.iter().all(owns)).await;
 }
 
 /// Returns a command that binds an address to the client with this number.
-pub fn bind(client: u32, address: VpnAddress) -> Command {
+pub fn bind(client: u32, address: LeaseKey) -> Command {
     let octets = client.to_be_bytes();
     let hardware = HardwareAddress::new(1, &[2, 0, octets[0], octets[1], octets[2], octets[3]]);
     Command::Bind(Box::new(Bind {
@@ -141,9 +141,7 @@ pub fn bind(client: u32, address: VpnAddress) -> Command {
         lease_seconds: 3600,
         reservation: None,
         giaddr: Ipv4Addr::new(10, 20, 0, 1),
-        relay_agent_information: vec![1, 4, 1, 2, 3, 4].into(),
-        host_name: Vec::new().into(),
-        vendor_class_identifier: Vec::new().into(),
+        details: Details::relayed(vec![1, 4, 1, 2, 3, 4].into()),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }))
@@ -154,14 +152,14 @@ pub fn bind(client: u32, address: VpnAddress) -> Command {
 pub fn owned<RT: AsyncRuntime, S: StateMachineStore>(
     member: &MemberHandle<RT, S>,
     count: usize,
-) -> Vec<VpnAddress> {
+) -> Vec<LeaseKey> {
     let view = member.view();
     let me = replication_ledger::Ownership::Owned(member.member_id());
-    let of = |vpn: VpnNumber, count: usize| -> Vec<VpnAddress> {
+    let of = |vpn: VpnNumber, count: usize| -> Vec<LeaseKey> {
         let parts =
             view.globals().ownership.within(pool_of(vpn)).filter(|(_, ownership)| *ownership == me);
         let addresses = parts.flat_map(|(part, _)| u32::from(part.first)..=u32::from(part.last));
-        let addresses = addresses.map(|ip| VpnAddress { vpn, ip: ip.into() });
+        let addresses = addresses.map(|ip| LeaseKey { vpn, ip: ip.into() });
         addresses.filter(|address| view.is_free(*address)).take(count).collect()
     };
     let (global, red) = (count.div_ceil(2), count / 2);
@@ -170,7 +168,7 @@ pub fn owned<RT: AsyncRuntime, S: StateMachineStore>(
 
 /// The promises that clients would have received: the address of each client.
 #[derive(Clone, Default)]
-pub struct AckedPromises(Arc<Mutex<BTreeMap<u32, VpnAddress>>>);
+pub struct AckedPromises(Arc<Mutex<BTreeMap<u32, LeaseKey>>>);
 
 impl AckedPromises {
     pub fn count(&self) -> usize {
@@ -183,7 +181,7 @@ impl AckedPromises {
         &self,
         member: &MemberHandle<RT, S>,
         client: u32,
-        address: VpnAddress,
+        address: LeaseKey,
         after: impl FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
     ) {
         let acked = self.clone();
@@ -201,10 +199,10 @@ impl AckedPromises {
     pub fn missing_at<RT: AsyncRuntime, S: StateMachineStore>(
         &self,
         member: &MemberHandle<RT, S>,
-    ) -> Vec<(u32, VpnAddress)> {
+    ) -> Vec<(u32, LeaseKey)> {
         let view = member.view();
         let acked = self.0.lock();
-        let is_missing = |(client, address): &(&u32, &VpnAddress)| {
+        let is_missing = |(client, address): &(&u32, &LeaseKey)| {
             let Command::Bind(expected) = bind(**client, **address) else { return true };
             view.binding(**address).is_none_or(|binding| binding.client != expected.client)
         };

@@ -6,8 +6,8 @@ use super::oracle::{Oracle, Promise, is_shown, true_millis};
 use crate::support::simulated::Draws;
 use crate::support::{FIRST, bind, red};
 use replication_ledger::{
-    Bind, BindingState, ClientKey, Command, LedgerView, Outcome, Refusal, Vpn, VpnAddress,
-    VpnRange, may_bind,
+    Bind, BindingState, Claim, ClientKey, Command, KeyRange, LeaseKey, LedgerView, Outcome,
+    Refusal, Vpn, may_bind,
 };
 use replication_member::Mode;
 
@@ -19,7 +19,7 @@ const LEASE_SECONDS: (u32, u32) = (20, 60);
 const QUARANTINE_SECONDS: u32 = 10;
 
 pub(crate) fn key(client: u32) -> ClientKey {
-    let Command::Bind(bind) = bind(client, VpnAddress::FIRST) else {
+    let Command::Bind(bind) = bind(client, LeaseKey::FIRST) else {
         unreachable!("bind makes binds")
     };
     bind.client
@@ -27,8 +27,8 @@ pub(crate) fn key(client: u32) -> ClientKey {
 
 /// Returns the pools of the clients: the same addresses in two VPNs, and `more` addresses in the
 /// second one.
-pub(crate) fn pools(len: u32, more: u32) -> [VpnRange; 2] {
-    let of = |vpn: Vpn, len: u32| VpnRange {
+pub(crate) fn pools(len: u32, more: u32) -> [KeyRange; 2] {
+    let of = |vpn: Vpn, len: u32| KeyRange {
         vpn: vpn.number(),
         first: FIRST.into(),
         last: (FIRST + len - 1).into(),
@@ -38,7 +38,7 @@ pub(crate) fn pools(len: u32, more: u32) -> [VpnRange; 2] {
 
 pub(crate) struct Clients {
     pub(crate) oracle: Oracle,
-    pub(crate) pools: [VpnRange; 2],
+    pub(crate) pools: [KeyRange; 2],
 }
 
 impl Clients {
@@ -75,7 +75,7 @@ impl Clients {
         }
     }
 
-    pub(crate) fn bind(&self, at: &Machine, client: u32, address: VpnAddress, lease_seconds: u32) {
+    pub(crate) fn bind(&self, at: &Machine, client: u32, address: LeaseKey, lease_seconds: u32) {
         let limit = at.member.with_view(|view| view.lease_limit_seconds());
         let lease_seconds = limit.map_or(lease_seconds, |limit| limit.min(lease_seconds));
         if lease_seconds == 0 {
@@ -108,7 +108,7 @@ impl Clients {
     }
 
     /// Releases or declines an address, as after a DHCPRELEASE or a DHCPDECLINE.
-    fn give_up(&self, at: &Machine, client: u32, address: VpnAddress, declines: bool) {
+    fn give_up(&self, at: &Machine, client: u32, address: LeaseKey, declines: bool) {
         self.oracle.given_up(client, address);
         let client = key(client);
         let base_index = at.member.with_view(|view| {
@@ -149,7 +149,7 @@ impl Clients {
     }
 }
 
-fn some_address(pool: VpnRange, draws: &mut Draws) -> VpnAddress {
+fn some_address(pool: KeyRange, draws: &mut Draws) -> LeaseKey {
     let offset = draws.below(pool.size()) as u32;
     pool.at((u32::from(pool.first) + offset).into())
 }
@@ -159,14 +159,15 @@ fn some_address(pool: VpnRange, draws: &mut Draws) -> VpnAddress {
 pub(crate) fn choose(
     at: &Machine,
     client: u32,
-    start: VpnAddress,
-    pool: VpnRange,
-) -> Option<VpnAddress> {
+    start: LeaseKey,
+    pool: KeyRange,
+) -> Option<LeaseKey> {
     let (key, me) = (key(client), at.member.member_id());
     let now = at.member.lease_time();
     at.member.with_view(|view| {
-        let usable = |address: &VpnAddress| {
-            may_bind(view, me, *address, &key, None).is_ok() && view.may_offer(*address, &key, now)
+        let usable = |address: &LeaseKey| {
+            may_bind(view, me, *address, &key, None).is_ok()
+                && view.may_offer(Claim::ipv4(*address, &key, None), now)
         };
         let newest = |active: bool| {
             let records = view.bindings_of_client(&key).filter(|b| b.address.vpn == pool.vpn);

@@ -8,7 +8,7 @@
 use openraft_rt_sim::SimInstant;
 use parking_lot::Mutex;
 use replication_ledger::{
-    BindingState, Globals, LedgerView, ReferenceTable, Timestamp, VpnAddress, VpnNumber,
+    BindingState, Globals, LeaseKey, LedgerView, ReferenceTable, Timestamp, VpnNumber,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,7 +26,7 @@ pub(crate) fn true_millis() -> u64 {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Promise {
     pub(crate) client: u32,
-    pub(crate) address: VpnAddress,
+    pub(crate) address: LeaseKey,
     /// The time of the request. All times here are in true milliseconds.
     pub(crate) requested_at: u64,
     /// The time of the answer.
@@ -49,12 +49,12 @@ pub(crate) struct Oracle(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    running: BTreeMap<VpnAddress, Vec<Promise>>,
-    given_up: BTreeMap<(u32, VpnAddress), u64>,
+    running: BTreeMap<LeaseKey, Vec<Promise>>,
+    given_up: BTreeMap<(u32, LeaseKey), u64>,
     /// The last client of each address.
-    last: BTreeMap<VpnAddress, (u32, u64)>,
+    last: BTreeMap<LeaseKey, (u32, u64)>,
     /// Addresses that both sides of a false assertion have given to different clients.
-    disputed: BTreeSet<VpnAddress>,
+    disputed: BTreeSet<LeaseKey>,
     counts: Counts,
     /// True after a false partner-down. Then both sides may promise one address to two clients.
     falsely_asserted: bool,
@@ -149,7 +149,7 @@ impl Oracle {
 
     /// Records that a client gives up an address. Answers to its earlier requests do not count any
     /// more.
-    pub(crate) fn given_up(&self, client: u32, address: VpnAddress) {
+    pub(crate) fn given_up(&self, client: u32, address: LeaseKey) {
         self.note(|| format!("c{client} gives up {address}"));
         let mut state = self.0.lock();
         state.counts.given_up += 1;
@@ -159,7 +159,7 @@ impl Oracle {
     }
 
     /// Returns the address that a client believes to have in a VPN.
-    pub(crate) fn held_by(&self, client: u32, vpn: VpnNumber) -> Option<VpnAddress> {
+    pub(crate) fn held_by(&self, client: u32, vpn: VpnNumber) -> Option<LeaseKey> {
         let now = true_millis();
         let state = self.0.lock();
         let all = state.running.values().flatten();

@@ -9,8 +9,8 @@ use crate::support::{FIRST, TIMEOUT, in_quorum, join, owned, red, until};
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use replication_ledger::{
-    Binding, Command, LedgerView, MemberId, Outcome, Prefix, ReferenceTable, Role, Settings,
-    Subnet, Vpn, VpnAddress, VpnRange,
+    Binding, Command, KeyRange, LeaseKey, LedgerView, MemberId, Outcome, Prefix, ReferenceTable,
+    Role, Settings, Subnet, Vpn,
 };
 use replication_member::Mode;
 use std::sync::Arc;
@@ -111,7 +111,7 @@ impl World {
     async fn configure(&self) {
         let first = &self.machines[0].member;
         let prefix = Prefix { address: FIRST.into(), len: 16 };
-        let subnet = |vpn: Vpn, pool: VpnRange| Subnet {
+        let subnet = |vpn: Vpn, pool: KeyRange| Subnet {
             pools: vec![pool.addresses()],
             vpn,
             ..Subnet::new(prefix)
@@ -266,7 +266,7 @@ impl World {
             let (left, right) = (pair[0].member.view(), pair[1].member.view());
             let (left, right): (&ReferenceTable, &ReferenceTable) = (&left, &right);
             left.globals() == right.globals()
-                && left.bindings_from(VpnAddress::FIRST).eq(right.bindings_from(VpnAddress::FIRST))
+                && left.bindings_from(LeaseKey::FIRST).eq(right.bindings_from(LeaseKey::FIRST))
         })
     }
 

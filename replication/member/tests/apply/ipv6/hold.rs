@@ -1,0 +1,64 @@
+//! Prefixes that are kept for their lines.
+
+use super::*;
+
+const HOLD_SECONDS: u32 = 86_400;
+
+fn holding(seconds: u32) -> Settings {
+    let mut settings = settings6(56);
+    settings.ipv6.subnets[0].clients.hold_seconds = seconds;
+    settings
+}
+
+/// The lease of `100::/56` on line 7 has expired just now.
+fn held() -> Cluster {
+    let mut cluster = Cluster::with_ipv6(holding(HOLD_SECONDS));
+    assert!(is_bound(cluster.grant6(on_line(7, cluster.bind6(prefix("100::/56"), 1)))));
+    cluster.go_on(VALID_SECONDS + 5, &[A, B]);
+    cluster
+}
+
+#[test]
+fn a_held_prefix_goes_only_to_its_line_and_the_history_has_the_true_end() {
+    let mut cluster = held();
+    let ends = cluster.table.events.iter().filter_map(|(_, event)| event.ended_holding());
+    assert_eq!(ends.map(|it| it.end).collect::<Vec<_>>(), [time(cluster.now)]);
+    assert!(!cluster.table.awaits_settling());
+    cluster.go_on(HOLD_SECONDS - 100, &[A, B]);
+    assert_eq!(cluster.lease6("100::/56", 2), refused(Refusal::NotYetFree));
+    assert!(is_bound(cluster.grant6(on_line(7, cluster.bind6(prefix("100::/56"), 3)))));
+}
+
+#[test]
+fn a_hold_ends_by_time_by_an_operator_and_with_its_pool() {
+    let check = |lease: &str, end: fn(&mut Cluster)| {
+        let mut cluster = held();
+        cluster.now += 1;
+        end(&mut cluster);
+        cluster.go_on(1, &[A, B]);
+        assert!(is_bound(cluster.lease6(lease, 2)));
+    };
+    check("100::/56", |cluster| cluster.now += u64::from(HOLD_SECONDS));
+    check("100::/60", |cluster| cluster.change_to(settings6(60)));
+    check("100::/56", |cluster| {
+        let known = cluster.table.binding6(GLOBAL, prefix("100::/56")).cloned();
+        let Binding { address, client, cltt, .. } = known.expect("it is held");
+        cluster.done(A, Command::Vacate { address, client, cltt });
+    });
+}
+
+#[test]
+fn a_shorter_hold_counts_for_prefixes_that_are_held_already() {
+    for (seconds, left) in [(0, 0), (500, 0), (3000, 2000), (2 * HOLD_SECONDS, HOLD_SECONDS - 1000)]
+    {
+        let mut cluster = held();
+        cluster.go_on(1000, &[A, B]);
+        cluster.change_to(holding(seconds));
+        if left > 0 {
+            cluster.go_on(left - 100, &[A, B]);
+            assert_eq!(cluster.lease6("100::/56", 2), refused(Refusal::NotYetFree), "{seconds}");
+        }
+        cluster.go_on(100, &[A, B]);
+        assert!(is_bound(cluster.lease6("100::/56", 2)), "{seconds}");
+    }
+}

@@ -1,0 +1,115 @@
+//! Lossy recoveries, and the promises that lost members hand over.
+
+use super::*;
+use replication_ledger::{LossyRecovery, Merged, ipv6_wait};
+use replication_member::{Receiver, plan_assertion, plan_hand_over, plan_merges};
+
+/// The longest IPv4 lease.
+const DAY: u32 = 86_400;
+
+/// A has survived alone, with a lease of `100::/56`. IPv6 leases may last 30 days.
+fn survivor() -> Cluster {
+    let mut settings = settings6(56);
+    settings.ipv6.prefix_pools[0].rules.lifetimes.valid_seconds = Some(30 * DAY);
+    let mut cluster = Cluster::with_ipv6(settings);
+    assert!(is_bound(cluster.lease6("100::/56", 1)));
+    lose_others(
+        &mut cluster,
+        Some(LossyRecovery { lease_seconds_max: DAY, authority_over: false }),
+    );
+    cluster
+}
+
+fn lose_others(cluster: &mut Cluster, lossy: Option<LossyRecovery>) {
+    let planned = plan_assertion(&cluster.table, &cluster.table, A, &[], &[], lossy);
+    cluster.done(A, Command::AssertPartnerDown(Box::new(planned.expect("A is a server"))));
+    cluster.now += 1;
+}
+
+/// B hands over this /60. Its space had the number that the survivor's /56s have.
+fn hand_over(survivor: &mut Cluster, lease: &str) -> Outcome {
+    let mut lost = Cluster::with_ipv6(settings6(60));
+    assert!(is_bound(lost.lease6(lease, 9)));
+    assert_eq!(lost.key(prefix(lease)).vpn, survivor.key(prefix("100::/56")).vpn);
+    let receiver = Receiver { merged_sequence: 0, epoch_index: 0, known_index: 0, needs_log: true };
+    let (_, now) = isolated(&lost, Narrowing::default());
+    let records = plan_hand_over(&lost.table, std::iter::empty(), B, Session(1), receiver, now);
+    survivor.command(A, plan_merges(records, 0, now).remove(0))
+}
+
+// proves [AV-S1] [AV-S4]
+#[test]
+fn a_prefix_that_is_handed_over_is_protected_from_another_length() {
+    for (lease, around) in [("100:110::/60", "100:100::/56"), ("100:10::/60", "100::/56")] {
+        let mut cluster = survivor();
+        cluster.done(A, Command::Resume { base_index: cluster.index });
+        assert_eq!(hand_over(&mut cluster, lease), Outcome::Merged(Merged::Active));
+        assert_eq!(cluster.state6(prefix(lease)), Some(BindingState::Active));
+        cluster.go_on(1, &[A]);
+        assert_eq!(cluster.lease6(around, 1), refused(Refusal::Disowned));
+        cluster.go_on(VALID_SECONDS + 5, &[A]);
+        assert!(is_bound(cluster.lease6(around, 2)));
+        assert_eq!(invariants::events_follow_leases(&cluster.table), Ok(()));
+    }
+}
+
+// proves [AV-S4]
+#[test]
+fn a_prefix_inside_a_lease_of_the_new_epoch_is_a_conflict() {
+    let mut cluster = survivor();
+    assert!(is_bound(cluster.lease6("100:100::/56", 2)));
+    assert_eq!(hand_over(&mut cluster, "100:110::/60"), Outcome::Merged(Merged::Conflict));
+    let conflict = &cluster.table.globals().conflict_events[0];
+    assert_eq!(conflict.ipv6.as_ref().map(|it| it.prefix), Some(prefix("100:110::/60")));
+    assert_eq!(conflict.committed.as_ref().map(|it| it.hardware), Some(hardware(2)));
+}
+
+// proves [AV-S8]
+#[test]
+fn each_family_waits_for_its_own_longest_lease() {
+    let mut cluster = survivor();
+    cluster.go_on(DAY + 4000, &[A]);
+    assert!(is_bound(cluster.bind(A, "10.0.0.8", 2)), "it was B's");
+    cluster.now += 700;
+    cluster.done(A, Command::Expire { addresses: vec![ip("10.0.0.8")] });
+    cluster.settle(&[A]);
+    assert_eq!(plan_frees(&cluster.table, 1), [Command::Free { addresses: vec![ip("10.0.0.8")] }]);
+    lose_others(&mut cluster, None);
+    cluster.go_on(DAY, &[A]);
+    assert_eq!(cluster.lease6("100:f00::/56", 2), refused(Refusal::Disowned));
+    assert_eq!(cluster.lease6("100::/56", 1), refused(Refusal::UnseenPromises));
+    cluster.go_on(28 * DAY, &[A]);
+    assert!(is_bound(cluster.lease6("100:f00::/56", 2)) && is_bound(cluster.lease6("100::/56", 3)));
+}
+
+// proves [AV-S8]
+#[test]
+fn a_new_server_gets_prefixes_while_ipv6_waits() {
+    let (mut cluster, member) = (survivor(), MemberId(4));
+    let (name, role) = ("new".to_owned(), Role::Server);
+    cluster.done(A, Command::Enroll { member, name, role, server_identifier: None, key: None });
+    cluster.done(A, Command::ContactRestored { member, session: Session(1) });
+    for seconds in [1, 1, 4000, DAY, 1, 1] {
+        for command in plan_disowns(&cluster.table, A, |_| Vec::new()) {
+            cluster.done(A, command);
+        }
+        cluster.go_on(seconds, &[A, member]);
+    }
+    assert!(ipv6_wait(cluster.table.globals()).is_some());
+    let pool = Layout::of(&cluster.table).pool_of(cluster.key(prefix("100::/56"))).expect("a pool");
+    assert_eq!([A, member].map(|owner| cluster.table.free_count(owner, pool)), [4, 3]);
+}
+
+// proves [AV-S8]
+#[test]
+fn after_a_resumption_ipv6_leases_are_adopted_for_longer() {
+    let mut cluster = survivor();
+    cluster.done(A, Command::Resume { base_index: cluster.index });
+    cluster.go_on(2 * DAY, &[A]);
+    assert_eq!(
+        (cluster.table.globals().resumed_now(), ipv6_wait(cluster.table.globals())),
+        (None, None)
+    );
+    let adopt = Command::Adopt(Box::new(cluster.bind6(prefix("100:f00::/56"), 2)));
+    assert!(is_bound(cluster.command(A, adopt)));
+}
