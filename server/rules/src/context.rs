@@ -5,7 +5,8 @@ use crate::allocation::left_address::LeftAddress;
 use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
 use replication_ledger::{
-    Globals, LedgerView, MemberId, Prefix, Settings, Subnet, Timestamp, VpnAddress, VpnNumber,
+    Globals, LedgerView, MemberId, Ownership, Prefix, Prefix6, Settings, Subnet, Subnet6,
+    Timestamp, VpnAddress, VpnNumber,
 };
 use replication_member::Mode;
 use std::cell::Cell;
@@ -61,6 +62,7 @@ pub struct DecisionContext<'a, V> {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Findings {
     pub(crate) subnet: Option<(VpnNumber, Prefix)>,
+    pub(crate) subnet6: Option<(VpnNumber, Prefix6)>,
     pub(crate) classes: ClassSet,
     /// The limit that has refused the client, if the operator has not set it.
     pub default_limit: Option<DefaultLimit>,
@@ -77,6 +79,30 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
 
     pub(crate) fn settings(&self) -> &'a Settings {
         &self.view.globals().settings
+    }
+
+    /// True if no other member can have promised the address without the knowledge of this one.
+    // [AV-I3] Without a quorum, a member does not know the promises of others. Then only a wrong link
+    // is certain. With a quorum, one thing is still unknown: what another member promised while it was
+    // isolated, if its journal is not merged yet.
+    pub(crate) fn knows_all_about(&self, address: VpnAddress) -> bool {
+        let others = match self.globals().ownership.of(address) {
+            Some(Ownership::Owned(owner)) => owner != self.me.id,
+            Some(Ownership::Disowned { .. }) => true,
+            Some(Ownership::Reserved) | None => false,
+        };
+        self.mode != Mode::Isolated && !(others && self.view.is_free(address))
+    }
+
+    /// True if this is another member, and it answers clients.
+    pub(crate) fn serves_instead(&self, member: MemberId) -> bool {
+        member != self.me.id && self.serving.contains(&member)
+    }
+
+    /// Stores the subnet and the classes of a DHCPv6 client.
+    pub(crate) fn found6(&self, subnet: &Subnet6, classes: ClassSet) {
+        let subnet6 = Some((subnet.vpn.number(), subnet.prefix));
+        self.findings.set(Findings { subnet6, classes, ..Findings::default() });
     }
 
     /// Stores the subnet and the classes of the client.

@@ -60,7 +60,8 @@ pub(crate) fn gated(outcome: Outcome) -> GatedOutcome {
     gate.begin_session(Session(1));
     let number = gate.number(Proposer::Member, 1, now).expect("a session has begun");
     gate.take(Proposer::Member, number, OneCommand, (), now).expect("a session has begun");
-    let ((), mut outcomes) = gate.applied(1, Some(1), number.1, vec![outcome]).expect("durable");
+    let ((), mut outcomes) =
+        gate.applied(1, Some(1), number.1, vec![outcome], now).expect("durable");
     outcomes.remove(0)
 }
 

@@ -14,8 +14,10 @@ pub type Target = (&'static str, fn(&[u8]) -> bool);
 /// The targets, by the name of their corpus in `tests/fuzz/corpus`.
 pub const TARGETS: &[Target] = &[
     ("datagram", datagram),
+    ("datagram6", crate::v6::fuzz::datagram6),
     ("authentication", authentication),
     ("leasequery_stream", line_tests::leasequery_stream),
+    ("leasequery_stream6", crate::leasequery::v6::line_tests::leasequery_stream6),
 ];
 
 const SECRET_ID: u32 = 7;

@@ -27,10 +27,13 @@ mod intent;
 pub mod leasequery;
 pub mod limits;
 mod network_index;
+mod partner;
 mod policy;
 mod records;
 mod sightings;
+mod takeover;
 mod v4;
+pub mod v6;
 mod why;
 
 #[cfg(any(test, fuzzing))]
@@ -46,6 +49,7 @@ pub use allocation::probe::{Probe, quarantine};
 pub use context::{Arrival, DecisionContext, Findings, MemberFacts};
 pub use intent::Intent;
 pub use network_index::NetworkIndex;
+pub use partner::{Partner, answer_partner, ask_partner};
 pub use policy::classes::holds;
 pub use policy::granted_times::GrantedTimes;
 pub use policy::hosts::host_of_lease;
@@ -56,10 +60,10 @@ pub use v4::origin::check_relay;
 pub use v4::parsed_message::{ParsedMessage, hash_identifiers};
 pub use v4::reply::lease_ack::{HeldAck, HeldAcks, LeaseAck};
 pub use v4::reply::{ReplyPlan, encode_reply};
-pub use v4::signs::{answer_partner, ask_partner, sign_in};
+pub use v4::signs::sign_in;
 pub use v4::subnet_selection::{Link, address_of_link, message_rates};
-pub use why::drop_reason::{DropReason, advice, drop_labels};
+pub use why::drop_reason::{DropReason, advice, drop_labels, drop_labels6};
 pub use why::recent::{
-    ClientFacts, ClientMessage, ClientSearch, Exchange, IdentifierKind, KeptIdentifier,
-    RecentClient, RecentClients,
+    ClientFacts, ClientMessage, ClientSearch, Exchange, Family, IdentifierKind, KeptIdentifier,
+    RecentClient, RecentClients, V4, V6,
 };

@@ -59,6 +59,10 @@ pub const OLD_RECORDS_MAX: usize = 64;
 /// datagram has room for fewer addresses.
 pub const ASSOCIATED_MAX: usize = 16_384;
 
+/// The most leases of one DUID that are read for one message of a DHCPv6 leasequery. An answer over
+/// TCP has further ones in further messages.
+pub const LEASES_PER_ANSWER_MAX: usize = 64;
+
 /// The most pairs of requestor and secret whose counters one member remembers. Further pairs are
 /// refused. If old ones were dropped instead, their queries could be replayed.
 pub const REPLAY_PAIRS_MAX: usize = 16_384;
@@ -90,3 +94,47 @@ pub const POOLS_EXPLAINED_MAX: usize = 16;
 
 /// The most ranges, and the most ended leases, that are read for the same purpose.
 pub const RANGES_EXPLAINED_MAX: usize = 64;
+
+/// The most IA_NAs, and the most IA_PDs, of one DHCPv6 message that get a lease.
+pub const IAS_PER_TYPE_MAX: usize = 4;
+
+/// The most IAs of one DHCPv6 message that get an answer.
+pub const IAS_ANSWERED_MAX: usize = 16;
+
+/// The most addresses or prefixes that are read from one IA.
+pub const LEASES_PER_IA_MAX: usize = 4;
+
+/// The most delegated prefixes of a line with a Remote-ID if `prefixes_per_line` is not set.
+pub const PREFIXES_PER_LINE: u32 = 4;
+
+/// The fewest keys of an IPv6 pool through which the allocator of one member rotates.
+pub const WINDOW_KEYS_MIN: u64 = 1024;
+
+/// The largest IPv6 pool in which a client may choose any free lease.
+pub const WISHED_POOL_LEN_MAX: u64 = 1 << 16;
+
+/// A DHCPv6 client that has tried for so many seconds gets a part of its leases, although another
+/// member could give it all.
+pub const PARTIAL_AFTER_SECONDS: u16 = 10;
+
+/// The longest DHCPv6 message of a client that is answered, in octets, without its outermost header.
+pub const MESSAGE6_LEN_MAX: usize = 8192;
+
+/// A DHCPv6 reply gets no configured option that would end beyond so many octets.
+pub const REPLY6_LEN_MAX: usize = 16_384;
+
+/// The wait before a Reconfigure is repeated, in seconds. It doubles each time (REC_TIMEOUT).
+pub const RECONFIGURE_SECONDS: u32 = 2;
+
+/// The most Reconfigure messages for one client (REC_MAX_RC).
+pub const RECONFIGURE_ATTEMPTS: u32 = 8;
+
+/// The most clients that one member tells to renew at one time.
+pub const RECONFIGURES_MAX: usize = 65_536;
+
+/// The longest lifetime that is recorded for a registered address, in seconds: the default of router
+/// advertisements. The history keeps a record beyond its end, which the client chooses.
+pub const REGISTERED_SECONDS_MAX: u32 = 30 * 86_400;
+
+/// For so long after its last message, no client gets the source address of a DHCPv6 relay agent.
+pub const RELAY_KNOWN_SECONDS: u32 = 24 * 3600;

@@ -8,9 +8,10 @@ use crate::allocation::infrastructure::routers_in_pools;
 use crate::v4::identity;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::request::Request;
+use crate::v6::index::Index6;
 use replication_ledger::{
-    HardwareAddress, LeasequerySecret, MessageRates, Reservation, ReservationKey, Settings, Subnet,
-    VpnAddress, VpnNumber, label_hash,
+    HardwareAddress, LeasequerySecret, MessageRates, Octets, Reservation, ReservationKey, Settings,
+    Subnet, VpnAddress, VpnNumber, label_hash,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,13 +51,13 @@ pub struct NetworkIndex {
     /// The reservations with a host name, by its [`label_hash`].
     by_label: BTreeMap<u64, Vec<ReservationPosition>>,
     leasequery_secrets: Vec<LeasequerySecret>,
+    pub(crate) v6: Index6,
 }
 
 impl NetworkIndex {
     /// Builds the index.
     pub fn new(settings: &Settings) -> NetworkIndex {
         let mut index = NetworkIndex { revision: settings.revision, ..NetworkIndex::default() };
-        let mut networks: BTreeMap<&str, Vec<SubnetPosition>> = BTreeMap::new();
         for (position, subnet) in settings.subnets.iter().enumerate() {
             index.ignores_client_ids |= subnet.clients.ignore_client_id;
             index.has_rates |= subnet.clients.rates != MessageRates::default();
@@ -64,9 +65,6 @@ impl NetworkIndex {
             for relay in &subnet.relays {
                 // If several subnets of one link name a relay agent, the first one counts.
                 index.relays.entry(subnet.at(*relay)).or_insert(position);
-            }
-            if let Some(network) = &subnet.network {
-                networks.entry(network).or_default().push(position);
             }
             for (place, reservation) in subnet.reservations.iter().enumerate() {
                 index.add(&reservation.key, (position, place));
@@ -76,16 +74,7 @@ impl NetworkIndex {
                 }
             }
         }
-        index.links = settings
-            .subnets
-            .iter()
-            .enumerate()
-            .map(|(position, subnet)| {
-                let siblings = subnet.network.as_deref().and_then(|name| networks.get(name));
-                let others = siblings.into_iter().flatten().copied().filter(|p| *p != position);
-                std::iter::once(position).chain(others).collect()
-            })
-            .collect();
+        index.links = links(settings.subnets.iter().map(|subnet| subnet.network.as_deref()));
         let own_lens: Vec<u64> = settings
             .subnets
             .iter()
@@ -94,12 +83,19 @@ impl NetworkIndex {
         let len_of = |link: &Vec<SubnetPosition>| link.iter().map(|subnet| own_lens[*subnet]).sum();
         index.pool_lens = index.links.iter().map(len_of).collect();
         index.routers = routers_in_pools(settings);
+        index.v6 = Index6::new(settings);
         index
     }
 
     /// Adds the secrets of requestors. The settings have them encrypted.
     pub fn with_leasequery_secrets(self, leasequery_secrets: Vec<LeasequerySecret>) -> Self {
         NetworkIndex { leasequery_secrets, ..self }
+    }
+
+    /// Adds the secret of the servers from which Reconfigure keys are made.
+    pub fn with_reconfigure_secret(mut self, secret: Option<Octets>) -> Self {
+        self.v6.reconfigure_secret = secret;
+        self
     }
 
     pub(crate) fn leasequery_secrets(&self) -> &[LeasequerySecret] {
@@ -227,6 +223,7 @@ impl NetworkIndex {
             ReservationKey::RemoteId(octets) => (&mut self.by_remote_id, octets),
             ReservationKey::SubscriberId(octets) => (&mut self.by_subscriber_id, octets),
             ReservationKey::RelayId(octets) => (&mut self.by_relay_id, octets),
+            ReservationKey::Duid(_) => return,
             ReservationKey::Matching(_) => {
                 let (subnet, place) = place;
                 self.by_expression.entry(subnet).or_default().push(place);
@@ -235,6 +232,24 @@ impl NetworkIndex {
         };
         map.entry(Box::from(&octets[..])).or_default().push(place);
     }
+}
+
+/// Returns for each subnet, given its network, the subnets of its link: itself first, then the others.
+pub(crate) fn links<N: Ord>(
+    networks: impl Iterator<Item = Option<N>> + Clone,
+) -> Vec<Vec<SubnetPosition>> {
+    let mut members: BTreeMap<N, Vec<SubnetPosition>> = BTreeMap::new();
+    for (position, network) in networks.clone().enumerate() {
+        if let Some(network) = network {
+            members.entry(network).or_default().push(position);
+        }
+    }
+    let link_of = |(position, network): (SubnetPosition, Option<N>)| {
+        let siblings = network.and_then(|network| members.get(&network));
+        let others = siblings.into_iter().flatten().copied().filter(|p| *p != position);
+        std::iter::once(position).chain(others).collect()
+    };
+    networks.enumerate().map(link_of).collect()
 }
 
 fn lowest<'a>(

@@ -26,18 +26,26 @@ pub enum DefaultLimit {
     Circuit,
     /// The limit for a line with only a remote-id.
     RemoteId,
+    /// The limit for the IPv6 addresses of a line.
+    AddressesPerLine,
+    /// The limit for the delegated prefixes of a line.
+    PrefixesPerLine,
 }
 
 impl DefaultLimit {
-    /// All of them, for metrics.
+    /// Those of DHCPv4, for metrics.
     pub const ALL: [DefaultLimit; 3] = [Self::Hardware, Self::Circuit, Self::RemoteId];
+    /// Those of DHCPv6.
+    pub const ALL6: [DefaultLimit; 2] = [Self::AddressesPerLine, Self::PrefixesPerLine];
 
-    /// Returns the key of `[clients]` that replaces the limit.
+    /// Returns the key of `[clients]` or `[clients6]` that replaces the limit.
     pub fn key(self) -> &'static str {
         match self {
             DefaultLimit::Hardware => "addresses_per_mac",
             DefaultLimit::Circuit => "addresses_per_circuit_id",
             DefaultLimit::RemoteId => "addresses_per_remote_id",
+            DefaultLimit::AddressesPerLine => "addresses_per_line",
+            DefaultLimit::PrefixesPerLine => "prefixes_per_line",
         }
     }
 }
@@ -128,7 +136,7 @@ pub(crate) fn within_limit<V: LedgerView>(
 }
 
 /// True if the address is promised to the client.
-fn has<V: LedgerView>(
+pub(crate) fn has<V: LedgerView>(
     client: &ClientKey,
     address: VpnAddress,
     context: &DecisionContext<'_, V>,
@@ -165,7 +173,10 @@ fn has_hardware_enough<V: LedgerView>(
             other.vpn == subnet.vpn && (other.prefix == subnet.prefix || same_network)
         })
     };
-    let held = first_active(context.view.bindings_of_hardware(&request.hardware), context.mode);
+    let held = first_active(
+        context.view.bindings_of_hardware(&request.hardware).filter(|it| it.is_ipv4()),
+        context.mode,
+    );
     let others = held.filter(|b| b.client != request.client && on_link(b.address));
     if !subnet.clients.has_default_mac_limit {
         return others.take(max).count() >= max;

@@ -1,5 +1,6 @@
 //! Chooses the address that a client is offered.
 
+use crate::allocation::free_search::{FreeSearch, is_available};
 use crate::allocation::offers::Offers;
 use crate::allocation::{admission, infrastructure};
 use crate::context::DecisionContext;
@@ -10,21 +11,13 @@ use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
 use replication_ledger::may_bind;
 use replication_ledger::{
-    Allocation, Binding, BindingState, LedgerView, Ownership, Reserved, Subnet, VpnAddress,
-    VpnRange,
+    Allocation, Binding, BindingState, Claim, LedgerView, Reserved, Subnet, VpnAddress, VpnRange,
 };
 use std::net::Ipv4Addr;
-
-/// The most free addresses that are checked in one pool for one client. Addresses that are offered
-/// to other clients are skipped.
-const SEARCH_STEPS_MAX: usize = 256;
 
 /// The number of free addresses that are compared to find the one that was unused for longest. They
 /// follow the address that was given last, so they were given before all others.
 const CANDIDATES_LEN_MAX: usize = 32;
-
-/// The number of runs of unused addresses that are compared after `cluster resume`.
-const RUNS_LEN_MAX: usize = 8;
 
 /// An address that this member may offer to the client.
 #[derive(Clone, Copy, Debug)]
@@ -150,32 +143,20 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         }
         let key = reservation.and_then(|r| r.key_of(&request.client, &request.hardware));
         may_bind(view, me.id, address, &request.client, key).ok()?;
-        if !view.may_offer(address, &request.client, now) {
+        if !view.may_offer(Claim::ipv4(address, &request.client, None), now) {
             return None;
         }
-        let is_unfit = self.has_declined(address, offers)
+        let is_unfit = offers.was_declined(address, &request.client, now)
             || reservation.is_none() && infrastructure::has(address, request, self.context);
         // A lease that runs stays with its client, or the client would get a second one.
         if is_unfit && view.binding(address).is_none_or(|it| it.state != BindingState::Active) {
             return None;
         }
-        let owned = view.is_free(address)
-            && view.globals().ownership.of(address) == Some(Ownership::Owned(me.id));
-        let leaves = || offers.leaving_with(address, now).is_some();
-        if owned && (view.globals().gives_away(me.id) || leaves()) {
-            // While a range moves to another member, only addresses that were offered before are
-            // still promised.
-            let offered = offers.offered_to(address.vpn, &request.client, now);
-            (offered == Some(address)).then_some(())?;
-        }
-        let held = offers.is_offered_to_another(address, &request.client, now);
-        (!held).then_some(Choice { address, subnet, reservation })
-    }
-
-    /// True if the client has found another host at this address, which is in no quarantine.
-    fn has_declined(&self, address: VpnAddress, offers: &Offers) -> bool {
-        let until = offers.declined.get((address, &self.request.client));
-        until.is_some_and(|until| self.context.now < until)
+        is_available(address, &request.client, self.context, offers).then_some(Choice {
+            address,
+            subnet,
+            reservation,
+        })
     }
 
     fn serves(&self, subnet: &Subnet) -> bool {
@@ -215,9 +196,12 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         allocation: Allocation,
         offers: &mut Offers,
     ) -> Option<VpnAddress> {
+        let (request, context) = (self.request, self.context);
+        let fits = |address, _: &Offers| !infrastructure::has(address, request, context);
+        let free = FreeSearch { context, client: &request.client, fits };
         // [AV-W5]
         if self.context.globals().resumed_now().is_some()
-            && let Some(address) = self.least_likely_used(pool, offers)
+            && let Some(address) = free.least_likely_used(pool, offers)
         {
             return Some(address);
         }
@@ -225,17 +209,17 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let cursor = pool.first_address();
         let after_last = || Some(offers.cursor(cursor)).filter(|next| addresses.contains(*next));
         let address = match allocation {
-            Allocation::Sequential => self.free_from(pool, first, offers).next(),
+            Allocation::Sequential => free.free_from(pool, first, offers).next(),
             Allocation::Random => {
                 // A pool has fewer than 2^32 addresses, so the number fits.
                 let drawn = (offers.draw() % pool.size()) as u32;
-                return self.free_from(pool, (u32::from(first) + drawn).into(), offers).next();
+                return free.free_from(pool, (u32::from(first) + drawn).into(), offers).next();
             }
             Allocation::Rotating => {
-                self.free_from(pool, after_last().unwrap_or(first), offers).next()
+                free.free_from(pool, after_last().unwrap_or(first), offers).next()
             }
             Allocation::LeastRecentlyUsed => {
-                let candidates = self.free_from(pool, after_last().unwrap_or(first), offers);
+                let candidates = free.free_from(pool, after_last().unwrap_or(first), offers);
                 // An address without a record was never used, so it counts as free for longest.
                 let free_since = |address: &VpnAddress| {
                     self.context.view.binding(*address).map(|binding| binding.state_since)
@@ -246,78 +230,5 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         let next = u32::from(address.ip).wrapping_add(1).into();
         offers.set_cursor(cursor, if addresses.contains(next) { next } else { first });
         Some(address)
-    }
-
-    /// Returns an address at the upper end of a long run without records. Servers give out addresses
-    /// in ascending order, so the leases that the ledger lacks lie at the lower ends.
-    fn least_likely_used(&self, pool: VpnRange, offers: &mut Offers) -> Option<VpnAddress> {
-        let DecisionContext { view, me, .. } = *self.context;
-        let runs = (0..RUNS_LEN_MAX).filter_map(|_| {
-            // A pool has fewer than 2^32 addresses, so the number fits.
-            let drawn = u32::from(pool.first) + (offers.draw() % pool.size()) as u32;
-            let first = view.next_free(me.id, pool.part(drawn.into(), pool.last))?;
-            let (owned, _) =
-                view.globals().ownership.within(pool.part(first.ip, pool.last)).next()?;
-            let used = view.bindings_from(first).next().map(|binding| binding.address);
-            match used.filter(|used| owned.contains(*used)) {
-                Some(used) if used == first => None,
-                Some(used) => Some(pool.part(first.ip, (u32::from(used.ip) - 1).into())),
-                None => Some(owned),
-            }
-        });
-        let longest = runs.max_by_key(VpnRange::size)?;
-        let descending = (u32::from(longest.first)..=u32::from(longest.last)).rev();
-        let candidates = descending.take(SEARCH_STEPS_MAX).chain([longest.first.into()]);
-        let mut candidates = candidates.map(|ip| pool.at(ip.into()));
-        candidates.find(|address| self.is_unheld(*address, offers))
-    }
-
-    /// True if nothing keeps this free address from the client.
-    fn is_unheld(&self, address: VpnAddress, offers: &Offers) -> bool {
-        let now = self.context.now;
-        offers.leaving_with(address, now).is_none()
-            && !offers.is_offered(address, now)
-            && !self.has_declined(address, offers)
-            && !infrastructure::has(address, self.request, self.context)
-    }
-
-    /// Returns the free addresses of a pool that this member may offer. It begins at `start` and
-    /// continues with the first address after the last.
-    fn free_from<'s>(
-        &'s self,
-        pool: VpnRange,
-        start: Ipv4Addr,
-        offers: &'s Offers,
-    ) -> impl Iterator<Item = VpnAddress> + 's {
-        let DecisionContext { view, me, now, .. } = *self.context;
-        let before = u32::from(start).checked_sub(1).map(Ipv4Addr::from);
-        let before = before.filter(|last| pool.addresses().contains(*last));
-        let parts =
-            [Some(pool.part(start, pool.last)), before.map(|last| pool.part(pool.first, last))];
-        let mut parts = parts.into_iter().flatten();
-        let mut rest = parts.next();
-        let mut steps = 0;
-        std::iter::from_fn(move || {
-            while let Some(part) = rest
-                && steps < SEARCH_STEPS_MAX
-            {
-                steps += 1;
-                let Some(address) = view.next_free(me.id, part) else {
-                    rest = parts.next();
-                    continue;
-                };
-                let leaving = offers.leaving_with(address, now);
-                let passed = leaving.map_or(address.ip, |range| range.last);
-                rest = match passed < part.last {
-                    // `passed` is not the last address, so there is a next one.
-                    true => Some(part.part((u32::from(passed) + 1).into(), part.last)),
-                    false => parts.next(),
-                };
-                if self.is_unheld(address, offers) {
-                    return Some(address);
-                }
-            }
-            None
-        })
     }
 }

@@ -3,8 +3,10 @@
 pub(crate) mod admission;
 pub(crate) mod adoption;
 pub(crate) mod allocator;
+pub(crate) mod free_search;
 pub(crate) mod infrastructure;
 pub(crate) mod left_address;
 pub(crate) mod no_address;
 pub(crate) mod offers;
 pub(crate) mod probe;
+pub(crate) mod quarantine;

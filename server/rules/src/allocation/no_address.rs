@@ -10,8 +10,8 @@ use crate::v4::request::Request;
 use crate::v4::subnet_selection::Link;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    LedgerView, MemberRecord, Ownership, Refusal, VpnRange, authority_over, may_bind,
-    waits_for_unseen,
+    Claim, Layout, LedgerView, MemberRecord, Ownership, Refusal, VpnRange, authority_over,
+    may_bind, waits_for_unseen_in,
 };
 
 /// Returns the reason why [`allocator::choose`](crate::allocation::allocator::choose) has found
@@ -30,10 +30,14 @@ pub(crate) fn reason<'m, V: LedgerView>(
     let mut reserved = reserved.filter_map(|ip| Some((ip, link.subnet_of(ip)?)));
     if let Some((ip, subnet)) = reserved.next()
         && let Some(reserved) = allocator::reservation_at(request, subnet, ip, relay)
-        && let key = reserved.key_of(&request.client, &request.hardware)
-        && let Err(refusal) = may_bind(context.view, me, subnet.at(ip), &request.client, key)
     {
-        return DropReason::Refused(refusal);
+        let key = reserved.key_of(&request.client, &request.hardware);
+        if let Err(refusal) = may_bind(context.view, me, subnet.at(ip), &request.client, key) {
+            return DropReason::Refused(refusal);
+        }
+        if !context.view.may_offer(Claim::ipv4(subnet.at(ip), &request.client, key), context.now) {
+            return DropReason::Refused(Refusal::NotWhileIsolated);
+        }
     }
     of_pools
 }
@@ -43,7 +47,6 @@ fn reason_of_pools<'m, V: LedgerView>(
     link: Link<'m>,
     context: &DecisionContext<'m, V>,
 ) -> DropReason {
-    let (globals, me) = (context.globals(), context.me.id);
     if link.subnets().all(|subnet| subnet.pool_ranges().next().is_none()) {
         return DropReason::Refused(Refusal::NoPool);
     }
@@ -56,16 +59,25 @@ fn reason_of_pools<'m, V: LedgerView>(
     let classes = request.inputs.classes;
     let usable = pools.filter(|(s, pool)| classes.may_use(s.pool_rules_of(pool.first)));
     let usable: Vec<VpnRange> = usable.map(|(_, pool)| pool).take(POOLS_EXPLAINED_MAX).collect();
+    reason_in(&usable, context)
+}
+
+/// Returns the reason why there is nothing in the pools that a client's classes may use.
+pub(crate) fn reason_in<V: LedgerView>(
+    usable: &[VpnRange],
+    context: &DecisionContext<'_, V>,
+) -> DropReason {
+    let (globals, me) = (context.globals(), context.me.id);
     if usable.is_empty() {
         return DropReason::NotForClass;
     }
     if globals.gives_away(me) {
         return DropReason::Draining;
     }
-    if waits_for_unseen(globals) {
+    if waits_for_unseen_in(globals, usable[0].vpn) {
         return DropReason::Refused(Refusal::UnseenPromises);
     }
-    waiting(&usable, context)
+    waiting(usable, context)
 }
 
 /// Returns the reason why this member has no free address in these pools.
@@ -79,11 +91,13 @@ fn waiting<V: LedgerView>(pools: &[VpnRange], context: &DecisionContext<'_, V>) 
         lost |= !owner.serves();
     }
     if serving {
-        let has_any = |pool: &&VpnRange| {
+        let spare = pools.iter().find_map(|pool| {
             let mut others = globals.servers().filter(|(id, other)| *id != me && other.serves());
-            others.any(|(id, _)| view.next_free(id, **pool).is_some())
-        };
-        context.starves_in(pools.iter().find(has_any).map(VpnRange::first_address));
+            others.find_map(|(id, _)| view.next_free(id, *pool))
+        });
+        // IPv6 pools that share keys are balanced in parts, so the part is named.
+        let pool = spare.and_then(|key| Layout::of(view).pool_of(key));
+        context.starves_in(pool.map(|pool| pool.first_address()));
         return DropReason::AddressesElsewhere;
     }
     // [AV-Q4] [AV-Q5] A lost server may still promise the addresses that it owned until its

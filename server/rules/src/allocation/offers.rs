@@ -16,6 +16,7 @@
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v4::parsed_message::RelayOptions;
+use crate::v6::{Infrastructure, Reconfigures};
 use replication_ledger::{ClientKey, Timestamp, VpnAddress, VpnNumber, VpnRange, stable_hash_64};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, VecDeque};
@@ -58,12 +59,18 @@ pub struct Offers {
     leaving: Vec<(VpnRange, Timestamp)>,
     /// The position of the allocator in each pool, by the first address of the pool.
     cursors: BTreeMap<VpnAddress, Ipv4Addr>,
+    /// The last key through which the allocator rotates in each IPv6 pool, by the pool's keys.
+    pub(crate) window_ends: BTreeMap<VpnRange, Ipv4Addr>,
     /// The state of the random generator.
     drawn: u64,
     /// Since when each client has waited for another server.
     pub(crate) waiting: Sightings,
     /// Until when a client is not offered an address that it declined without a quarantine.
     pub(crate) declined: Sightings,
+    /// The DHCPv6 clients that were told to renew, and have not done it yet.
+    pub reconfigures: Reconfigures,
+    /// The IPv6 addresses that are not offered.
+    pub infrastructure: Infrastructure,
 }
 
 #[derive(Debug)]
@@ -118,14 +125,29 @@ impl CircuitKey {
         relay: &RelayOptions<'_>,
         pool_len: u64,
     ) -> CircuitKey {
-        let is_named = relay.circuit_id.is_some() || relay.remote_id.is_some();
+        CircuitKey::new(
+            &giaddr.to_bits().to_be_bytes(),
+            relay.circuit_id,
+            relay.remote_id,
+            pool_len,
+        )
+    }
+
+    /// Does the same for either family. `place` identifies the relay agent or the link.
+    pub(crate) fn new(
+        place: &[u8],
+        circuit_id: Option<&[u8]>,
+        remote_id: Option<&[u8]>,
+        pool_len: u64,
+    ) -> CircuitKey {
+        let is_named = circuit_id.is_some() || remote_id.is_some();
         let half = usize::try_from(pool_len / 2).unwrap_or(usize::MAX);
         let offers_max = if is_named { 0 } else { half }.max(OFFERS_PER_CIRCUIT_MAX);
-        let circuit = relay.circuit_id.unwrap_or_default();
-        let remote = relay.remote_id.unwrap_or_default();
+        let circuit = circuit_id.unwrap_or_default();
+        let remote = remote_id.unwrap_or_default();
         // The length separates the two identifiers.
         let len = (circuit.len() as u64).to_be_bytes();
-        let octets = giaddr.vpn.0.to_be_bytes().into_iter().chain(giaddr.ip.octets()).chain(len);
+        let octets = place.iter().copied().chain(len);
         let octets = octets.chain(circuit.iter().copied()).chain(remote.iter().copied());
         CircuitKey { hash: stable_hash_64(octets), offers_max }
     }
@@ -140,7 +162,13 @@ impl Offers {
     /// Sets the seed for random choices.
     pub fn seeded(self, seed: u64) -> Offers {
         let (waiting, declined) = (Sightings::seeded(seed), Sightings::seeded(seed));
-        Offers { drawn: seed, waiting, declined, ..self }
+        Offers {
+            drawn: seed,
+            waiting,
+            declined,
+            infrastructure: Infrastructure::seeded(seed),
+            ..self
+        }
     }
 
     /// Returns the next random number.
@@ -206,6 +234,16 @@ impl Offers {
         now: Timestamp,
     ) -> bool {
         self.client_of(address, now).is_some_and(|other| other != client)
+    }
+
+    /// True if the client has found another host at this address, which is in no quarantine.
+    pub(crate) fn was_declined(
+        &self,
+        address: VpnAddress,
+        client: &ClientKey,
+        now: Timestamp,
+    ) -> bool {
+        self.declined.get((address, client)).is_some_and(|until| now < until)
     }
 
     /// Returns the offers on this circuit with their clients. An accepted offer is among them until

@@ -33,7 +33,7 @@ use crate::v4::messages::quarantine_seconds;
 use crate::v4::request::Request;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Bind, BindingState, ClientKey, Command, HardwareAddress, LedgerView, Octets, RequestedNames,
+    Bind, BindingState, ClientKey, Command, Details, HardwareAddress, LedgerView, RequestedNames,
     Reserved, VpnAddress, VpnNumber,
 };
 use std::net::Ipv4Addr;
@@ -117,9 +117,7 @@ pub fn quarantine<V: LedgerView>(
         lease_seconds: quarantine_seconds,
         reservation: reservation.and_then(|reservation| reservation.key().cloned()),
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: Octets::default(),
-        host_name: Octets::default(),
-        vendor_class_identifier: Octets::default(),
+        details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Nothing,
     };

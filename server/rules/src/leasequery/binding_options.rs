@@ -116,7 +116,7 @@ impl<'a> BindingOptions<'a> {
         let parameters = settings.subnet_of(binding.address).map(|subnet| {
             let reservation = subnet.reservation_of(binding.address.ip);
             // Empty if the client sent none. No vendor class is empty.
-            let vendor_class = Some(&binding.vendor_class_identifier[..]);
+            let vendor_class = Some(binding.details.vendor_class_identifier());
             Parameters::new(vendor_class, settings, subnet, reservation, binding.address.ip)
         });
         BindingOptions { binding, now, permitted, ends, parameters }
@@ -190,8 +190,8 @@ pub(crate) fn write_option<'b>(
         }
         OptionCode::RELAY_AGENT_INFORMATION => {
             // This is the newest one that was received, complete, at the end of the message.
-            if !binding.relay_agent_information.is_empty() {
-                let _ = writer.relay_agent_information(&binding.relay_agent_information[..]);
+            if !binding.details.relay_agent_information().is_empty() {
+                let _ = writer.relay_agent_information(binding.details.relay_agent_information());
             }
             return;
         }
@@ -210,8 +210,8 @@ fn write_parameter(writer: &mut MessageWriter<'_>, options: &BindingOptions<'_>,
         parameters.write(writer, code);
     }
     let from_client = match code {
-        OptionCode::HOST_NAME => &options.binding.host_name,
-        OptionCode::VENDOR_CLASS_IDENTIFIER => &options.binding.vendor_class_identifier,
+        OptionCode::HOST_NAME => options.binding.details.host_name(),
+        OptionCode::VENDOR_CLASS_IDENTIFIER => options.binding.details.vendor_class_identifier(),
         _ => return,
     };
     // The writer refuses a duplicate if the configuration had a value.

@@ -14,6 +14,8 @@
 //! reads the ledger through [`LeasequerySource`]. A bulk answer shows the ledger at one log index.
 //! An active one follows the order of changes.
 //!
+//! DHCPv6 has its messages in [`v6`], and shares the connections.
+//!
 //! A query changes nothing, and gets only a shared reference to the ledger. Of earlier queries,
 //! only the counters of a [`ReplayGuard`] are remembered. Every member answers from what it has
 //! applied, in every mode and for every client. Client buckets do not count here [AV-Q7].
@@ -24,6 +26,7 @@ mod scope;
 mod select;
 pub(crate) mod tcp;
 mod udp;
+pub mod v6;
 
 pub use binding_options::code_points;
 pub use query::{Finding, FoundBinding, UdpQuery};

@@ -21,7 +21,12 @@ impl Scope {
     /// 6607 section 5.2).
     // [B-21] Without the option, the query is only about the global VPN.
     pub(crate) fn from_message(message: &Message<'_>) -> Option<Scope> {
-        let Some(value) = message.option(OptionCode::VSS) else { return Some(Scope::GLOBAL) };
+        Scope::from_vss(message.option(OptionCode::VSS))
+    }
+
+    /// Returns the VPNs in the VSS option of either family.
+    pub(crate) fn from_vss(value: Option<&[u8]>) -> Option<Scope> {
+        let Some(value) = value else { return Some(Scope::GLOBAL) };
         match Vss::decode(value).ok()? {
             Vss::Global => Some(Scope::GLOBAL),
             Vss::All => Some(Scope::All),

@@ -45,7 +45,7 @@ pub(crate) fn select_last<'v, V: LedgerView>(
     // server may use it.
     let counts = |binding: &Binding| {
         let is_here = is_leased(binding, now) || is_managed(view, binding.address);
-        binding.address.vpn == vpn && is_here
+        binding.address.vpn == vpn && binding.is_ipv4() && is_here
     };
     let found = match query {
         UdpQuery::Address(ip) => {
@@ -72,7 +72,7 @@ pub(crate) fn select_last<'v, V: LedgerView>(
 }
 
 fn by_address<V: LedgerView>(view: &V, address: VpnAddress, now: Timestamp) -> Finding<'_> {
-    if let Some(binding) = view.binding(address).filter(|binding| is_leased(binding, now)) {
+    if let Some(binding) = view.binding(address).filter(|it| it.is_ipv4() && is_leased(it, now)) {
         // The address is leased now.
         return Finding::Active(FoundBinding { binding, associated: Vec::new() });
     }
@@ -86,7 +86,10 @@ fn unassigned<'v>(view: &impl LedgerView, address: VpnAddress) -> Finding<'v> {
 
 /// True if clients may have the address.
 pub(super) fn is_managed(view: &impl LedgerView, address: VpnAddress) -> bool {
-    view.globals().settings.in_pool(address) || Reserved::of(view, address).is_some()
+    let globals = view.globals();
+    // The number of an unknown VPN may be that of an IPv6 space.
+    !globals.spaces.is_ipv6(address.vpn)
+        && (globals.settings.in_pool(address) || Reserved::of(view, address).is_some())
 }
 
 /// Returns the newest binding among those of a client that count, with the addresses of all of
@@ -124,7 +127,9 @@ fn newest_of<'v, 'r, V: LedgerView>(
     records: impl Iterator<Item = &'r Binding>,
     counts: impl Fn(&Binding) -> bool,
 ) -> Option<FoundBinding<'v>> {
-    let counting = recent(records).take(ASSOCIATED_MAX).filter(|binding| counts(binding));
+    let counting = recent(records.filter(|binding| binding.is_ipv4()))
+        .take(ASSOCIATED_MAX)
+        .filter(|binding| counts(binding));
     let mut found = counting.map(|binding| (binding.cltt, binding.address));
     let first = found.next()?;
     // Nearly every client has one address. Then no memory is allocated.
@@ -162,7 +167,7 @@ fn host<'v>(
         let address = VpnAddress { vpn, ip };
         match Reserved::of(view, address)? {
             Reserved::Host(host) => Some((address, host)),
-            Reserved::Reservation(_) => None,
+            Reserved::Reservation(_) | Reserved::Reservation6(_) => None,
         }
     };
     let key = match query {

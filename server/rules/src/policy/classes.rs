@@ -20,7 +20,7 @@ const SET_LEN: usize = 256;
 pub(crate) struct ClassSet([u64; SET_LEN / 64]);
 
 impl ClassSet {
-    fn insert(&mut self, place: usize) {
+    pub(crate) fn insert(&mut self, place: usize) {
         if let Some(word) = self.0.get_mut(place / 64) {
             *word |= 1 << (place % 64);
         }
@@ -44,10 +44,12 @@ impl ClassSet {
 
     /// True if the rules of a pool let these clients use it.
     pub(crate) fn may_use(&self, rules: Option<&PoolRules>) -> bool {
-        rules.is_none_or(|rules| {
-            let of = |place: &u16| self.contains(usize::from(*place));
-            rules.classes.is_empty() || rules.classes.iter().any(of)
-        })
+        rules.is_none_or(|rules| self.is_among(&rules.classes))
+    }
+
+    /// True if the classes of a pool are none, or one of them is in this set.
+    pub(crate) fn is_among(&self, classes: &[u16]) -> bool {
+        classes.is_empty() || classes.iter().any(|place| self.contains(usize::from(*place)))
     }
 }
 
@@ -91,6 +93,9 @@ impl<'m> ExpressionInputs<'m> {
         self.classes = ClassSet::default();
         let of_host = host.map_or(&[][..], |host| &host.classes);
         for (place, class) in settings.classes.iter().enumerate() {
+            if !class.family.has_ipv4() {
+                continue;
+            }
             // A condition can use only earlier classes, which are known already.
             if of_host.iter().any(|name| **name == *class.name) || self.satisfies(&class.condition)
             {
@@ -151,6 +156,7 @@ impl<'m> ExpressionInputs<'m> {
                 Some(word(number, address.octets()))
             }
             Field::Network => Some(self.subnet?.network.as_deref()?.as_bytes()),
+            Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress => None,
         }
     }
 

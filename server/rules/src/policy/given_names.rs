@@ -1,7 +1,8 @@
 //! The names that the operator has given to hosts and reservations. No other client gets them.
 
 use crate::network_index::NetworkIndex;
-use replication_ledger::{HostTable, Settings, Subnet, label_hash};
+use crate::policy::names::{Domain, Naming};
+use replication_ledger::{HostTable, ReservationKey, VpnAddress, label_hash};
 
 /// The most hosts and reservations with one label that are compared for a message.
 const SAME_LABEL_MAX: usize = 256;
@@ -14,27 +15,39 @@ pub(crate) struct GivenNames<'a> {
 }
 
 impl<'a> GivenNames<'a> {
-    /// Returns the names in the VPN of `near` that may begin with this label, each with the subnet
-    /// whose suffix completes it. For a host that may be anywhere, that is `near`.
+    /// Returns the names in the client's VPN that may begin with this label, each with the domain
+    /// that completes it. For a host that may be anywhere, that is the client's.
     pub(crate) fn like(
         self,
         label: &[u8],
-        settings: &'a Settings,
-        near: &'a Subnet,
-    ) -> impl Iterator<Item = (&'a str, &'a Subnet)> + use<'a> {
-        let (hash, vpn) = (label_hash(label), near.vpn.number());
+        client: &Naming<'a>,
+    ) -> impl Iterator<Item = (&'a str, Domain<'a>)> + use<'a> {
+        let Naming { settings, domain: near, hardware6, .. } = *client;
+        let is_own = move |key: &ReservationKey| matches!(key, ReservationKey::Hardware(it) if Some(it) == hardware6);
+        let (hash, vpn) = (label_hash(label), near.vpn);
         let hosts = self.hosts.with_label(hash).take(SAME_LABEL_MAX);
-        let of_hosts = hosts.filter(move |host| host.vpn == vpn).flat_map(move |host| {
+        let hosts = hosts.filter(move |host| host.vpn == vpn && !host.keys.iter().any(is_own));
+        let of_hosts = hosts.flat_map(move |host| {
             let within = host.subnet.map(|prefix| prefix.address);
             let addresses = host.addresses.iter().copied().chain(within);
-            let subnets = addresses.filter_map(move |ip| settings.subnet_of(near.at(ip)));
-            let anywhere = (host.addresses.is_empty() && within.is_none()).then_some(near);
-            subnets.chain(anywhere).filter_map(|subnet| Some((host.host_name.as_deref()?, subnet)))
+            let subnets =
+                addresses.filter_map(move |ip| settings.subnet_of(VpnAddress { vpn, ip }));
+            let subnets6 = host
+                .leases6()
+                .chain(host.subnet6())
+                .filter_map(move |it| settings.ipv6.subnet_of(vpn, it.address));
+            let anywhere =
+                (host.addresses.is_empty() && within.is_none() && host.subnet6().is_none())
+                    .then_some(near);
+            let domains = subnets.map(Domain::of).chain(subnets6.map(Domain::of6)).chain(anywhere);
+            domains.filter_map(|domain| Some((host.host_name.as_deref()?, domain)))
         });
         let places = self.index.reservations_with_label(hash).iter().take(SAME_LABEL_MAX);
         let of_reservations = places.filter_map(move |(subnet, reservation)| {
             let subnet = settings.subnets.get(*subnet).filter(|it| it.vpn.number() == vpn)?;
-            Some((subnet.reservations.get(*reservation)?.host_name.as_deref()?, subnet))
+            let reservation =
+                subnet.reservations.get(*reservation).filter(|it| !is_own(&it.key))?;
+            Some((reservation.host_name.as_deref()?, Domain::of(subnet)))
         });
         of_hosts.chain(of_reservations)
     }

@@ -3,6 +3,7 @@
 use crate::network_index::NetworkIndex;
 use crate::v4::parsed_message::RelayOptions;
 use replication_ledger::{Binding, ClientKey, HardwareAddress, Host, HostKey, HostTable, Settings};
+use server_wire::SubOptionCode;
 
 /// Returns the keys by which a host may name a client, the most important one first.
 #[inline]
@@ -21,6 +22,22 @@ pub(crate) fn host_keys<'a>(
     ]
 }
 
+/// Returns the same keys for a DHCPv6 client.
+pub(crate) fn host_keys6<'a>(
+    duid: Option<&'a [u8]>,
+    hardware: &'a HardwareAddress,
+    [interface_id, remote_id, subscriber_id, relay_id]: [Option<&'a [u8]>; 4],
+) -> [Option<HostKey<'a>>; 6] {
+    [
+        duid.map(HostKey::Duid),
+        (!hardware.octets().is_empty()).then_some(HostKey::Hardware(hardware)),
+        interface_id.map(HostKey::CircuitId),
+        remote_id.map(HostKey::RemoteId),
+        subscriber_id.map(HostKey::SubscriberId),
+        relay_id.map(HostKey::RelayId),
+    ]
+}
+
 /// Returns the host that the client of a lease is at its next renewal. `index` is that of
 /// `settings`.
 pub fn host_of_lease<'h>(
@@ -29,7 +46,23 @@ pub fn host_of_lease<'h>(
     settings: &Settings,
     index: &NetworkIndex,
 ) -> Option<&'h Host> {
-    let relay = RelayOptions::stored(&binding.relay_agent_information);
+    if let Some(lease) = binding.ipv6() {
+        let codes = [
+            SubOptionCode::CIRCUIT_ID,
+            SubOptionCode::REMOTE_ID,
+            SubOptionCode::SUBSCRIBER_ID,
+            SubOptionCode::RELAY_ID,
+        ];
+        let keys = host_keys6(
+            Some(lease.duid()),
+            &binding.hardware,
+            codes.map(|code| binding.relay_sub_option(code.0)),
+        );
+        let subnet = settings.ipv6.subnet_position(lease.vpn(), lease.link());
+        let link = subnet.map_or(&[][..], |subnet| index.v6.host_scopes(subnet));
+        return hosts.find(lease.vpn(), &keys, link.iter().copied());
+    }
+    let relay = RelayOptions::stored(binding.details.relay_agent_information());
     let link = settings.subnet_position(binding.address).map_or(&[][..], |place| index.link(place));
     let prefixes = link.iter().filter_map(|place| Some(settings.subnets.get(*place)?.prefix));
     let keys = host_keys(&binding.client, &binding.hardware, &relay);

@@ -17,10 +17,13 @@
 //! - A client may send any name. It does not get one that the operator has given to somebody else,
 //!   and the DNS updates leave the names of other clients as they are (RFC 4703).
 
+use crate::policy::given_names::GivenNames;
 use crate::policy::parameters::Parameters;
-use replication_ledger::{DnsNames, RequestedNames, Subnet};
+use replication_ledger::{
+    DnsNames, HardwareAddress, NameRules, RequestedNames, Settings, Subnet, Subnet6, VpnNumber,
+};
 use server_wire::{ClientFqdn, FLAG_E, FLAG_N, FLAG_S, Message};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// The longest label in octets (RFC 1035 section 2.3.4).
 const LABEL_LEN_MAX: usize = 63;
@@ -55,32 +58,49 @@ pub(crate) struct WireName {
     hyphenate: bool,
 }
 
+/// The settings of a subnet of either family that complete a name.
+#[derive(Clone, Copy)]
+pub(crate) struct Domain<'a> {
+    pub(crate) vpn: VpnNumber,
+    pub(crate) rules: &'a NameRules,
+    pub(crate) suffix: &'a str,
+}
+
+impl<'a> Domain<'a> {
+    pub(crate) fn of(subnet: &'a Subnet) -> Domain<'a> {
+        let clients = &subnet.clients;
+        Domain { vpn: subnet.vpn.number(), rules: &clients.names, suffix: &clients.name_suffix }
+    }
+
+    pub(crate) fn of6(subnet: &'a Subnet6) -> Domain<'a> {
+        let clients = &subnet.clients;
+        Domain { vpn: subnet.vpn.number(), rules: &clients.names, suffix: &clients.name_suffix }
+    }
+}
+
+/// All that decides the name of one address.
+pub(crate) struct Naming<'a> {
+    pub(crate) settings: &'a Settings,
+    pub(crate) domain: Domain<'a>,
+    pub(crate) address: IpAddr,
+    /// The name of the client's host or reservation.
+    pub(crate) given: Option<&'a str>,
+    /// Option 81, or option 39 in its form, unless the settings ignore it.
+    pub(crate) fqdn: Option<ClientFqdn<'a>>,
+    /// Option 12.
+    pub(crate) host_name: Option<&'a [u8]>,
+    pub(crate) given_names: Option<GivenNames<'a>>,
+    /// The hardware address of a DHCPv6 client. It may use the names that this address has for IPv4.
+    pub(crate) hardware6: Option<&'a HardwareAddress>,
+}
+
 /// Returns the DNS records that follow from a promise of this address. `None` if there are none.
-// [O-71] A client that wants no updates gets none if the settings permit that. Its earlier records
-// are deleted.
 pub(crate) fn updates(
     message: &Message<'_>,
     parameters: &Parameters<'_>,
     address: Ipv4Addr,
 ) -> Option<Updates> {
-    let dns = parameters.settings.dns.as_deref()?;
-    let clients = &parameters.subnet.clients;
-    let rules = &clients.names;
-    if !rules.updates || address.is_unspecified() {
-        return None;
-    }
-    let forward_wanted = match fqdn_of(message, parameters) {
-        None if rules.without_fqdn => true,
-        None => return None,
-        Some(asked) if asked.flags & FLAG_N != 0 && rules.client_refuses => return None,
-        Some(asked) => asked.flags & (FLAG_S | FLAG_N) != 0 || !rules.client_updates,
-    };
-    let name = name_of(message, parameters, address, forward_wanted)?;
-    // Names of a VPN are in the zones of that VPN.
-    let at = parameters.subnet.at(address);
-    let forward = forward_wanted && dns.forward_zone(at.vpn, name.octets()).is_some();
-    let reverse = dns.reverse_zone(at).is_some();
-    (forward || reverse).then_some(Updates { name, forward, reverse })
+    Naming::of(message, parameters, address)?.updates()
 }
 
 /// The DNS names that the promise of this address requests. With `is_again`, they are written even
@@ -92,127 +112,150 @@ pub(crate) fn requested_names(
     lease_seconds: u32,
     is_again: bool,
 ) -> RequestedNames {
-    let clients = &parameters.subnet.clients;
-    if parameters.settings.dns.is_none() || !names_itself(message, parameters) {
-        return RequestedNames::Unsaid;
-    }
-    let Some(Updates { name, forward, reverse }) = updates(message, parameters, address) else {
-        return RequestedNames::Nothing;
-    };
-    let (name, ttl_seconds) = (name.octets().into(), clients.names.ttl_seconds(lease_seconds));
-    let records = Box::new(DnsNames { name, ttl_seconds, forward, reverse });
-    if is_again { RequestedNames::Again(records) } else { RequestedNames::Names(records) }
+    let naming = Naming::of(message, parameters, address);
+    naming.map(|naming| naming.requested(lease_seconds, is_again)).unwrap_or_default()
 }
 
-/// True if the client or the operator sets a name for this client.
-fn names_itself(message: &Message<'_>, parameters: &Parameters<'_>) -> bool {
-    parameters.host_name().is_some()
-        || fqdn_of(message, parameters).is_some()
-        || message.host_name().is_some()
-        || !parameters.subnet.clients.names.generated_prefix.is_empty()
-}
-
-/// Returns option 81, unless the settings ignore it.
-fn fqdn_of<'m>(message: &'m Message<'_>, parameters: &Parameters<'_>) -> Option<ClientFqdn<'m>> {
-    message.client_fqdn().filter(|_| parameters.subnet.clients.fqdn)
-}
-
-/// Returns the client's full name. `None` if it has no name, or if no suffix completes it.
-fn name_of(
-    message: &Message<'_>,
-    parameters: &Parameters<'_>,
-    address: Ipv4Addr,
-    is_forward: bool,
-) -> Option<WireName> {
-    let subnet = parameters.subnet;
-    if let Some(given) = parameters.host_name().and_then(|given| WireName::given(given, subnet)) {
-        return Some(given);
-    }
-    let (mut name, is_whole) = match parameters.host_name() {
-        Some(_) => (WireName::empty(subnet), false),
-        None => own_name(message, parameters, is_forward)?,
-    };
-    if name.len > 0 && !name.is_reserved() {
-        name.complete(is_whole, subnet)?;
-        if !is_given(&name, parameters) {
-            return Some(name);
-        }
-    }
-    let prefix =
-        Some(&subnet.clients.names.generated_prefix).filter(|prefix| !prefix.is_empty())?;
-    name.len = 0;
-    name.generated(prefix, address)?;
-    name.complete(false, subnet)?;
-    Some(name)
-}
-
-/// Returns the name that the client has sent, which may be empty, and whether it has its domain.
-/// `None` if it is malformed.
-fn own_name(
-    message: &Message<'_>,
-    parameters: &Parameters<'_>,
-    is_forward: bool,
-) -> Option<(WireName, bool)> {
-    let subnet = parameters.subnet;
-    let (mut name, mut is_whole) = (WireName::empty(subnet), false);
-    if let Some(asked) = fqdn_of(message, parameters) {
-        is_whole = match asked.flags & FLAG_E != 0 {
-            true => name.binary(asked.domain_name)?,
-            false => name.text(asked.domain_name)?,
-        };
-    }
-    if name.len == 0
-        && let Some(said) = message.host_name()
-    {
-        is_whole = name.text(said)?;
-    }
-    let has_zone = |is_whole: bool, mut name: WireName| {
-        let dns = parameters.settings.dns.as_deref()?;
-        name.complete(is_whole, subnet)?;
-        dns.forward_zone(subnet.vpn.number(), name.octets())
-    };
-    let mut first_label = name.clone();
-    first_label.keep_first_label();
-    // A name such as `pi.local` could get no address record.
-    let is_better = is_whole
-        && is_forward
-        && has_zone(true, name.clone()).is_none()
-        && has_zone(false, first_label.clone()).is_some();
-    let is_cut = is_better || !subnet.clients.names.client_domain;
-    Some(if is_cut { (first_label, false) } else { (name, is_whole) })
-}
-
-/// True if the operator has given this name to a host or a reservation.
-fn is_given(name: &WireName, parameters: &Parameters<'_>) -> bool {
-    parameters.given_names.is_some_and(|given_names| {
-        let mut alike =
-            given_names.like(name.first_label(), parameters.settings, parameters.subnet);
-        alike.any(|(given, subnet)| {
-            WireName::given(given, subnet).is_some_and(|given| given.octets() == name.octets())
+impl<'a> Naming<'a> {
+    /// Reads a DHCPv4 message. `None` if DNS is not updated at all.
+    fn of(
+        message: &'a Message<'_>,
+        parameters: &'a Parameters<'_>,
+        address: Ipv4Addr,
+    ) -> Option<Naming<'a>> {
+        parameters.settings.dns.is_some().then(|| Naming {
+            settings: parameters.settings,
+            domain: Domain::of(parameters.subnet),
+            address: address.into(),
+            given: parameters.host_name(),
+            fqdn: message.client_fqdn().filter(|_| parameters.subnet.clients.fqdn),
+            host_name: message.host_name(),
+            given_names: parameters.given_names,
+            hardware6: None,
         })
-    })
+    }
+
+    /// See [`updates`].
+    // [O-71] A client that wants no updates gets none if the settings permit that. Its earlier
+    // records are deleted.
+    pub(crate) fn updates(&self) -> Option<Updates> {
+        let (dns, Domain { vpn, rules, .. }) = (self.settings.dns.as_deref()?, self.domain);
+        if !rules.updates || self.address.is_unspecified() {
+            return None;
+        }
+        let forward_wanted = match self.fqdn {
+            None if rules.without_fqdn => true,
+            None => return None,
+            Some(asked) if asked.flags & FLAG_N != 0 && rules.client_refuses => return None,
+            Some(asked) => asked.flags & (FLAG_S | FLAG_N) != 0 || !rules.client_updates,
+        };
+        let name = self.name(forward_wanted)?;
+        // Names of a VPN are in the zones of that VPN.
+        let forward = forward_wanted && dns.forward_zone(vpn, name.octets()).is_some();
+        let reverse = dns.pointer_zone(vpn, self.address).is_some();
+        (forward || reverse).then_some(Updates { name, forward, reverse })
+    }
+
+    /// See [`requested_names`].
+    pub(crate) fn requested(&self, lease_seconds: u32, is_again: bool) -> RequestedNames {
+        let rules = self.domain.rules;
+        let has_name = self.given.is_some() || self.fqdn.is_some() || self.host_name.is_some();
+        if !has_name && rules.generated_prefix.is_empty() {
+            return RequestedNames::Unsaid;
+        }
+        let Some(Updates { name, forward, reverse }) = self.updates() else {
+            return RequestedNames::Nothing;
+        };
+        let (name, ttl_seconds) = (name.octets().into(), rules.ttl_seconds(lease_seconds));
+        let records = Box::new(DnsNames { name, ttl_seconds, forward, reverse });
+        if is_again { RequestedNames::Again(records) } else { RequestedNames::Names(records) }
+    }
+
+    /// Returns the client's full name. `None` if it has no name, or if no suffix completes it.
+    pub(crate) fn name(&self, is_forward: bool) -> Option<WireName> {
+        let domain = self.domain;
+        if let Some(given) = self.given.and_then(|given| WireName::given(given, domain)) {
+            return Some(given);
+        }
+        let (mut name, is_whole) = match self.given {
+            Some(_) => (WireName::empty(domain), false),
+            None => self.own_name(is_forward)?,
+        };
+        if name.len > 0 && !name.is_reserved() {
+            name.complete(is_whole, domain)?;
+            if !self.is_given(&name) {
+                return Some(name);
+            }
+        }
+        let prefix = Some(&domain.rules.generated_prefix).filter(|prefix| !prefix.is_empty())?;
+        name.len = 0;
+        name.generated(prefix, self.address)?;
+        name.complete(false, domain)?;
+        Some(name)
+    }
+
+    /// Returns the name that the client has sent, which may be empty, and whether it has its domain.
+    /// `None` if it is malformed.
+    fn own_name(&self, is_forward: bool) -> Option<(WireName, bool)> {
+        let domain = self.domain;
+        let (mut name, mut is_whole) = (WireName::empty(domain), false);
+        if let Some(asked) = self.fqdn {
+            is_whole = match asked.flags & FLAG_E != 0 {
+                true => name.binary(asked.domain_name)?,
+                false => name.text(asked.domain_name)?,
+            };
+        }
+        if name.len == 0
+            && let Some(said) = self.host_name
+        {
+            is_whole = name.text(said)?;
+        }
+        let has_zone = |is_whole: bool, mut name: WireName| {
+            let dns = self.settings.dns.as_deref()?;
+            name.complete(is_whole, domain)?;
+            dns.forward_zone(domain.vpn, name.octets())
+        };
+        let mut first_label = name.clone();
+        first_label.keep_first_label();
+        // A name such as `pi.local` could get no address record.
+        let is_better = is_whole
+            && is_forward
+            && has_zone(true, name.clone()).is_none()
+            && has_zone(false, first_label.clone()).is_some();
+        let is_cut = is_better || !domain.rules.client_domain;
+        Some(if is_cut { (first_label, false) } else { (name, is_whole) })
+    }
+
+    /// True if the operator has given this name to a host or a reservation.
+    fn is_given(&self, name: &WireName) -> bool {
+        self.given_names.is_some_and(|given_names| {
+            given_names.like(name.first_label(), self).any(|(given, domain)| {
+                WireName::given(given, domain).is_some_and(|given| given.octets() == name.octets())
+            })
+        })
+    }
 }
 
 impl WireName {
-    fn empty(subnet: &Subnet) -> WireName {
-        WireName { octets: [0; NAME_LEN_MAX], len: 0, hyphenate: subnet.clients.names.hyphenate }
+    fn empty(domain: Domain<'_>) -> WireName {
+        WireName { octets: [0; NAME_LEN_MAX], len: 0, hyphenate: domain.rules.hyphenate }
     }
 
     /// Returns a name of the operator for a client of this subnet. With dots, it has its domain.
-    fn given(text: &str, subnet: &Subnet) -> Option<WireName> {
-        let mut name = WireName::empty(subnet);
+    fn given(text: &str, domain: Domain<'_>) -> Option<WireName> {
+        let mut name = WireName::empty(domain);
         let is_whole = name.text(text.as_bytes())?;
         (name.len > 0).then_some(())?;
-        name.complete(is_whole, subnet)?;
+        name.complete(is_whole, domain)?;
         Some(name)
     }
 
     /// Appends the suffix of the subnet unless the name is whole, and the root. `None` if there is no
     /// suffix, or no room.
-    fn complete(&mut self, is_whole: bool, subnet: &Subnet) -> Option<()> {
+    fn complete(&mut self, is_whole: bool, domain: Domain<'_>) -> Option<()> {
         if !is_whole {
             let own_len = self.len;
-            self.text(subnet.clients.name_suffix.as_bytes())?;
+            self.text(domain.suffix.as_bytes())?;
             (self.len > own_len).then_some(())?;
         }
         self.root()
@@ -304,15 +347,18 @@ impl WireName {
         }
     }
 
-    /// Appends a prefix and the address with hyphens, such as dhcp-192-0-2-7.
-    fn generated(&mut self, prefix: &str, address: Ipv4Addr) -> Option<()> {
+    /// Appends a prefix and the address with hyphens, such as dhcp-192-0-2-7 or dhcp-2001-db8--7.
+    fn generated(&mut self, prefix: &str, address: IpAddr) -> Option<()> {
         use std::io::Write;
 
         let mut label = [0; LABEL_LEN_MAX];
         let mut rest = &mut label[..];
-        let [a, b, c, d] = address.octets();
-        write!(rest, "{prefix}{a}-{b}-{c}-{d}").ok()?;
+        write!(rest, "{prefix}{address}").ok()?;
         let len = LABEL_LEN_MAX - rest.len();
+        label[prefix.len()..len]
+            .iter_mut()
+            .filter(|it| b".:".contains(it))
+            .for_each(|it| *it = b'-');
         self.label(&label[..len])
     }
 }

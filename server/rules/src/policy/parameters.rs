@@ -92,7 +92,7 @@ impl<'a> Parameters<'a> {
         let (reservation, host) = match reserved {
             Some(Reserved::Reservation(reservation)) => (Some(reservation), None),
             Some(Reserved::Host(host)) => (None, Some(host)),
-            None => (None, None),
+            Some(Reserved::Reservation6(_)) | None => (None, None),
         };
         Parameters { host, ..Parameters::new(None, settings, subnet, reservation, address) }
     }
@@ -108,7 +108,7 @@ impl<'a> Parameters<'a> {
         let vendor_class = request.message.vendor_class_identifier();
         let reservation = reservation.and_then(|reserved| match reserved {
             Reserved::Reservation(reservation) => Some(reservation),
-            Reserved::Host(_) => None,
+            Reserved::Host(_) | Reserved::Reservation6(_) => None,
         });
         let parameters = Parameters::new(vendor_class, settings, subnet, reservation, address);
         let of_pool = parameters.pool.map(|pool| Fulfilled::by(request, &pool.conditionals));

@@ -74,6 +74,7 @@ pub(crate) fn is_meant(
         ReservationKey::RemoteId(reserved) => relay.remote_id == Some(&reserved[..]),
         ReservationKey::SubscriberId(reserved) => relay.subscriber_id == Some(&reserved[..]),
         ReservationKey::RelayId(reserved) => relay.relay_id == Some(&reserved[..]),
+        ReservationKey::Duid(_) => false,
         ReservationKey::Matching(_) => matches(reservation, request),
     }
 }

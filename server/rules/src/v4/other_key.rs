@@ -63,7 +63,8 @@ fn is_known_as<V: LedgerView>(
     let (mut of_own, mut of_other) = (None, None);
     let mut link = None;
     for binding in
-        recent(context.view.bindings_of_hardware(&request.hardware)).take(SAME_HARDWARE_MAX)
+        recent(context.view.bindings_of_hardware(&request.hardware).filter(|it| it.is_ipv4()))
+            .take(SAME_HARDWARE_MAX)
     {
         let address = binding.address;
         let is_here = match *link.get_or_insert_with(|| subnet_selection::select(request, context))

@@ -4,15 +4,12 @@
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::limits::WAITING_SECONDS_MAX;
-use crate::records::recent;
+use crate::takeover::{JITTER_MILLIS, has_waited};
 use crate::v4::identity;
 use crate::v4::request::Request;
-use replication_ledger::{Binding, LedgerView, MemberId};
+use replication_ledger::{LedgerView, MemberId};
 use server_wire::Message;
 use std::net::Ipv4Addr;
-
-/// A repetition may seem so much early. Many clients repeat after exactly the default of `takeover`.
-const JITTER_MILLIS: i64 = 500;
 
 /// True if this member answers a message that a client sent to all servers.
 // [AV-Q7] [O-39] The owner of the client's bucket answers. [O-40] Others answer if `secs` shows
@@ -22,7 +19,7 @@ pub(crate) fn answers<V: LedgerView>(
     message: &Message<'_>,
     context: &DecisionContext<'_, V>,
 ) -> bool {
-    let serves_instead = |owner| owner != context.me.id && context.serving.contains(&owner);
+    let serves_instead = |owner| context.serves_instead(owner);
     message.header.secs >= context.settings().takeover_secs
         || !owner(message, context).is_some_and(serves_instead)
 }
@@ -34,22 +31,10 @@ pub(crate) fn answers_repeated<V: LedgerView>(
     context: &DecisionContext<'_, V>,
     offers: &mut Offers,
 ) -> bool {
-    if answers(request.message, context) {
-        return true;
+    answers(request.message, context) || {
+        let records = || context.view.bindings_of_client(&request.client);
+        has_waited((request.vpn, &request.client), records, context, offers)
     }
-    let (now, takeover) = (context.now, u32::from(context.settings().takeover_secs));
-    let since = offers.waiting.note((request.vpn, &request.client), now);
-    if now.plus_millis(JITTER_MILLIS) < since.plus_seconds(takeover) {
-        return false;
-    }
-    // The other server may have had the first message a little earlier.
-    let was_served = |binding: &Binding| binding.cltt.plus_seconds(1) >= *since;
-    let waits = now < since.plus_seconds(takeover + WAITING_SECONDS_MAX)
-        && !recent(context.view.bindings_of_client(&request.client)).any(was_served);
-    if !waits {
-        *since = now;
-    }
-    waits
 }
 
 /// True if a client repeats its request for the offer of a member that has fallen silent.

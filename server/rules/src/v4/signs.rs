@@ -2,9 +2,9 @@
 
 use crate::context::DecisionContext;
 use crate::v4::parsed_message::ParsedMessage;
-use replication_ledger::{BindingState, LedgerView, MemberId, Ownership, VpnAddress};
+use replication_ledger::{BindingState, LedgerView, Ownership, VpnAddress};
 use replication_member::Sign;
-use server_wire::{MessageType, PairQuery, PairWord};
+use server_wire::MessageType;
 use std::net::Ipv4Addr;
 
 /// Returns the sign in the message of a client. `local` is the address to which it was sent.
@@ -33,7 +33,7 @@ fn contradicts<V: LedgerView>(
 ) -> bool {
     let (view, ip) = (context.view, parsed.message.header.ciaddr);
     // A renewal does not name its VPN, and the client may have the address in any of them.
-    let of_client = || view.bindings_of_hardware(&parsed.hardware);
+    let of_client = || view.bindings_of_hardware(&parsed.hardware).filter(|it| it.is_ipv4());
     if of_client().any(|binding| binding.address.ip == ip) {
         return false;
     }
@@ -49,38 +49,4 @@ fn contradicts<V: LedgerView>(
                 && view.globals().ownership.of(address) == Some(Ownership::Owned(context.me.id))
         }
     }
-}
-
-/// Returns the question of this server, and the address of its partner. `None` if both have the
-/// same address.
-pub fn ask_partner<V: LedgerView>(
-    nonce: u64,
-    context: &DecisionContext<'_, V>,
-) -> Option<(PairQuery, Ipv4Addr)> {
-    let (globals, me) = (context.globals(), context.me);
-    let server_identifier = globals.members.get(&me.id)?.server_identifier?;
-    let mut others = globals.servers().filter(|(id, other)| *id != me.id && !other.removed);
-    let partner = others.find_map(|(_, other)| other.server_identifier)?;
-    let (word, member, epoch) = (PairWord::Asked, me.id.0, globals.epoch);
-    let query = PairQuery { word, nonce, member, epoch, server_identifier };
-    (partner != server_identifier).then_some((query, partner))
-}
-
-/// Returns the answer to the question of another server, if this one knows it.
-pub fn answer_partner<V: LedgerView>(
-    query: PairQuery,
-    context: &DecisionContext<'_, V>,
-) -> Option<PairQuery> {
-    let (globals, asking) = (context.globals(), MemberId(query.member));
-    let is_paired = query.epoch == globals.epoch
-        && asking != context.me.id
-        && globals.members.get(&asking).is_some_and(|member| {
-            !member.removed && member.server_identifier == Some(query.server_identifier)
-        });
-    // A silent member may be about to begin a new epoch, or may not have applied its log yet. Two
-    // that are silent because of each other's offers must still find out that they are a pair.
-    let knows = context.mode.serves() || is_paired && context.is_unconfirmed;
-    let is_known = query.word == PairWord::Asked && knows;
-    let word = if is_paired { PairWord::Paired } else { PairWord::WentOn };
-    is_known.then_some(PairQuery { word, ..query })
 }

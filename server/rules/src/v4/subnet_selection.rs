@@ -13,7 +13,7 @@ use server_wire::{Message, OptionCode};
 use std::net::Ipv4Addr;
 
 /// Virtual subnet selection of the global VPN (RFC 6607 section 3.5).
-const GLOBAL_VPN: &[u8] = &[255];
+pub(crate) const GLOBAL_VPN: &[u8] = &[255];
 
 /// The subnets of one link. The one that the message names is first.
 #[derive(Clone, Copy, Debug)]

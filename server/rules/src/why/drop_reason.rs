@@ -4,7 +4,7 @@
 use crate::leasequery::AuthenticationFault;
 use replication_ledger::Refusal;
 use replication_member::SilentReason;
-use server_wire::{DecodeError, DecodeReason};
+use server_wire::{DecodeError, DecodeReason, v6};
 
 /// Returns the text for a reason: the label of a [`DropReason`], or the text of
 /// a DHCPNAK. Empty if there is nothing to explain.
@@ -12,8 +12,14 @@ pub fn advice(reason: &str) -> &'static str {
     REASONS.iter().find(|(label, _)| *label == reason).map_or("", |(_, text)| text)
 }
 
-/// Returns the label of every [`DropReason`]. Metrics show each from the start.
+/// Returns the label of every [`DropReason`] of DHCPv4. Metrics show each from the start.
 pub fn drop_labels() -> impl Iterator<Item = &'static str> {
+    // The rows that only DHCPv6 has are the last ones.
+    drop_labels6().take_while(|label| *label != DropReason::NoPrefix.as_str())
+}
+
+/// Returns the same labels, and those that only DHCPv6 has.
+pub fn drop_labels6() -> impl Iterator<Item = &'static str> {
     // The texts of DHCPNAKs have spaces. These two labels are for messages that are not dropped.
     let is_drop = |label: &&str| !label.contains(' ') && !["ipv6_only", "recorded"].contains(label);
     REASONS.iter().map(|(label, _)| *label).filter(is_drop)
@@ -22,6 +28,12 @@ pub fn drop_labels() -> impl Iterator<Item = &'static str> {
 impl From<DecodeError> for DropReason {
     fn from(error: DecodeError) -> Self {
         DropReason::Undecodable(error.reason)
+    }
+}
+
+impl From<v6::DecodeError> for DropReason {
+    fn from(error: v6::DecodeError) -> Self {
+        DropReason::Undecodable6(error.reason)
     }
 }
 
@@ -40,7 +52,7 @@ fn silent(reason: SilentReason) -> &'static str {
 
 /// Defines [`DropReason`] and [`REASONS`] from rows of the form `Variant => "label", "advice";`.
 ///
-/// A row without a variant has the advice for a label that is defined elsewhere: by one of the four
+/// A row without a variant has the advice for a label that is defined elsewhere: by one of the five
 /// enums that [`DropReason`] wraps, or as a constant such as the text of a DHCPNAK. `tests/tidy`
 /// checks that each of these labels has a row, unless no client can cause it.
 macro_rules! table {
@@ -51,6 +63,8 @@ macro_rules! table {
         pub enum DropReason {
             /// The datagram is no valid DHCP message.
             Undecodable(DecodeReason),
+            /// The datagram is no valid DHCPv6 message.
+            Undecodable6(v6::DecodeReason),
             /// This member serves no clients now.
             Silent(SilentReason),
             /// The ledger refused the promise, and a DHCPNAK would not help the client.
@@ -65,6 +79,7 @@ macro_rules! table {
             pub fn as_str(self) -> &'static str {
                 match self {
                     DropReason::Undecodable(reason) => reason.as_str(),
+                    DropReason::Undecodable6(reason) => reason.as_str(),
                     DropReason::Silent(reason) => silent(reason),
                     DropReason::Refused(refusal) => refusal.as_str(),
                     DropReason::QueryAuthentication(fault) => fault.as_str(),
@@ -449,6 +464,100 @@ table! {
     "query_replay_guard_full",
         "Too many requestors have sent authenticated leasequeries. Restart the member if they \
          were not yours.";
+
+    // Only in DHCPv6. Most of these also explain a status in a reply.
+    /// All prefixes of the client's pools are delegated.
+    NoPrefix => "no_prefix",
+        "All prefixes of the client's pools are delegated, or kept for their lines by `hold`. Add \
+         a `[[prefix_pool]]` to `prefix_pools` of the subnet.";
+    /// The free prefixes overlap leases of another length.
+    PrefixesOverlap => "prefixes_overlap",
+        "The delegated length of the pool has changed, and its new prefixes overlap old ones that \
+         may still be in use. Each becomes free when the old lease has ended. To serve clients \
+         meanwhile, add a second `[[prefix_pool]]`.";
+    /// The line has all IPv6 leases of this type that it may have.
+    LineLimit => "line_limit",
+        "The line has as many leases as `clients6.prefixes_per_line` or \
+         `clients6.addresses_per_line` allows; without these limits, 4 prefixes and 128 \
+         addresses. End one of its leases, or raise the limit. If its router was replaced, set \
+         `clients6.identify_by` to the line.";
+    /// The message has more IAs of one type than get a lease.
+    TooManyIas => "too_many_ias",
+        "The client asks for more than 4 addresses or 4 prefixes, or for more than one of each \
+         where `clients6.identify_by` is not the DUID. It gets the first ones. Configure fewer \
+         IAs on the client.";
+    /// The client names a lease of another link.
+    NotOnLink => "not_on_link",
+        "The client has an address or a prefix of another link, most likely because it has moved. \
+         It gets a new one. If it has not moved, give all subnets of its link the same `network`, \
+         and look for another device with its DUID.";
+    /// No member has promised the lease to this client.
+    NoBinding => "no_binding",
+        "The client renews or gives up an address or a prefix for which it has no lease in this \
+         cluster. If it still needs one, it gets a new one. After a change of servers, `leasehold \
+         lease import` lets clients keep theirs.";
+    /// Another member may know the lease.
+    LeaseUncertain => "lease_uncertain",
+        "The client names a lease that this member does not know, but another one may have \
+         promised. The client keeps it until its lifetime ends. Bring the other member back. If \
+         it is switched off: `leasehold cluster resume`.";
+    /// Another lease is reserved for the client than the one that it renews.
+    ReservedInstead => "reserved_instead",
+        "Another address or prefix is reserved for this client than the one that it had. It got \
+         the reserved one, and lifetimes of 0 for the old one. Nothing to do.";
+    /// The message names the DUID of another server.
+    OtherServerDuid => "other_server_duid",
+        "The client has chosen another DHCPv6 server, or renews with one. If this cluster \
+         replaces that server, add its DUID to `former_server_duids`.";
+    /// The sender of a Relay-forward is no permitted relay agent.
+    Relay6NotPermitted => "relay6_not_permitted",
+        "A Relay-forward came from an address that is not in `clients6.permitted_relays`; without \
+         that list, from a link-local or a leased address. Add the relay agent there, or find out \
+         who forges messages.";
+    /// A client has sent to the address of this member.
+    ClientUnicast => "client_unicast",
+        "The client has sent to the address of the server instead of ff02::1:2, so its link is \
+         unknown. If a former server allowed that, the client is answered when it rebinds. A load \
+         generator must act as a relay agent.";
+    /// The relay layers do not fit into a lease.
+    RelayDataTooLong => "relay_data_too_long",
+        "The headers and identifiers of the relay agents have more than 1,000 octets together, so \
+         the lease cannot store them. Configure a shorter Interface-Id, Remote-ID or \
+         Subscriber-ID.";
+    /// The message lacks an option that its type requires.
+    MissingOption => "missing_option",
+        "The message lacks an option that its type requires: the Client Identifier, the Server \
+         Identifier, or an address. The client is faulty.";
+    /// The message has an option that its type forbids.
+    ForbiddenOption => "forbidden_option",
+        "The message has an option that its type forbids, such as a Server Identifier in a \
+         Solicit, or an IA in an Information-request. The client is faulty.";
+    /// The subnet does not record addresses that clients choose.
+    RegistrationOff => "registration_off",
+        "The client reports an address that it chose itself (RFC 9686), and its subnet does not \
+         record these. The address works all the same. To record it, set \
+         `clients6.address_registration`.";
+    /// The client may not choose the address that it reports.
+    RegistrationRefused => "registration_refused",
+        "The client reports an address that is leased, is not the source of its message, or lies \
+         neither on its link nor in its delegated prefix. If routers advertise this prefix, add \
+         it as a `[[subnet6]]` with the same `network`.";
+    /// A registration needs the log.
+    RegistrationWithoutQuorum => "registration_without_quorum",
+        "The member has no quorum, so it cannot record the address that the client reports. The \
+         address works all the same. Bring another member back.";
+    "option_malformed",
+        "A DUID, an IA, or an option that names the line or the VPN has a wrong length or value. \
+         The client or its relay agent is faulty: look at the message with tcpdump.";
+    "option_repeated",
+        "The message has two Client Identifiers, Server Identifiers or Relay Message options. The \
+         client or its relay agent is faulty.";
+    "no_relay_message",
+        "A Relay-forward has no message inside. The relay agent is faulty.";
+    "too_many_layers",
+        "The message has passed more than 9 relay agents. Look for a loop among them.";
+    "misplaced_type",
+        "The message mixes Relay-forward and Relay-reply. A relay agent is faulty.";
 }
 
 #[cfg(test)]

@@ -3,14 +3,14 @@
 
 use replication_ledger::Timestamp;
 use server_wire::FrameError;
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::time::Duration;
 
 /// The properties of a new connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Connected {
-    /// Its source address.
-    pub requestor: Ipv4Addr,
+    /// Its source address. A connection over IPv6 has DHCPv6 messages.
+    pub requestor: IpAddr,
     /// True if it uses TLS from the start.
     pub secured: bool,
     /// True if the requestor has shown a valid certificate, with the configured name if there is
@@ -18,6 +18,13 @@ pub struct Connected {
     pub certificate_checked: bool,
     /// Whether the server supports TLS, also after DHCPTLS (RFC 7724 section 8.1).
     pub tls: TlsOffer,
+}
+
+impl Connected {
+    /// True if the server requires TLS, and the connection has none.
+    pub(crate) fn lacks_tls(&self) -> bool {
+        self.tls == TlsOffer::Required && !self.secured
+    }
 }
 
 /// The TLS support of a server for requestors.

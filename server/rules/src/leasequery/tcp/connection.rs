@@ -3,7 +3,7 @@
 //!
 //! One TCP port has two dialects of bulk leasequery, active leasequery and DHCPTLS (groups D, B and
 //! A of `docs/reference/rules.md`). Requestors may be slow, faulty or hostile, and an answer may be
-//! larger than memory.
+//! larger than memory. A connection over IPv6 has the messages of DHCPv6 instead (group Y).
 //!
 //! A [`LeasequeryConnection`] has neither a socket nor a clock. `receive` stores octets. `proceed`
 //! takes whole messages from them, writes as many whole replies as there is room for, and returns
@@ -15,22 +15,24 @@
 //! Replies are written only into the caller's `out`. The caller passes it again, empty, when the
 //! requestor has read everything. So a slow requestor costs one buffer and a cursor.
 
-use super::active_rfc7724::{self, ActiveQuery, ActiveQueryError, ActiveRequest, Security};
-use super::bulk::query::{BulkDialect, BulkQuery, Now, Turn};
-use super::bulk::request::{BulkRequest, Failure};
+mod v4;
+mod v6;
+
+use super::active::ActiveQuery;
+use super::active_rfc7724::Security;
+use super::bulk::query::{Now, Turn};
 use super::caller::{CallTime, CloseReason, Connected, Next, TlsOffer};
 use super::counters::{QueryCounts, QueryResult};
 use super::message_reader::{MessageReader, StreamError};
-use super::message_writer::{AnswerContext, AnswerTemplate, AnsweringMember};
-use super::request_parser::{ParsedRequest, parse_request};
+use super::message_writer::AnsweringMember;
 use super::requestor_rights::RequestorRights;
+use super::running_query::RunningQuery;
 use super::source::LeasequerySource;
 use super::timeouts::ConnectionTimeouts;
 use crate::limits::TURNS_MAX;
 use replication_ledger::{
     LeasequeryDialect, LeasequeryKind, LeasequerySettings, LedgerView, PastView,
 };
-use server_wire::StatusCode;
 use std::time::Duration;
 
 /// One leasequery connection.
@@ -42,7 +44,7 @@ pub struct LeasequeryConnection<P> {
     /// The settings for this requestor. They were read at `rights_revision`.
     rights: RequestorRights,
     rights_revision: Option<u64>,
-    queries: Vec<BulkQuery<P>>,
+    queries: Vec<RunningQuery<P>>,
     /// The query whose turn is next.
     turn: usize,
     active: Option<ActiveQuery>,
@@ -71,7 +73,11 @@ impl<P: PastView> LeasequeryConnection<P> {
         LeasequeryConnection {
             connected,
             me,
-            reader: MessageReader::new(None),
+            reader: if requestor.is_ipv6() {
+                MessageReader::dhcp6()
+            } else {
+                MessageReader::new(None)
+            },
             rights: RequestorRights::from_settings(&LeasequerySettings::default(), requestor),
             rights_revision: None,
             queries: Vec::new(),
@@ -89,7 +95,7 @@ impl<P: PastView> LeasequeryConnection<P> {
 
     /// False while it has the permitted number of queries, or octets that `proceed` has not
     /// processed.
-    // [B-56] [D-60] Further queries stay in the socket, so that flow control stops the requestor.
+    // [B-56] [D-60] [Y-18] Further queries stay in the socket, so flow control stops the requestor.
     pub fn wants_octets(&self) -> bool {
         self.closed.is_none()
             && !self.is_ended
@@ -227,127 +233,51 @@ impl<P: PastView> LeasequeryConnection<P> {
             if !self.rights.speaks(dialect) {
                 return self.abort(call, out, CloseReason::DialectOff);
             }
-            if self.is_ended && dialect == LeasequeryDialect::Rfc {
+            if self.is_ended && !self.answers_after_end() {
                 break;
             }
-            self.take_message(call, out, &octets, dialect);
-        }
-    }
-
-    fn take_message<S: LeasequerySource<Past = P>>(
-        &mut self,
-        call: &Call<'_, S>,
-        out: &mut Vec<u8>,
-        octets: &[u8],
-        dialect: LeasequeryDialect,
-    ) {
-        match parse_request(octets, dialect, self.rights.permitted) {
-            ParsedRequest::Forbidden => self.abort(call, out, CloseReason::MessageType),
-            ParsedRequest::Bulk { template, request } => {
-                if self.is_in_use(template.xid()) {
-                    return self.abort(call, out, CloseReason::DuplicateXid);
-                }
-                let bulk_dialect = match dialect {
-                    LeasequeryDialect::Rfc => BulkDialect::Rfc,
-                    LeasequeryDialect::Draft => BulkDialect::Draft(self.rights.numbers),
-                };
-                self.begin_bulk(call, out, (template, bulk_dialect), request);
+            match self.connected.requestor.is_ipv6() {
+                true => self.take_message6(call, out, &octets),
+                false => self.take_message(call, out, &octets, dialect),
             }
-            ParsedRequest::Active { template, request } => {
-                self.begin_active(call, out, template, request);
-            }
-            ParsedRequest::Tls { template } => self.begin_tls(call, out, &template),
         }
     }
 
     /// True if a reply with this xid could belong to another query.
     fn is_in_use(&self, xid: u32) -> bool {
         let active = self.active.iter().map(ActiveQuery::xid);
-        self.queries.iter().map(|query| query.template.xid()).chain(active).any(|used| used == xid)
+        self.queries.iter().map(RunningQuery::xid).chain(active).any(|used| used == xid)
     }
 
-    fn begin_bulk<S: LeasequerySource<Past = P>>(
-        &mut self,
-        call: &Call<'_, S>,
-        out: &mut Vec<u8>,
-        (template, dialect): (AnswerTemplate, BulkDialect),
-        request: Result<BulkRequest, Failure>,
-    ) {
-        let kind = request.as_ref().ok().map(|request| request.kind);
-        let mut refuse = |failure: (Failure, &str)| {
-            call.source.with_view(|view| {
-                dialect.fail(out, &template, (view, call.now), true, failure);
-            });
-            self.counts.count(dialect.family(), kind, failure.0.into());
-        };
-        let request = match request {
-            Ok(request) => request,
-            Err(failure) => return refuse((failure, failure.explanation())),
-        };
-        if let Err(failure) = self.rights.allow(request.kind, &self.connected) {
-            return refuse(failure);
-        }
-        // An active leasequery is alone on its connection.
-        if self.active.is_some() {
-            return refuse((Failure::NotAllowed, "an active leasequery has this connection"));
-        }
-        match BulkQuery::begin(template.clone(), dialect, request, call.source, self.me) {
-            Ok(query) => self.queries.push(query),
-            Err(lost) => refuse((Failure::Unspecified, &lost.reason)),
-        }
+    /// True if no query is being answered.
+    fn is_unused(&self) -> bool {
+        self.active.is_none() && self.queries.is_empty()
     }
 
-    fn begin_active<S: LeasequerySource<Past = P>>(
-        &mut self,
-        call: &Call<'_, S>,
-        out: &mut Vec<u8>,
-        template: AnswerTemplate,
-        request: Result<ActiveRequest, ActiveQueryError>,
-    ) {
-        if self.is_in_use(template.xid()) {
-            return self.abort(call, out, CloseReason::DuplicateXid);
-        }
-        let is_alone = self.active.is_none() && self.queries.is_empty();
-        let security = Security {
+    fn security(&self) -> Security {
+        Security {
             is_secured: self.connected.secured,
             is_certified: self.connected.certificate_checked,
-        };
-        let not_allowed = |message| ActiveQueryError { code: StatusCode::NotAllowed, message };
-        let accepted = active_rfc7724::permit(&self.rights.active, security).and(request).and_then(
-            |request| match self.rights.allow(LeasequeryKind::Active, &self.connected) {
-                Ok(()) if is_alone => Ok(request),
-                Ok(()) => Err(not_allowed("another query has this connection")),
-                Err((_, message)) => Err(not_allowed(message)),
-            },
-        );
-        let result = match &accepted {
-            Ok(_) => QueryResult::Started,
-            Err(refused) if refused.code == StatusCode::MalformedQuery => QueryResult::Malformed,
-            Err(_) => QueryResult::NotAllowed,
-        };
-        self.counts.count(LeasequeryDialect::Rfc, Some(LeasequeryKind::Active), result);
-        call.source.with_view(|view| match accepted {
-            Ok(request) => {
-                let present = (view, call.now);
-                let query = ActiveQuery::begin(template, request, present, call.uptime, out);
-                self.active = Some(query);
-            }
-            Err(ActiveQueryError { code, message }) => {
-                let context = AnswerContext::new(view, self.me, call.now.time);
-                active_rfc7724::write_status(out, &template, &context, true, (code, message));
-                // The connection is closed, unless that would end other queries.
-                if is_alone {
-                    self.closed = Some(CloseReason::ActiveRefused);
-                }
-            }
-        });
+        }
     }
 
+    /// Checks whether a query of this kind may start now. The error is the text for NotAllowed.
+    // [A-13] [Y-25] An active leasequery is alone on its connection.
+    fn admit(&self, kind: LeasequeryKind) -> Result<(), &'static str> {
+        self.rights.allow(kind, &self.connected)?;
+        match kind {
+            LeasequeryKind::Active if !self.is_unused() => Err("another query has this connection"),
+            _ if self.active.is_some() => Err("an active leasequery has this connection"),
+            _ => Ok(()),
+        }
+    }
+
+    /// Answers DHCPTLS or STARTTLS. `write` is told whether TLS is accepted.
     fn begin_tls<S: LeasequerySource<Past = P>>(
         &mut self,
         call: &Call<'_, S>,
         out: &mut Vec<u8>,
-        template: &AnswerTemplate,
+        write: impl FnOnce(&mut Vec<u8>, bool),
     ) {
         let is_first = self.message_count == 1 && !self.connected.secured;
         // The number of queries or connections does not matter here.
@@ -356,10 +286,7 @@ impl<P: PastView> LeasequeryConnection<P> {
             // An attacker may have sent them. They would be processed as if TLS protected them.
             return self.abort(call, out, CloseReason::Junk);
         }
-        call.source.with_view(|view| {
-            let context = AnswerContext::new(view, self.me, call.now.time);
-            active_rfc7724::write_tls(out, template, &context, is_accepted);
-        });
+        write(out, is_accepted);
         self.awaits_tls = is_accepted;
     }
 
@@ -397,13 +324,18 @@ impl<P: PastView> LeasequeryConnection<P> {
         }
     }
 
+    /// True if bulk queries are answered after the requestor has closed its side.
+    // [D-66] [Y-20] The draft and DHCPv6 require that. [B-61] The RFCs for DHCPv4 do not.
+    fn answers_after_end(&self) -> bool {
+        self.connected.requestor.is_ipv6() || self.dialect() == Some(LeasequeryDialect::Draft)
+    }
+
     /// Ends the connection if the requestor has closed its side and waits for no answer.
     fn end_if_asked(&mut self) {
         if !self.is_ended || self.closed.is_some() {
             return;
         }
-        // [D-66] The draft requires answers to these queries. [B-61] The RFCs do not.
-        let is_owed = self.reader.dialect() == Some(LeasequeryDialect::Draft)
+        let is_owed = self.answers_after_end()
             && (!self.queries.is_empty() || self.reader.may_have_message());
         if !is_owed {
             for query in std::mem::take(&mut self.queries) {
@@ -422,8 +354,8 @@ impl<P: PastView> LeasequeryConnection<P> {
         reason: CloseReason,
     ) {
         let explanation = reason.explanation();
-        for query in std::mem::take(&mut self.queries) {
-            query.fail(call.source, call.now, out, (Failure::Terminated, explanation));
+        for mut query in std::mem::take(&mut self.queries) {
+            query.terminate(call.source, call.now, out, explanation);
             self.counts.count(query.dialect(), Some(query.kind()), QueryResult::Terminated);
         }
         if let Some(mut active) = self.active.take() {

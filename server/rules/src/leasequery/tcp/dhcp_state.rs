@@ -37,12 +37,17 @@ impl AddressState {
             BindingState::Reset => DhcpState::Reset,
             BindingState::Free => free,
         };
-        let has_run_out = binding.state == BindingState::Active && dhcp_state == DhcpState::Expired;
-        // The lease has ended, and its end is not committed yet. So the state began at that end.
-        let since = if has_run_out { binding.until } else { binding.state_since };
+        let since = state_since(binding, now);
         // [B-37] Another member made the promise.
         AddressState { dhcp_state, since: Some(since), is_remote: binding.promised_by != me }
     }
+}
+
+/// Returns the time at which the state of a binding began.
+pub(crate) fn state_since(binding: &Binding, now: Timestamp) -> Timestamp {
+    // The lease has ended, and its end is not committed yet. So the state began at that end.
+    let has_run_out = binding.state == BindingState::Active && !is_leased(binding, now);
+    if has_run_out { binding.until } else { binding.state_since }
 }
 
 /// Returns the state of an address that no client has.

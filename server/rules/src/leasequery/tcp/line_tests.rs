@@ -10,7 +10,7 @@ use replication_ledger::{
 };
 use server_wire::{Framer, Framing, Header, MESSAGE_LEN_MAX, Message, MessageType, OptionCode};
 use std::cell::{Cell, RefCell};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -130,11 +130,11 @@ pub(crate) struct Line {
     pub(crate) uptime: Duration,
     /// The most octets of replies for each call.
     pub(crate) len_max: usize,
-    received: Vec<u8>,
+    pub(crate) received: Vec<u8>,
 }
 
 pub(crate) const CONNECTED: Connected = Connected {
-    requestor: RELAY,
+    requestor: IpAddr::V4(RELAY),
     secured: false,
     certificate_checked: false,
     tls: TlsOffer::Absent,

@@ -55,6 +55,13 @@ impl MessageReader {
         MessageReader { stream, may_have_message: false }
     }
 
+    /// Starts a connection for DHCPv6, which has one framing.
+    pub(crate) fn dhcp6() -> MessageReader {
+        let stream =
+            Stream::Known(LeasequeryDialect::Rfc, Framer::new(Framing::Dhcp6, QUERY_LEN_MAX));
+        MessageReader { stream, may_have_message: false }
+    }
+
     /// Sets the dialect if no octets have decided it yet.
     pub(crate) fn expect(&mut self, dialect: LeasequeryDialect) {
         if let Stream::Unknown(octets) = &self.stream {

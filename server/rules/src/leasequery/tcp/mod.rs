@@ -1,17 +1,19 @@
 //! Bulk and active leasequery over TCP.
 
+mod active;
 mod active_rfc7724;
-mod bulk;
+pub(super) mod bulk;
 pub(super) mod caller;
 pub(super) mod connection;
 pub(super) mod counters;
-mod cursor;
-mod dhcp_state;
+pub(super) mod cursor;
+pub(super) mod dhcp_state;
 mod message_reader;
 pub(super) mod message_writer;
 mod request_parser;
 mod requested_options;
 mod requestor_rights;
+mod running_query;
 pub(super) mod source;
 mod timeouts;
 

@@ -1,12 +1,12 @@
 //! The settings for the connection of one requestor.
 
 use super::bulk::request::Failure;
-use super::caller::{Connected, TlsOffer};
+use super::caller::Connected;
 use crate::leasequery::binding_options::PermittedOptions;
 use replication_ledger::{
     ActiveLeasequerySettings, DraftNumbers, LeasequeryDialect, LeasequeryKind, LeasequerySettings,
 };
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::time::Duration;
 
 /// The settings that a connection needs. They are read once for each revision.
@@ -34,13 +34,21 @@ impl RequestorRights {
     /// Returns the settings for this requestor.
     pub(crate) fn from_settings(
         settings: &LeasequerySettings,
-        requestor: Ipv4Addr,
+        requestor: IpAddr,
     ) -> RequestorRights {
         let seconds = |seconds: u32| Duration::from_secs(u64::from(seconds));
-        let own = settings.requestor(requestor);
+        let own = match requestor {
+            IpAddr::V4(address) => {
+                settings.requestor(address).map(|own| (own.dialect, own.queries.clone()))
+            }
+            IpAddr::V6(address) => {
+                settings.requestor6(address).map(|own| (None, own.queries.clone()))
+            }
+        };
+        let (dialect, kinds) = own.unwrap_or_default();
         RequestorRights {
-            is_permitted: settings.permits(requestor),
-            dialect: own.and_then(|own| own.dialect),
+            is_permitted: settings.permits_source(requestor),
+            dialect,
             // [B-55] [D-61] The number is configurable. With 0, a connection could do nothing.
             queries_max: settings.queries_per_connection_max.max(1) as usize,
             first_query_timeout: seconds(settings.first_query_timeout_seconds),
@@ -49,7 +57,7 @@ impl RequestorRights {
             // Options that are not permitted are left out, even if the requestor asked for
             // them.
             permitted: PermittedOptions::from_settings(settings),
-            kinds: own.and_then(|own| own.queries.clone()),
+            kinds,
             speaks_rfc: settings.rfc,
             speaks_draft: settings.draft,
             rfc_data_timeout: seconds(settings.rfc_data_timeout_seconds),
@@ -74,20 +82,18 @@ impl RequestorRights {
         &self,
         kind: LeasequeryKind,
         connected: &Connected,
-    ) -> Result<(), (Failure, &'static str)> {
-        if connected.tls == TlsOffer::Required && !connected.secured {
-            return Err((Failure::NotAllowed, "this server requires TLS"));
+    ) -> Result<(), &'static str> {
+        if connected.lacks_tls() {
+            return Err("this server requires TLS");
         }
         match &self.kinds {
-            Some(kinds) if !kinds.contains(&kind) => {
-                Err((Failure::NotAllowed, Failure::NotAllowed.explanation()))
-            }
+            Some(kinds) if !kinds.contains(&kind) => Err(Failure::NotAllowed.explanation()),
             _ => Ok(()),
         }
     }
 
     /// Returns BULK_LQ_DATA_TIMEOUT.
-    // [D-58] [B-54] It is 30 seconds in the draft, and 300 in the RFC.
+    // [D-58] [B-54] [Y-19] It is 30 seconds in the draft, and 300 in the RFC.
     pub(crate) fn data_timeout(&self, dialect: Option<LeasequeryDialect>) -> Duration {
         match dialect {
             Some(LeasequeryDialect::Draft) => self.draft_data_timeout,

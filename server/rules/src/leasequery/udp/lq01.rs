@@ -130,8 +130,8 @@ fn write_requested_host_name(
     found: &FoundBinding<'_>,
     code: OptionCode,
 ) {
-    if !found.binding.host_name.is_empty() {
-        let _ = writer.option(code, &found.binding.host_name);
+    if !found.binding.details.host_name().is_empty() {
+        let _ = writer.option(code, found.binding.details.host_name());
     }
 }
 
@@ -145,8 +145,7 @@ fn write_unused<'b>(
     buffer: &'b mut Vec<u8>,
 ) -> Written<'b> {
     let keys = match reserved {
-        Some(Reserved::Reservation(reservation)) => std::slice::from_ref(&reservation.key),
-        Some(Reserved::Host(host)) => &host.keys,
+        Some(reserved) => reserved.keys(),
         None => &[],
     };
     // Of several keys of a host, that of the query comes first.

@@ -12,6 +12,7 @@ mod request;
 pub(crate) use decline::quarantine_seconds;
 pub use repeat::{Repeated, repeat};
 
+use crate::allocation::adoption::uncontested;
 use crate::allocation::offers::Offers;
 use crate::context::{Arrival, DecisionContext};
 use crate::intent::Intent;
@@ -27,8 +28,7 @@ use crate::v4::reply::lease_ack::LeaseAck;
 use crate::v4::request::{Request, type_of};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Bind, Binding, BindingState, Class, Command, LedgerView, Octets, Reserved, Resumed, Subnet,
-    Version, VpnAddress,
+    Bind, Class, Command, Details, LedgerView, Octets, Reserved, Subnet, Version, VpnAddress,
 };
 use replication_member::Mode;
 use server_wire::{MESSAGE_LEN_MIN_BOOTP, Message, MessageType};
@@ -132,27 +132,6 @@ fn limited<V: LedgerView>(lease_seconds: u32, context: &DecisionContext<'_, V>) 
     context.view.lease_limit_seconds().map_or(lease_seconds, |limit| lease_seconds.min(limit))
 }
 
-/// Limits a lease time if two clients may have the address.
-// [AV-W4] The client that has adopted it soon learns whether the other one is back.
-fn uncontested<V: LedgerView>(
-    grant: &Grant<'_>,
-    request: &Request<'_>,
-    context: &DecisionContext<'_, V>,
-) -> u32 {
-    if context.globals().resumed_now().is_none() {
-        return grant.lease_seconds;
-    }
-    let runs =
-        |known: &&Binding| known.state != BindingState::Declined && known.until > context.now;
-    let known = context.view.binding(grant.address).filter(runs);
-    let displaced = context.globals().displaced_at(grant.address);
-    let rival = displaced.map(|it| &it.client).or(known.map(|known| &known.client));
-    match grant.reservation.is_none() && rival.is_some_and(|rival| *rival != request.client) {
-        true => grant.lease_seconds.min(Resumed::CONTESTED_SECONDS),
-        false => grant.lease_seconds,
-    }
-}
-
 /// Returns the command that promises an address, and the DHCPACK or BOOTREPLY for it.
 fn promise<'m, V: LedgerView>(
     request: &Request<'m>,
@@ -164,7 +143,10 @@ fn promise<'m, V: LedgerView>(
     let is_bootp = grant.state == RequestState::Bootp;
     let lease_seconds = match is_bootp {
         true => grant.lease_seconds,
-        false => limited(uncontested(&grant, request, context), context),
+        false if reservation.is_some() => limited(grant.lease_seconds, context),
+        false => {
+            limited(uncontested(grant.lease_seconds, address, &request.client, context), context)
+        }
     };
     let (message, settings) = (request.message, context.settings());
     let pending = PendingReply {
@@ -196,9 +178,11 @@ fn promise<'m, V: LedgerView>(
         lease_seconds,
         reservation: key,
         giaddr: message.header.giaddr,
-        relay_agent_information: request.relay.raw.into(),
-        host_name: requested_host_name(message),
-        vendor_class_identifier: message.vendor_class_identifier().unwrap_or_default().into(),
+        details: Details::V4 {
+            relay_agent_information: request.relay.raw.into(),
+            host_name: requested_host_name(message),
+            vendor_class_identifier: message.vendor_class_identifier().unwrap_or_default().into(),
+        },
         classes: request.inputs.classes.of(settings).filter_map(Class::limited).collect(),
         names: names::requested_names(message, &parameters, address.ip, lease_seconds, is_again),
     };

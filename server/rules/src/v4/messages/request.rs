@@ -32,8 +32,7 @@ use crate::v4::responsibility::{self, Addressee};
 use crate::v4::{other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Authoritative, Binding, BindingState, Command, LedgerView, Ownership, Refusal, Subnet,
-    VpnAddress,
+    Authoritative, Binding, BindingState, Command, LedgerView, Refusal, Subnet, VpnAddress,
 };
 use replication_member::Mode;
 use std::net::Ipv4Addr;
@@ -245,7 +244,7 @@ fn verify<'m, V: LedgerView>(
         let choice = Choice { address, subnet, reservation };
         admission::within_limit(&choice, request, &relay, context, offers)?;
     } else if binding.is_none() && reservation.is_none() {
-        let knows = knows_all_about(address, context);
+        let knows = context.knows_all_about(address);
         if knows && has_other_address(request, address, context) {
             // [H-46] The client is known, and has another address.
             return nak(WRONG_ADDRESS);
@@ -335,19 +334,6 @@ fn binding_of<'m, V: LedgerView>(
     context.view.binding(address).filter(|binding| binding.client == request.client)
 }
 
-/// True if no other member can have promised the address without the knowledge of this one.
-// [AV-I3] Without a quorum, a member does not know the promises of others. Then only a wrong link
-// is certain. With a quorum, one thing is still unknown: what another member promised while it was
-// isolated, if its journal is not merged yet.
-fn knows_all_about<V: LedgerView>(address: VpnAddress, context: &DecisionContext<'_, V>) -> bool {
-    let others = match context.globals().ownership.of(address) {
-        Some(Ownership::Owned(owner)) => owner != context.me.id,
-        Some(Ownership::Disowned { .. }) => true,
-        Some(Ownership::Reserved) | None => false,
-    };
-    context.mode != Mode::Isolated && !(others && context.view.is_free(address))
-}
-
 /// Decides about a blocked client. It must give up its address, and then gets no more replies.
 fn blocked<'m, V: LedgerView>(
     context: &DecisionContext<'_, V>,
@@ -423,7 +409,7 @@ fn has_other_address<V: LedgerView>(
 fn effective_relay<'m>(request: &Request<'m>, binding: Option<&'m Binding>) -> RelayOptions<'m> {
     match binding {
         Some(binding) if !request.is_relayed() && request.relay.raw.is_empty() => {
-            RelayOptions::stored(&binding.relay_agent_information)
+            RelayOptions::stored(binding.details.relay_agent_information())
         }
         _ => request.relay,
     }

@@ -427,8 +427,8 @@ fn a_renewal_without_its_relay_keeps_what_the_relay_said() {
     // The reservation is by remote-id, which a unicast renewal does not have.
     acked(&mut fixture, Ask::renewing(3, offer.header.yiaddr));
     let binding = fixture.table.binding(at(offer.header.yiaddr)).expect("a binding");
-    assert_eq!(&binding.relay_agent_information[..], words);
-    assert_eq!(&binding.vendor_class_identifier[..], b"docsis3.0");
+    assert_eq!(binding.details.relay_agent_information(), words);
+    assert_eq!(binding.details.vendor_class_identifier(), b"docsis3.0");
 }
 
 // proves [O-14] [O-15] [O-16]

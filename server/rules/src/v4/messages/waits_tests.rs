@@ -209,7 +209,7 @@ fn a_server_without_contact_since_its_start_probes_and_reads_the_signs() {
 fn a_server_tells_its_partner_whether_they_are_still_a_pair() {
     let mut fixture = fixture();
     let (query, to) = fixture.with_context(|it, _| ask_partner(7, it)).expect("a partner");
-    assert_eq!(to, OTHER_ID);
+    assert_eq!(to, crate::Partner::Ipv4(OTHER_ID));
     let of_partner = PairQuery { member: 2, server_identifier: OTHER_ID, ..query };
     let cases = [
         (of_partner, Some(PairWord::Paired)),

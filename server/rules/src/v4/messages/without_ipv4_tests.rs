@@ -134,7 +134,7 @@ fn a_host_name_beside_option_81_is_ignored() {
         }
         assert_eq!(fixture.serve(&ask).expect("an ack").message_type, Ack);
         let binding = fixture.table.binding(at(address)).expect("bound");
-        assert_eq!(&binding.host_name[..], expected);
+        assert_eq!(binding.details.host_name(), expected);
     };
     check(1, Some(b"\x04\0\0\x04long\x07example\0"), b"long.example");
     check(1, Some(b"\0\0\0long.example"), b"long.example");

@@ -1,9 +1,10 @@
 //! The identity of a client, its subnet and its classes, in a fixed number of bytes.
 
+use super::family::{Family, V4};
 use crate::context::Findings;
 use crate::policy::classes::ClassSet;
 use crate::v4::parsed_message::ParsedMessage;
-use replication_ledger::{Class, HardwareAddress, Prefix, Settings, VpnNumber};
+use replication_ledger::{Class, HardwareAddress, Settings, VpnNumber};
 use std::hash::{DefaultHasher, Hasher};
 
 /// The room for all identifiers of one client, in octets.
@@ -14,13 +15,13 @@ const HASH_LEN: usize = 8;
 /// An identifier of a client or of its line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IdentifierKind {
-    /// Option 61.
+    /// Option 61, or the DUID.
     ClientId,
-    /// Sub-option 1 of option 82.
+    /// Sub-option 1 of option 82, or the Interface-Id.
     CircuitId,
-    /// Sub-option 2 of option 82.
+    /// Sub-option 2 of option 82, or the Remote-ID without its enterprise number.
     RemoteId,
-    /// Sub-option 6 of option 82.
+    /// Sub-option 6 of option 82, or the Subscriber-ID.
     SubscriberId,
 }
 
@@ -34,15 +35,21 @@ pub struct KeptIdentifier<'a> {
 }
 
 /// The sender of a message, with its subnet and classes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ClientFacts {
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ClientFacts<F: Family = V4> {
     /// Its hardware address. Empty if the message could not be decoded.
     pub hardware: HardwareAddress,
     identifiers: Identifiers,
-    subnet: Option<(VpnNumber, Prefix)>,
+    subnet: Option<(VpnNumber, F::Subnet)>,
     classes: ClassSet,
     /// The revision of the configuration that has the classes.
     revision: u64,
+}
+
+impl<F: Family> Default for ClientFacts<F> {
+    fn default() -> Self {
+        ClientFacts::of(HardwareAddress::default(), [&[]; 4], None, ClassSet::default(), 0)
+    }
 }
 
 impl ClientFacts {
@@ -52,13 +59,26 @@ impl ClientFacts {
         revision: u64,
     ) -> ClientFacts {
         let ParsedMessage { hardware, client_id, ref relay, .. } = *parsed;
-        let identifiers = Identifiers::new([
+        let identifiers = [
             client_id.unwrap_or_default(),
             relay.circuit_id.unwrap_or_default(),
             relay.remote_id.unwrap_or_default(),
             relay.subscriber_id.unwrap_or_default(),
-        ]);
-        let Findings { subnet, classes, .. } = findings;
+        ];
+        ClientFacts::of(hardware, identifiers, findings.subnet, findings.classes, revision)
+    }
+}
+
+impl<F: Family> ClientFacts<F> {
+    /// The identifiers are in the order of [`IdentifierKind`].
+    pub(super) fn of(
+        hardware: HardwareAddress,
+        identifiers: [&[u8]; 4],
+        subnet: Option<(VpnNumber, F::Subnet)>,
+        classes: ClassSet,
+        revision: u64,
+    ) -> ClientFacts<F> {
+        let identifiers = Identifiers::new(identifiers);
         ClientFacts { hardware, identifiers, subnet, classes, revision }
     }
 
@@ -81,7 +101,7 @@ impl ClientFacts {
 
     /// Returns the subnet of the client's link, or the first one if there are several. `None` if it
     /// was not searched, or if there is none.
-    pub fn subnet(&self) -> Option<(VpnNumber, Prefix)> {
+    pub fn subnet(&self) -> Option<(VpnNumber, F::Subnet)> {
         self.subnet
     }
 
@@ -95,7 +115,7 @@ impl ClientFacts {
     /// Updates the facts with a newer message of the same client. A renewal by unicast has no
     /// option 82, and a message for another member is dropped before its link is searched. In both
     /// cases, the older values stay.
-    pub(super) fn update(&mut self, newer: &ClientFacts) {
+    pub(super) fn update(&mut self, newer: &ClientFacts<F>) {
         if newer.identifiers.has_relay() || !self.identifiers.has_relay() {
             self.identifiers = newer.identifiers;
         }

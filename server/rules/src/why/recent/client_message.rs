@@ -1,6 +1,7 @@
 //! A message of a client, and what this member did about it.
 
 use super::client_facts::ClientFacts;
+use super::family::{Family, V4};
 use crate::context::Findings;
 use crate::v4::parsed_message::{ParsedMessage, hash_identifiers};
 use crate::why::drop_reason::DropReason;
@@ -10,15 +11,15 @@ use std::net::Ipv4Addr;
 
 /// A message of a client for [`RecentClients`](super::RecentClients).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ClientMessage {
+pub struct ClientMessage<F: Family = V4> {
     /// The keyed hash of the hardware address and the client identifier.
     pub(super) client: u64,
-    pub(super) facts: ClientFacts,
+    pub(super) facts: ClientFacts<F>,
     pub(super) at_millis: u64,
-    /// giaddr, or the source of a message that could not be decoded.
-    pub(super) relay: Ipv4Addr,
+    /// giaddr or the link-address, or the source of a message that could not be decoded.
+    pub(super) relay: F::Address,
     /// The address that the client got, or else the one in its message.
-    pub(super) address: Ipv4Addr,
+    pub(super) address: F::Leases,
     pub(super) message: &'static str,
     /// The type of the reply. Empty if none was sent.
     pub(super) reply: &'static str,
@@ -71,26 +72,6 @@ impl ClientMessage {
         })
     }
 
-    /// Returns a datagram that could not be decoded, so its client is unknown.
-    pub fn unreadable(
-        source: Ipv4Addr,
-        reason: DropReason,
-        at_millis: u64,
-        keys: &RandomState,
-    ) -> ClientMessage {
-        ClientMessage {
-            client: keys.hash_one(source),
-            facts: ClientFacts::default(),
-            at_millis,
-            relay: source,
-            address: Ipv4Addr::UNSPECIFIED,
-            message: ClientMessage::UNREADABLE,
-            reply: "",
-            reason: reason.as_str(),
-            has_lease: false,
-        }
-    }
-
     /// Returns the same datagram as a message of the client that its header names. `None` if the
     /// header cannot be decoded either.
     pub fn unreadable_of_client(
@@ -103,12 +84,6 @@ impl ClientMessage {
         let parsed = ParsedMessage::new(&header);
         let known = ClientMessage::new(&parsed, Findings::default(), 0, at_millis, keys)?;
         Some(ClientMessage { message: ClientMessage::UNREADABLE, reason: reason.as_str(), ..known })
-    }
-
-    /// Records that there is no reply, and the reason.
-    #[inline]
-    pub fn set_silence(&mut self, reason: &'static str) {
-        self.reason = reason;
     }
 
     /// Records the reply. Without a type it is a BOOTREPLY. `yiaddr` is the address that the client
@@ -131,5 +106,33 @@ impl ClientMessage {
     #[inline]
     pub fn set_lease(&mut self) {
         self.has_lease = true;
+    }
+}
+
+impl<F: Family> ClientMessage<F> {
+    /// Returns a datagram that could not be decoded, so its client is unknown.
+    pub fn unreadable(
+        source: F::Address,
+        reason: DropReason,
+        at_millis: u64,
+        keys: &RandomState,
+    ) -> ClientMessage<F> {
+        ClientMessage {
+            client: keys.hash_one(source),
+            facts: ClientFacts::default(),
+            at_millis,
+            relay: source,
+            address: F::NO_LEASES,
+            message: ClientMessage::UNREADABLE,
+            reply: "",
+            reason: reason.as_str(),
+            has_lease: false,
+        }
+    }
+
+    /// Records that there is no reply, and the reason.
+    #[inline]
+    pub fn set_silence(&mut self, reason: &'static str) {
+        self.reason = reason;
     }
 }

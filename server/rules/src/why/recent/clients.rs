@@ -2,10 +2,10 @@
 
 use super::client_facts::{ClientFacts, IdentifierKind};
 use super::client_message::ClientMessage;
+use super::family::{Family, V4};
 use crate::limits::{CLIENTS_PER_SET, EXCHANGES_PER_CLIENT};
 use replication_ledger::{HardwareAddress, Octets};
 use std::hint::black_box;
-use std::net::Ipv4Addr;
 
 /// The number of sets that [`RecentClients::search`] reads in one call. It takes about ten
 /// microseconds.
@@ -17,16 +17,17 @@ const SETS_PER_PART: usize = 16;
 /// and the others have the other half. If a half is full, a new client replaces the one that was
 /// silent for longest.
 #[derive(Debug)]
-pub struct RecentClients {
+pub struct RecentClients<F: Family = V4> {
+    sets_len: usize,
     /// The keys are separate from the slots, so that few octets are read to find a client.
     keys: Vec<[Key; CLIENTS_PER_SET]>,
-    slots: Vec<[Slot; CLIENTS_PER_SET]>,
+    slots: Vec<[Slot<F>; CLIENTS_PER_SET]>,
     labels: Labels,
 }
 
 /// The clients that a search finds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ClientSearch {
+pub enum ClientSearch<F: Family = V4> {
     /// Clients with this hardware address, whatever their hardware type is.
     Hardware(HardwareAddress),
     /// Clients with this identifier.
@@ -35,52 +36,58 @@ pub enum ClientSearch {
     LongIdentifier(IdentifierKind, Octets),
     /// Clients that requested or got this address, the client with this hardware address, and
     /// messages from this address that could not be decoded.
-    Address(Ipv4Addr, Option<HardwareAddress>),
+    Address(F::Address, Option<HardwareAddress>),
     /// Clients whose newest message had one of these reasons.
     Reasons(&'static [&'static str]),
 }
 
 /// A client and its newest exchanges.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RecentClient {
+pub struct RecentClient<F: Family = V4> {
     /// The client.
-    pub facts: ClientFacts,
+    pub facts: ClientFacts<F>,
     /// Its exchanges, the newest first.
-    pub exchanges: Vec<Exchange>,
+    pub exchanges: Vec<Exchange<F>>,
 }
 
 /// Messages of one kind through one relay agent that had the same result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Exchange {
+pub struct Exchange<F: Family = V4> {
     /// The time of the newest one, as [`ClientMessage::new`] got it.
     pub at_millis: u64,
     /// The number of messages.
     pub count: u32,
     /// The type of the message: `discover`, `bootp` or `unreadable`, for example.
     pub message: &'static str,
-    /// The relay agent. 0.0.0.0 if there was none.
-    pub relay: Ipv4Addr,
-    /// The address that the client got, or else the one in its message. 0.0.0.0 if there is none.
-    pub address: Ipv4Addr,
+    /// The relay agent. Unspecified if there was none.
+    pub relay: F::Address,
+    /// The address that the client got, or else the one in its message.
+    pub address: F::Leases,
     /// The type of the reply. Empty if none was sent.
     pub reply: &'static str,
     /// The reason for no reply or for a DHCPNAK. Empty if there is none.
     pub reason: &'static str,
 }
 
-impl RecentClients {
-    /// Returns a table for so many clients.
-    pub fn new(clients: usize) -> RecentClients {
-        let sets = clients / CLIENTS_PER_SET;
-        RecentClients {
-            keys: vec![Default::default(); sets],
-            slots: vec![[Slot::default(); CLIENTS_PER_SET]; sets],
-            labels: Labels::default(),
+impl<F: Family> RecentClients<F> {
+    /// Returns a table for so many clients. It takes no memory before the first message.
+    pub fn new(clients: usize) -> RecentClients<F> {
+        let (keys, slots, labels) = Default::default();
+        RecentClients { sets_len: clients / CLIENTS_PER_SET, keys, slots, labels }
+    }
+
+    fn allocate(&mut self) {
+        if self.keys.is_empty() {
+            self.keys = vec![Default::default(); self.sets_len];
+            self.slots = vec![[Slot::default(); CLIENTS_PER_SET]; self.sets_len];
         }
     }
 
     /// Adds the messages of a batch.
-    pub fn add_all(&mut self, messages: &[ClientMessage]) {
+    pub fn add_all(&mut self, messages: &[ClientMessage<F>]) {
+        if !messages.is_empty() {
+            self.allocate();
+        }
         // The table is larger than the processor's cache. In a short loop the reads of many messages
         // overlap: first those of their sets, then those of the clients that are known.
         for message in messages {
@@ -96,13 +103,14 @@ impl RecentClients {
         messages.iter().for_each(|message| self.add(message));
     }
 
-    fn set_of(&self, message: &ClientMessage) -> usize {
+    fn set_of(&self, message: &ClientMessage<F>) -> usize {
         // The upper half of the product is below the number of sets.
         ((u128::from(message.client) * self.keys.len() as u128) >> 64) as usize
     }
 
     /// Adds a message.
-    pub fn add(&mut self, message: &ClientMessage) {
+    pub fn add(&mut self, message: &ClientMessage<F>) {
+        self.allocate();
         let labels =
             [message.message, message.reply, message.reason].map(|label| self.labels.number(label));
         let set = self.set_of(message);
@@ -137,14 +145,14 @@ impl RecentClients {
     }
 
     /// Returns the clients in one part of the table that the search matches.
-    pub fn search(&self, part: usize, wanted: &ClientSearch) -> Vec<RecentClient> {
+    pub fn search(&self, part: usize, wanted: &ClientSearch<F>) -> Vec<RecentClient<F>> {
         let sets = self.keys.iter().zip(&self.slots).skip(part * SETS_PER_PART).take(SETS_PER_PART);
         let places = sets.flat_map(|(keys, slots)| keys.iter().zip(slots));
         let used = places.filter(|(key, _)| **key != Key::default()).map(|(_, slot)| slot);
         used.filter(|slot| self.is_wanted(slot, wanted)).map(|slot| self.shown(slot)).collect()
     }
 
-    fn is_wanted(&self, slot: &Slot, wanted: &ClientSearch) -> bool {
+    fn is_wanted(&self, slot: &Slot<F>, wanted: &ClientSearch<F>) -> bool {
         match wanted {
             ClientSearch::Hardware(wanted) => {
                 let octets = slot.facts.hardware.octets();
@@ -163,9 +171,9 @@ impl RecentClients {
         }
     }
 
-    fn shown(&self, slot: &Slot) -> RecentClient {
+    fn shown(&self, slot: &Slot<F>) -> RecentClient<F> {
         let label = |number| self.labels.text(number);
-        let mut exchanges: Vec<Exchange> = slot
+        let mut exchanges: Vec<Exchange<F>> = slot
             .used()
             .map(|kept| Exchange {
                 at_millis: kept.at_millis,
@@ -204,7 +212,7 @@ struct Key {
 }
 
 impl Key {
-    fn new(message: &ClientMessage, has_lease: bool) -> Key {
+    fn new<F: Family>(message: &ClientMessage<F>, has_lease: bool) -> Key {
         // The units are enough for 8 years. The first is 1, so that no key is that of a free place.
         let units = (message.at_millis >> 7) as u32 + 1;
         Key { at: units << 1 | u32::from(has_lease), client: message.client as u32 }
@@ -219,48 +227,48 @@ impl Key {
     }
 }
 
-/// One client, in 256 bytes.
+/// One client: 256 bytes for DHCPv4.
 #[derive(Clone, Copy, Debug, Default)]
-struct Slot {
-    facts: ClientFacts,
-    exchanges: [KeptExchange; EXCHANGES_PER_CLIENT],
+struct Slot<F: Family = V4> {
+    facts: ClientFacts<F>,
+    exchanges: [KeptExchange<F>; EXCHANGES_PER_CLIENT],
 }
 
 #[derive(Clone, Copy, Debug)]
-struct KeptExchange {
+struct KeptExchange<F: Family> {
     at_millis: u64,
     /// 0 if there is none.
     count: u32,
-    relay: Ipv4Addr,
-    address: Ipv4Addr,
+    relay: F::Address,
+    address: F::Leases,
     /// The labels of message, reply and reason.
     labels: [u8; 3],
 }
 
-impl Default for KeptExchange {
+impl<F: Family> Default for KeptExchange<F> {
     fn default() -> Self {
-        let nowhere = Ipv4Addr::UNSPECIFIED;
-        KeptExchange { at_millis: 0, count: 0, relay: nowhere, address: nowhere, labels: [0; 3] }
+        let (relay, address) = (F::NO_ADDRESS, F::NO_LEASES);
+        KeptExchange { at_millis: 0, count: 0, relay, address, labels: [0; 3] }
     }
 }
 
-impl KeptExchange {
-    fn new(message: &ClientMessage, labels: [u8; 3], count: u32) -> KeptExchange {
+impl<F: Family> KeptExchange<F> {
+    fn new(message: &ClientMessage<F>, labels: [u8; 3], count: u32) -> KeptExchange<F> {
         let ClientMessage { at_millis, relay, address, .. } = *message;
         KeptExchange { at_millis, count, relay, address, labels }
     }
 }
 
-impl Slot {
-    fn new(message: &ClientMessage, labels: [u8; 3]) -> Slot {
+impl<F: Family> Slot<F> {
+    fn new(message: &ClientMessage<F>, labels: [u8; 3]) -> Slot<F> {
         let mut exchanges = [KeptExchange::default(); EXCHANGES_PER_CLIENT];
         exchanges[0] = KeptExchange::new(message, labels, 1);
         Slot { facts: message.facts, exchanges }
     }
 
     /// Adds an exchange. If there is no room, it replaces the one that was repeated longest ago.
-    fn add(&mut self, message: &ClientMessage, labels: [u8; 3]) {
-        let is_same = |kept: &KeptExchange| (kept.labels, kept.relay) == (labels, message.relay);
+    fn add(&mut self, message: &ClientMessage<F>, labels: [u8; 3]) {
+        let is_same = |kept: &KeptExchange<F>| (kept.labels, kept.relay) == (labels, message.relay);
         let place = self.exchanges.iter().position(|kept| kept.count > 0 && is_same(kept));
         let count = place.map_or(0, |place| self.exchanges[place].count);
         let last = place.unwrap_or(EXCHANGES_PER_CLIENT - 1);
@@ -269,15 +277,15 @@ impl Slot {
         self.facts.update(&message.facts);
     }
 
-    fn used(&self) -> impl Iterator<Item = &KeptExchange> {
+    fn used(&self) -> impl Iterator<Item = &KeptExchange<F>> {
         self.exchanges.iter().filter(|kept| kept.count > 0)
     }
 
     /// True if the client requested or got this address, or has the hardware address `holder`.
-    fn has_address(&self, address: Ipv4Addr, holder: Option<HardwareAddress>) -> bool {
+    fn has_address(&self, address: F::Address, holder: Option<HardwareAddress>) -> bool {
         let is_unreadable = self.facts == ClientFacts::default();
-        let is_from = |kept: &KeptExchange| is_unreadable && kept.relay == address;
-        self.used().any(|kept| kept.address == address || is_from(kept))
+        let is_from = |kept: &KeptExchange<F>| is_unreadable && kept.relay == address;
+        self.used().any(|kept| F::covers(kept.address, address) || is_from(kept))
             || holder.is_some_and(|holder| holder == self.facts.hardware)
     }
 }

@@ -8,7 +8,7 @@
 //!
 //! Anybody can send in the name of a client, and so change its data here. Against floods of
 //! invented clients:
-//! - All memory is allocated at the start.
+//! - All memory is allocated with the first message.
 //! - Clients with a lease and clients without one have separate places. So invented hardware
 //!   addresses replace only clients without a lease.
 //! - The hashes are keyed, so nobody can choose which client an invented one replaces.
@@ -17,8 +17,11 @@
 
 mod client_facts;
 mod client_message;
+mod client_message6;
 mod clients;
+mod family;
 
 pub use client_facts::{ClientFacts, IdentifierKind, KeptIdentifier};
 pub use client_message::ClientMessage;
 pub use clients::{ClientSearch, Exchange, RecentClient, RecentClients};
+pub use family::{Family, Leases, V4, V6};

@@ -1,8 +1,8 @@
 //! Bulk leasequery: RFC 6926 and draft-dtv-dhc-dhcpv4-bulk-leasequery-00.
 
 pub(super) mod dtv;
-pub(super) mod query;
-pub(super) mod request;
+pub(crate) mod query;
+pub(crate) mod request;
 pub(super) mod rfc6926;
 
 #[cfg(test)]

@@ -90,8 +90,8 @@ impl BulkDialect {
         found: &Found<'_>,
         is_first: bool,
     ) -> bool {
-        // Indexes by key contain the bindings of all VPNs.
-        if !request.scope.holds(found.address.vpn) {
+        // Indexes by key contain the bindings of all VPNs and both families.
+        if !request.scope.holds(found.address.vpn) || !found.binding.is_none_or(Binding::is_ipv4) {
             return false;
         }
         match self {

@@ -212,7 +212,7 @@ fn a_requestors_dialect_may_be_configured() {
 // proves [B-53] [D-55] [D-56]
 #[test]
 fn who_is_not_permitted_is_closed_at_once() {
-    let stranger = Connected { requestor: ip("192.0.2.200"), ..CONNECTED };
+    let stranger = Connected { requestor: ip("192.0.2.200").into(), ..CONNECTED };
     let mut line = Line::with(Rfc, Fixture::new(), stranger);
     closes(&mut line, CloseReason::NotPermitted);
     // The permission is removed. The query that is being answered gets a status with the reason.

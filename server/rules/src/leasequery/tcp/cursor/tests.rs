@@ -4,8 +4,8 @@ use super::*;
 use proptest::prelude::*;
 use replication_ledger::view::contract;
 use replication_ledger::{
-    BindingState, HardwareAddress, LedgerTable, LogTime, Prefix, ReferencePast, ReferenceTable,
-    Reservation, ReservationKey, Settings, Subnet, Timestamp, Vpn,
+    BindingState, Details, HardwareAddress, LedgerTable, LogTime, Prefix, ReferencePast,
+    ReferenceTable, Reservation, ReservationKey, Settings, Subnet, Timestamp, Vpn,
 };
 use std::collections::BTreeSet;
 
@@ -47,7 +47,7 @@ fn change(table: &mut ReferenceTable, place: u32, relay: u8) {
         address: at(place),
         state: BindingState::Active,
         hardware: HardwareAddress::new(1, &[relay]),
-        relay_agent_information: vec![12, 1, relay].into(),
+        details: Details::relayed(vec![12, 1, relay].into()),
         changed_index: index,
         ..contract::sample()
     });

@@ -6,6 +6,7 @@ use crate::{DropReason, Findings};
 use replication_ledger::{Prefix, Settings, VpnNumber};
 use server_wire::{Message, MessageType};
 use std::hash::RandomState;
+use std::net::Ipv4Addr;
 
 struct Fixture {
     table: RecentClients,

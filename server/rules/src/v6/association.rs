@@ -1,0 +1,80 @@
+//! The identity associations (IAs) of a message, each with the client key of its lease.
+
+use super::request::Request;
+use crate::limits::{IAS_ANSWERED_MAX, IAS_PER_TYPE_MAX, LEASES_PER_IA_MAX};
+use replication_ledger::{Claim, Claim6, ClientKey, Identity6, LeaseKey, Prefix6, ReservationKey};
+use server_wire::v6::{Ia, IaLease, IaType};
+
+/// One IA_NA or IA_PD of a message.
+#[derive(Debug)]
+pub(super) struct Association<'m> {
+    pub(super) sent: Ia<'m>,
+    pub(super) client: ClientKey,
+    /// It is the first of its type, and so has the first claim to a reserved lease.
+    pub(super) is_first: bool,
+    /// It is beyond the number of IAs that get leases.
+    pub(super) is_surplus: bool,
+}
+
+impl<'m> Association<'m> {
+    /// Returns the IAs of a message. Of two with the same type and IAID, the first counts.
+    // [V-06] A lease belongs to DUID, IA type and IAID, unless the operator chose another identity.
+    pub(super) fn all(request: &Request<'m>) -> Vec<Association<'m>> {
+        let mut all: Vec<Association<'m>> = Vec::new();
+        for sent in request.message.ias().take(IAS_ANSWERED_MAX) {
+            let earlier = all.iter().filter(|other| other.sent.ia_type == sent.ia_type);
+            if earlier.clone().any(|other| other.sent.iaid == sent.iaid) {
+                continue;
+            }
+            let (identity, served_max) = match request.chosen_identity() {
+                Some((identity, _)) => (identity, 1),
+                None => (Identity6::Duid(request.duid, sent.iaid), IAS_PER_TYPE_MAX),
+            };
+            let ia_type = match sent.ia_type {
+                IaType::Address => replication_ledger::IaType::Address,
+                IaType::Prefix => replication_ledger::IaType::Prefix,
+            };
+            let (client, rank) = (ClientKey::ipv6(ia_type, identity), earlier.count());
+            all.push(Association {
+                sent,
+                client,
+                is_first: rank == 0,
+                is_surplus: rank >= served_max,
+            });
+        }
+        all
+    }
+
+    pub(super) fn is_for_addresses(&self) -> bool {
+        self.sent.ia_type == IaType::Address
+    }
+
+    /// Returns the options that name a lease. One with the address zero is only a hint.
+    pub(super) fn named_options(&self) -> impl Iterator<Item = IaLease<'m>> + Clone + use<'m> {
+        self.sent.leases().take(LEASES_PER_IA_MAX).filter(|lease| !lease.address.is_unspecified())
+    }
+
+    /// Returns the leases that the client has or wishes for.
+    // [V-38] Its lifetimes, T1 and T2 are never read.
+    pub(super) fn named(&self) -> impl Iterator<Item = Prefix6> + Clone + use<'m> {
+        self.named_options().map(|lease| Prefix6::new(lease.address, lease.length))
+    }
+
+    /// Returns the length that the client prefers: its hint, or else that of a prefix that it names.
+    pub(super) fn preferred_length(&self) -> Option<u8> {
+        let with_length = self.sent.leases().take(LEASES_PER_IA_MAX).filter(|it| it.length > 0);
+        with_length.min_by_key(|lease| !lease.address.is_unspecified()).map(|lease| lease.length)
+    }
+
+    /// Returns the claim of this IA to a lease, as the ledger checks it.
+    pub(super) fn claim<'c>(
+        &'c self,
+        request: &'c Request<'_>,
+        (address, prefix): (LeaseKey, Prefix6),
+        reservation: Option<&'c ReservationKey>,
+    ) -> Claim<'c> {
+        let (vpn, duid, iaid) = (request.link.vpn, request.duid, self.sent.iaid);
+        let ipv6 = Some(Claim6 { vpn, prefix, duid, iaid, hardware: &request.hardware });
+        Claim { address, client: &self.client, reservation, ipv6 }
+    }
+}

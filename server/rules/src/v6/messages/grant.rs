@@ -1,0 +1,112 @@
+//! Turns the chosen leases of a message into commands for the ledger.
+
+use super::{Decided, Intent};
+use crate::context::DecisionContext;
+use crate::v6::allocation::{Choice, Search};
+use crate::v6::answer::LeaseReply;
+use crate::v6::reply::{Grant, IaReply, ReplyPlan};
+use crate::v6::request::Request;
+use crate::v6::{names, parameters, reconfigure};
+use crate::why::drop_reason::DropReason;
+use replication_ledger::{
+    Bind, BindingState, Command, Details6, Device6, IaType, LedgerView, Octets, Refusal,
+    VALID_SECONDS_MIN,
+};
+use server_wire::v6::MessageType;
+use std::sync::Arc;
+
+/// Returns the answer that gives this lease to the IA of the search.
+pub(super) fn granting<'m, V: LedgerView>(
+    search: &Search<'_, 'm, V>,
+    choice: Choice<'m>,
+) -> IaReply<'m> {
+    let client = search.ia.client.clone();
+    let lifetimes = parameters::lifetimes(search.request, &client, &choice, search.context);
+    let mut reply = IaReply::empty(search.ia);
+    reply.lease = Some(Grant { choice, client, lifetimes });
+    reply
+}
+
+/// Checks that this member may still promise a useful lifetime.
+// [AV-S6] A shorter one would replace the longer lease that the client may have. With a short
+// MCLT, half of it must do.
+pub(super) fn check_authority<V: LedgerView>(
+    context: &DecisionContext<'_, V>,
+) -> Result<(), DropReason> {
+    let useful = VALID_SECONDS_MIN.min(context.settings().mclt_seconds / 2).max(1);
+    match context.view.valid_limit_seconds() {
+        Some(limit) if limit < useful => Err(DropReason::Refused(Refusal::NoAuthority)),
+        _ => Ok(()),
+    }
+}
+
+/// Returns a command for each lease of a Reply. A Reply without leases is sent at once.
+// [V-22] So a Reply has no lease that is not committed.
+pub(super) fn promise<'m, V: LedgerView>(
+    mut plan: ReplyPlan<'m>,
+    context: &DecisionContext<'m, V>,
+) -> Decided<'m> {
+    let (request, len) = (&plan.request, plan.grants().count());
+    if len == 0 {
+        return Ok(Intent::Reply(plan));
+    }
+    plan.reconfigure_key = reconfigure::key_for(request, context);
+    let running = |grant: &Grant<'_>| {
+        context.view.binding(grant.choice.key).filter(|it| it.state == BindingState::Active)?.ipv6()
+    };
+    // A client keeps its key while it renews, also if it does not ask for it again.
+    let may_keep_key = request.link.named.clients.reconfigure
+        && matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND);
+    let had_key = |held: &Details6| held.accepts_reconfigure && held.duid() == request.duid;
+    let has_key = plan.reconfigure_key.is_some()
+        || may_keep_key && plan.grants().filter_map(running).any(had_key);
+    let grants = plan.ias.iter().filter_map(|ia| Some((ia.iaid, ia.lease.as_ref()?)));
+    let devices = std::iter::repeat_n(Arc::new(device(request)?), len);
+    let mut commands = Vec::with_capacity(len);
+    commands.extend(
+        grants.zip(devices).map(|((iaid, grant), it)| command(request, iaid, grant, it, has_key)),
+    );
+    let has_other_duid = |held: &Details6| held.duid() != request.duid;
+    let duid_changed = request.chosen_identity().is_some()
+        && plan.grants().filter_map(running).any(has_other_duid);
+    Ok(Intent::Promise {
+        commands,
+        reply: LeaseReply { duid_changed, ..LeaseReply::new(plan, len) },
+    })
+}
+
+fn command(
+    request: &Request<'_>,
+    iaid: u32,
+    grant: &Grant<'_>,
+    device: Arc<Device6>,
+    accepts_reconfigure: bool,
+) -> Command {
+    let Grant { choice, client, lifetimes } = grant;
+    let details = Details6 {
+        valid_seconds: lifetimes.valid_seconds,
+        preferred_seconds: lifetimes.preferred_seconds,
+        accepts_reconfigure,
+        ..Details6::of(device, choice.prefix, iaid)
+    };
+    // [AV-S5] [V-40] The client counts from the Reply, so the promise outlasts the valid lifetime.
+    let mut bind = Box::new(Bind::ipv6(choice.key, client.clone(), request.hardware, details));
+    bind.names = names::requested(request, grant);
+    let classes = request.classes.of(request.settings);
+    bind.classes = classes.filter_map(|class| class.limited6(IaType::of(choice.prefix))).collect();
+    bind.reservation = choice.reservation.cloned();
+    if choice.is_adopted { Command::Adopt(bind) } else { Command::Bind(bind) }
+}
+
+/// Returns what the ledger stores of the client.
+pub(super) fn device(request: &Request<'_>) -> Result<Device6, DropReason> {
+    let (link, name, path) = (request.link, requested_host_name(request), request.parsed.path()?);
+    Ok(Device6::new(link.vpn, request.duid, &name, path).on_link(link.named.prefix.address))
+}
+
+/// Returns the name in the Client FQDN option as text. Empty if there is none, or it is too long.
+fn requested_host_name(request: &Request<'_>) -> Octets {
+    let fqdn = request.message.client_fqdn().filter(|it| it.domain_name.len() <= u8::MAX.into());
+    let labels = fqdn.and_then(|fqdn| fqdn.to_v4().labels());
+    labels.map(|labels| labels.join(&b"."[..]).into()).unwrap_or_default()
+}

@@ -1,0 +1,90 @@
+//! Release and Decline (RFC 9915 sections 18.3.7 and 18.3.8): a client gives up leases.
+
+use super::{Decided, Intent};
+use crate::allocation::offers::Offers;
+use crate::allocation::quarantine::end_declined;
+use crate::context::DecisionContext;
+use crate::v6::allocation::{Search, place_of, pools_len};
+use crate::v6::answer::LeaseReply;
+use crate::v6::association::Association;
+use crate::v6::reply::{IaReply, ReplyPlan};
+use crate::v6::request::Request;
+use crate::why::drop_reason::DropReason;
+use replication_ledger::{Binding, BindingState, Command, Details6, LedgerView, Line, Prefix6};
+use server_wire::v6::{IaLease, IaType, MessageType, StatusCode};
+
+/// Ends the leases. The Reply follows when their ends are durable.
+// [V-32] It has Success, and each unknown IA with NoBinding.
+pub(super) fn release<'m, V: LedgerView>(
+    request: Request<'m>,
+    ias: &[Association<'m>],
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    let (link, is_decline) = (request.link, request.message.message_type == MessageType::DECLINE);
+    let (mut commands, mut unknown, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+    for ia in ias.iter().filter(|ia| ia.is_for_addresses() || !is_decline) {
+        let search = Search { request: &request, ia, context, earlier: &[] };
+        let mut is_known = false;
+        for (binding, held) in ia.named_options().filter_map(|lease| running(&search, &lease)) {
+            check_place(binding, held, &request)?;
+            is_known = true;
+            ended.push(held.prefix);
+            commands.push(if is_decline {
+                // [V-33]
+                let subnet = link.subnet_of(held.prefix.address).unwrap_or(link.named);
+                let (seconds, len) =
+                    (subnet.clients.quarantine_seconds, pools_len(link, IaType::Address));
+                end_declined(binding, seconds, len, context, offers)
+            } else {
+                let Binding { address, ref client, changed_index, .. } = *binding;
+                offers.settle(address);
+                Command::Release { address, client: client.clone(), base_index: changed_index }
+            });
+        }
+        // [AV-S7]
+        if !is_known && context.mode.commits() {
+            unknown.push(IaReply::refusing(ia, StatusCode::NO_BINDING, DropReason::NoBinding));
+        }
+    }
+    let plan = ReplyPlan { status: Some(StatusCode::SUCCESS), ..ReplyPlan::new(request, unknown) };
+    match commands.len() {
+        // The client repeats its message, which the member that knows the lease may have missed.
+        0 if !context.mode.commits() => Err(DropReason::LeaseUncertain),
+        0 => Ok(Intent::Reply(plan)),
+        len => Ok(Intent::Promise {
+            commands,
+            reply: LeaseReply { ended, ..LeaseReply::new(plan, len) },
+        }),
+    }
+}
+
+/// Returns the running lease that this option gives up.
+fn running<'m, V: LedgerView>(
+    search: &Search<'_, 'm, V>,
+    lease: &IaLease<'_>,
+) -> Option<(&'m Binding, &'m Details6)> {
+    let (request, prefix) = (search.request, Prefix6::new(lease.address, lease.length));
+    let binding = search.own_record(prefix).filter(|it| it.state == BindingState::Active)?;
+    // A replaced router must not end the lease that its successor has.
+    let held = binding.ipv6().filter(|held| held.duid() == request.duid)?;
+    //
+    let given = || place_of(request.link, prefix)?.1?.excluded_from(prefix);
+    let is_given = |(address, len)| given() == Some(Prefix6::new(address, len));
+    lease.excluded().is_none_or(is_given).then_some((binding, held))
+}
+
+/// Checks that the message comes from the link and the line of the lease. A forger needs nothing
+/// else but the DUID and the address of its victim.
+fn check_place(
+    binding: &Binding,
+    held: &Details6,
+    request: &Request<'_>,
+) -> Result<(), DropReason> {
+    let link = request.link;
+    let is_on_link = !link.is_elsewhere(held) && place_of(link, held.prefix).is_some();
+    // An imported lease has no line, and a link without lines may have several relay agents.
+    let line = binding.line();
+    let is_on_line = matches!(line, Line::Unnamed6(_)) || line == request.line();
+    if is_on_link && is_on_line { Ok(()) } else { Err(DropReason::NotFromClient) }
+}

@@ -1,0 +1,106 @@
+//! Solicit and Request (RFC 9915 sections 18.3.1 and 18.3.2): a client asks for new leases.
+
+use super::grant::{check_authority, granting, promise};
+use super::{Decided, Intent};
+use crate::allocation::offers::Offers;
+use crate::context::DecisionContext;
+use crate::limits::PARTIAL_AFTER_SECONDS;
+use crate::v6::allocation::Search;
+use crate::v6::association::Association;
+use crate::v6::reply::{IaReply, ReplyPlan};
+use crate::v6::request::Request;
+use crate::v6::responsibility::bucket_owner;
+use crate::why::drop_reason::DropReason;
+use replication_ledger::{LedgerView, Prefix6};
+use replication_member::Mode;
+use server_wire::v6::{MessageType, OptionCode, StatusCode};
+
+/// Advertises leases and keeps them for the client, or promises them immediately.
+pub(super) fn solicit<'m, V: LedgerView>(
+    request: Request<'m>,
+    ias: &[Association<'m>],
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    // [V-17] Another member, which answers because nobody else did, would commit second leases.
+    let commits_at_once = request.link.named.clients.rapid_commit
+        && request.message.options.has(OptionCode::RAPID_COMMIT)
+        && bucket_owner(&request, context) == Some(context.me.id);
+    let plan = assign_all(request, ias, context, offers)?;
+    match commits_at_once && plan.grants().next().is_some() {
+        true => promise(plan, context),
+        false => Ok(Intent::Reply(ReplyPlan { message_type: MessageType::ADVERTISE, ..plan })),
+    }
+}
+
+/// Promises the advertised leases, or others if this member cannot promise those.
+pub(super) fn request<'m, V: LedgerView>(
+    request: Request<'m>,
+    ias: &[Association<'m>],
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Decided<'m> {
+    promise(assign_all(request, ias, context, offers)?, context)
+}
+
+fn assign_all<'m, V: LedgerView>(
+    request: Request<'m>,
+    ias: &[Association<'m>],
+    context: &DecisionContext<'m, V>,
+    offers: &mut Offers,
+) -> Result<ReplyPlan<'m>, DropReason> {
+    request.check_admitted()?;
+    check_authority(context)?;
+    let is_request = request.message.message_type == MessageType::REQUEST;
+    let is_foreign = |lease: Prefix6| request.link.subnet_of(lease.address).is_none();
+    for ia in ias {
+        context.view.prefetch(&ia.client, &request.hardware, request.parsed.remote_id());
+    }
+    let mut replies = Vec::with_capacity(ias.len());
+    for ia in ias {
+        let reply = match is_request && ia.is_for_addresses() && ia.named().any(is_foreign) {
+            // [V-21]
+            true => IaReply::refusing(ia, StatusCode::NOT_ON_LINK, DropReason::NotOnLink),
+            false => assign(&Search { request: &request, ia, context, earlier: &replies }, offers),
+        };
+        replies.push(reply);
+    }
+    let plan = ReplyPlan::new(request, replies);
+    reason_for_silence(&plan, context, offers).map_or(Ok(plan), Err)
+}
+
+/// Chooses a lease for one IA, and keeps it from other clients.
+pub(super) fn assign<'m, V: LedgerView>(
+    search: &Search<'_, 'm, V>,
+    offers: &mut Offers,
+) -> IaReply<'m> {
+    let chosen =
+        if search.ia.is_surplus { Err(DropReason::TooManyIas) } else { search.choose(offers) };
+    match chosen.and_then(|choice| search.offer(&choice, offers).map(|()| choice)) {
+        Ok(choice) => granting(search, choice),
+        Err(reason) => IaReply::unavailable(search.ia, reason),
+    }
+}
+
+/// Returns a reason if another member may have a lease that this one lacks. A client that accepts a
+/// reply without a prefix asks again only at T1, so it had better repeat its message.
+fn reason_for_silence<V>(
+    plan: &ReplyPlan<'_>,
+    context: &DecisionContext<'_, V>,
+    offers: &mut Offers,
+) -> Option<DropReason> {
+    let DecisionContext { mode, now, .. } = *context;
+    let is_passing = |reason: &DropReason| {
+        mode == Mode::Isolated
+            || matches!(reason, DropReason::AddressesElsewhere | DropReason::Draining)
+    };
+    let lacking = plan.ias.iter().filter(|ia| ia.status != Some(StatusCode::NOT_ON_LINK));
+    let reason = lacking.filter_map(|ia| ia.reason).find(is_passing)?;
+    let elapsed = plan.request.message.elapsed_centiseconds().unwrap_or(u16::MAX);
+    // Some clients always send an Elapsed Time of 0.
+    let since = *offers.waiting.note((plan.request.duid, plan.request.message.transaction_id), now);
+    let seconds = now.seconds_since(since).max(u32::from(elapsed / 100));
+    // In a partition no leases move, and T1 comes soon.
+    let is_worth_waiting = mode != Mode::Isolated && seconds < PARTIAL_AFTER_SECONDS.into();
+    (is_worth_waiting || plan.grants().next().is_none()).then_some(reason)
+}

@@ -1,0 +1,95 @@
+//! Finds the lifetimes and the options for one client. The nearest level that has a value counts:
+//! reservation, host, classes, pool, subnet, the whole cluster. The conditional settings of a level
+//! come before its others.
+
+use super::allocation::Choice;
+use super::request::Request;
+use crate::allocation::adoption::uncontested;
+use crate::context::DecisionContext;
+use replication_ledger::{
+    ClientKey, Conditional6, LedgerView, LifetimeOverrides, Lifetimes, OptionValue6, Sending,
+};
+use server_wire::v6::OptionCode;
+
+/// Returns the lifetimes that the client is told.
+// [AV-S6] Without a quorum, the limit bounds the valid lifetime, however long the committed one is.
+pub(super) fn lifetimes<V: LedgerView>(
+    request: &Request<'_>,
+    client: &ClientKey,
+    choice: &Choice<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Lifetimes {
+    let of_classes = request.classes.of(request.settings).map(|class| class.ipv6.lifetimes);
+    let valid_seconds = request.host.and_then(|host| host.ipv6.as_ref()?.valid_seconds);
+    let preferred_seconds = valid_seconds.map(|seconds| seconds.div_ceil(2));
+    let of_host = LifetimeOverrides { valid_seconds, preferred_seconds };
+    let of_some = |level| fulfilled(request, level).map(|when| when.lifetimes);
+    let of_pool = choice
+        .pool
+        .into_iter()
+        .flat_map(|pool| of_some(&pool.rules.conditionals).chain([pool.rules.lifetimes]));
+    let levels = of_classes.chain(of_pool).chain(of_some(&choice.subnet.conditionals));
+    let configured = levels.fold(of_host, LifetimeOverrides::or).within(choice.subnet.lifetimes);
+    let valid_seconds = match choice.reservation {
+        Some(_) => configured.valid_seconds,
+        None => uncontested(configured.valid_seconds, choice.key, client, context),
+    };
+    at_most(configured, valid_seconds.min(context.view.valid_limit_seconds().unwrap_or(u32::MAX)))
+}
+
+fn fulfilled<'m>(
+    request: &Request<'_>,
+    level: &'m [Conditional6],
+) -> impl Iterator<Item = &'m Conditional6> {
+    level.iter().filter(|when| super::classes::holds(&when.condition, request, request.classes))
+}
+
+/// Cuts both lifetimes.
+// [V-39] The preferred lifetime is at most the valid one.
+pub(super) fn at_most(lifetimes: Lifetimes, seconds: u32) -> Lifetimes {
+    let valid_seconds = Some(lifetimes.valid_seconds.min(seconds));
+    LifetimeOverrides { valid_seconds, preferred_seconds: None }.within(lifetimes)
+}
+
+/// Returns the options for a client that gets these leases.
+// [V-42] It gets those that it requests, and those that the operator forces.
+pub(super) fn options<'c, 'm: 'c>(
+    request: &Request<'m>,
+    leases: impl Iterator<Item = &'c Choice<'m>> + Clone,
+) -> Vec<&'m OptionValue6> {
+    let (link, requested) = (request.link, request.message.requested());
+    let subnet =
+        leases.clone().min_by_key(|it| !it.prefix.is_address()).map_or(link.named, |it| it.subnet);
+    let of_some = |level| fulfilled(request, level).map(|when| &when.options[..]);
+    let pools = leases.filter_map(|choice| Some(choice.pool?.rules));
+    let levels = (request.reservations.iter().map(|&it| &it.options[..]))
+        .chain(request.host.and_then(|host| Some(&host.ipv6.as_ref()?.options[..])))
+        .chain(request.classes.of(request.settings).map(|class| &class.ipv6.options[..]))
+        .chain(pools.flat_map(|rules| of_some(&rules.conditionals).chain([&rules.options[..]])))
+        .chain(of_some(&subnet.conditionals))
+        .chain([&subnet.options[..], &link.settings.options[..]]);
+    let mut found: Vec<&OptionValue6> = Vec::new();
+    for level in levels {
+        let nearer_len = found.len();
+        for option in level {
+            if !found[..nearer_len].iter().any(|nearer| replaces(nearer, option)) {
+                found.push(option);
+            }
+        }
+    }
+    found.retain(|option| match option.sending {
+        Sending::Usual => requested.clone().any(|code| code.0 == option.code),
+        Sending::Always => true,
+        Sending::Never => false,
+    });
+    found
+}
+
+// [V-43] Vendor-specific Information is replaced for each enterprise number. Every other
+// option comes from one level.
+fn replaces(nearer: &OptionValue6, other: &OptionValue6) -> bool {
+    let is_of_another_vendor = OptionCode(nearer.code) == OptionCode::VENDOR_OPTS
+        && nearer.sending != Sending::Never
+        && nearer.data.first_chunk::<4>() != other.data.first_chunk();
+    nearer.code == other.code && !is_of_another_vendor
+}

@@ -1,0 +1,160 @@
+//! One message of a client, resolved: its link first, then its host, reservations and classes.
+
+use super::link::Link;
+use super::parsed_message::ParsedMessage;
+use crate::context::DecisionContext;
+use crate::policy::classes::ClassSet;
+use crate::policy::given_names::GivenNames;
+use crate::policy::hosts::host_keys6;
+use crate::why::drop_reason::DropReason;
+use replication_ledger::{
+    HardwareAddress, Host, HostKey, IdentifyBy, Identity6, LedgerView, Line, Octets, Prefix6,
+    Reservation6, ReservationKey, Settings, Subnet6,
+};
+use server_wire::v6::Message;
+use std::net::Ipv6Addr;
+
+/// A message of a client, with the values that are needed often.
+#[derive(Debug)]
+pub(super) struct Request<'m> {
+    pub(super) parsed: &'m ParsedMessage<'m>,
+    pub(super) message: &'m Message<'m>,
+    pub(super) settings: &'m Settings,
+    /// Empty for an Information-request without Client Identifier.
+    pub(super) duid: &'m [u8],
+    /// The DUID of the cluster.
+    pub(super) server_duid: Octets,
+    pub(super) link: Link<'m>,
+    /// Empty if no source of `mac_from` has one.
+    pub(super) hardware: HardwareAddress,
+    pub(super) given_names: GivenNames<'m>,
+    /// This and the following fields are known after [`Request::recognize`].
+    pub(super) host: Option<&'m Host>,
+    pub(super) reservations: Vec<&'m Reservation6>,
+    pub(super) classes: ClassSet,
+}
+
+impl<'m> Request<'m> {
+    pub(super) fn new<V: LedgerView>(
+        parsed: &'m ParsedMessage<'m>,
+        context: &DecisionContext<'m, V>,
+    ) -> Result<Request<'m>, DropReason> {
+        let (message, settings) = (&parsed.packet.message, context.settings());
+        let server_duid = context.globals().server_duid();
+        let mut ours = std::iter::once(&server_duid).chain(&settings.ipv6.former_server_duids);
+        // [V-13] [V-14]
+        if message.server_id.is_some_and(|named| !ours.any(|duid| duid[..] == *named)) {
+            return Err(DropReason::OtherServerDuid);
+        }
+        let link = Link::of(parsed, context).ok_or(DropReason::NoSubnet)?;
+        context.found6(link.named, ClassSet::default());
+        Ok(Request {
+            parsed,
+            message,
+            settings,
+            duid: parsed.duid.unwrap_or_default(),
+            server_duid,
+            link,
+            hardware: parsed.hardware_from(&link.named.clients.mac_from),
+            given_names: GivenNames { hosts: context.view.hosts(), index: context.index },
+            host: None,
+            reservations: Vec::new(),
+            classes: ClassSet::default(),
+        })
+    }
+
+    /// Finds the host, the reservations and the classes of the client.
+    ///
+    /// # Errors
+    /// The operator ignores one of its classes.
+    pub(super) fn recognize<V: LedgerView>(
+        &mut self,
+        context: &DecisionContext<'m, V>,
+    ) -> Result<(), DropReason> {
+        let (index, link, keys) = (&context.index.v6, self.link, self.host_keys());
+        let host_scopes = link.positions.first().map_or(&[][..], |it| index.host_scopes(*it));
+        (self.host, self.reservations) = (
+            context.view.hosts().find(link.vpn, &keys, host_scopes.iter().copied()),
+            index.reservations(link.settings, link.positions, &keys),
+        );
+        self.classes = super::classes::of(self);
+        context.found6(link.named, self.classes);
+        let is_ignored = self.classes.of(self.settings).any(|class| class.is_ignored);
+        if is_ignored { Err(DropReason::IgnoredClass) } else { Ok(()) }
+    }
+
+    /// Returns the keys by which the operator may name the client, the most important one first.
+    fn host_keys(&self) -> [Option<HostKey<'_>>; 6] {
+        let parsed = self.parsed;
+        let line =
+            [parsed.interface_id(), parsed.remote_id(), parsed.subscriber_id, parsed.relay_id()];
+        host_keys6(parsed.duid, &self.hardware, line)
+    }
+
+    fn known_hardware(&self) -> Option<&HardwareAddress> {
+        Some(&self.hardware).filter(|hardware| !hardware.octets().is_empty())
+    }
+
+    /// Returns the identity that `identify_by` puts in the place of DUID and IAID, with its octets.
+    /// `None` if it is the DUID, or the message lacks it.
+    pub(super) fn chosen_identity(&self) -> Option<(Identity6<'_>, &[u8])> {
+        let parsed = self.parsed;
+        let chosen = match self.link.named.clients.identify_by {
+            IdentifyBy::Duid => None,
+            IdentifyBy::Mac => {
+                self.known_hardware().map(|it| (Identity6::Hardware(it), it.octets()))
+            }
+            IdentifyBy::RemoteId => parsed.remote_id().map(|id| (Identity6::RemoteId(id), id)),
+            IdentifyBy::SubscriberId => {
+                parsed.subscriber_id.map(|id| (Identity6::SubscriberId(id), id))
+            }
+            IdentifyBy::InterfaceId => parsed
+                .interface_id()
+                .map(|id| (Identity6::InterfaceId(self.link_address(), id), id)),
+        };
+        chosen.filter(|(_, octets)| !octets.is_empty())
+    }
+
+    /// Returns the link-address, or else the first address of the subnet.
+    pub(super) fn link_address(&self) -> Ipv6Addr {
+        self.parsed.packet.layers.link_address().unwrap_or(self.link.named.prefix.address)
+    }
+
+    /// Returns the smallest line of the client.
+    pub(super) fn line(&self) -> Line<'m> {
+        Line::new6(self.link_address(), self.parsed.remote_id(), self.parsed.interface_id())
+    }
+
+    /// Returns the addresses and prefixes that are reserved for the client, on any link, each with
+    /// the key by which it gets them.
+    pub(super) fn reserved(&self) -> impl Iterator<Item = (Prefix6, &'m ReservationKey)> {
+        let configured =
+            self.reservations.iter().flat_map(|&it| it.leases().map(|lease| (lease, &it.key)));
+        let of_host = self.host.filter(|host| host.ipv6.is_some()).and_then(|host| {
+            let mut sent = self.host_keys().into_iter().flatten();
+            let key =
+                sent.find_map(|sent| host.keys.iter().find(|key| HostKey::of(key) == Some(sent)))?;
+            Some(host.leases6().map(move |lease| (lease, key)))
+        });
+        configured.chain(of_host.into_iter().flatten())
+    }
+
+    /// True if the client is a host, or has a reservation on its link.
+    pub(super) fn is_known(&self) -> bool {
+        self.host.is_some() || !self.reservations.is_empty()
+    }
+
+    /// True if this subnet serves the client.
+    pub(super) fn is_served_by(&self, subnet: &Subnet6) -> bool {
+        !subnet.clients.known_only || self.is_known()
+    }
+
+    /// Checks that the operator lets this client be served on its link.
+    pub(super) fn check_admitted(&self) -> Result<(), DropReason> {
+        if self.host.is_some_and(|host| host.is_blocked) {
+            return Err(DropReason::Blocked);
+        }
+        let is_served = self.link.subnets().any(|subnet| self.is_served_by(subnet));
+        if is_served { Ok(()) } else { Err(DropReason::NotKnown) }
+    }
+}

@@ -1,0 +1,86 @@
+//! Decides which member answers [AV-Q7]. All members have one DUID, so no message names one.
+//!
+//! 1. A Request is answered by the member whose offer it names.
+//! 2. A message that names a free lease is answered by its owner, which alone can promise it, or
+//!    knows that it was not promised.
+//! 3. Any other message is answered by the owner of the client's bucket.
+//!
+//! The others answer if that member does not serve, or if the client has waited for
+//! `cluster.takeover`. Two answers do no harm: the lease that the client does not take runs out.
+
+use super::association::Association;
+use super::request::Request;
+use crate::allocation::offers::Offers;
+use crate::context::DecisionContext;
+use crate::takeover::has_waited;
+use replication_ledger::{LedgerView, MemberId, Ownership, bucket_of};
+use replication_member::Mode;
+use server_wire::v6::MessageType;
+
+/// RFC 3074 hashes at most so many octets.
+const HASHED_LEN_MAX: usize = 16;
+
+/// True if this member answers the message.
+pub(super) fn answers<V: LedgerView>(
+    request: &Request<'_>,
+    ias: &[Association<'_>],
+    context: &DecisionContext<'_, V>,
+    offers: &mut Offers,
+) -> bool {
+    if !is_for_another(request, ias, context, offers) {
+        return true;
+    }
+    let message = request.message;
+    let takeover = u32::from(context.settings().takeover_secs) * 100;
+    // A client keeps its transaction id only while it has no reply, so no record need be read.
+    let exchange = (request.duid, message.message_type, message.transaction_id);
+    // A registration needs no Elapsed Time, and each member that answers it would add a record.
+    let assumed = (message.message_type == MessageType::ADDR_REG_INFORM).then_some(0);
+    message.elapsed_centiseconds().or(assumed).is_none_or(|elapsed| u32::from(elapsed) >= takeover)
+        || has_waited(exchange, std::iter::empty, context, offers)
+}
+
+fn is_for_another<V: LedgerView>(
+    request: &Request<'_>,
+    ias: &[Association<'_>],
+    context: &DecisionContext<'_, V>,
+    offers: &Offers,
+) -> bool {
+    let globals = context.globals();
+    let is_request = request.message.message_type == MessageType::REQUEST;
+    let mut owner_of_free = None;
+    for ia in ias {
+        for key in ia.named().filter_map(|lease| globals.spaces.key_of(request.link.vpn, lease)) {
+            if is_request && offers.client_of(key, context.now) == Some(&ia.client) {
+                return false;
+            }
+            if context.view.is_free(key)
+                && let Some(Ownership::Owned(owner)) = globals.ownership.of(key)
+            {
+                owner_of_free.get_or_insert(owner);
+            }
+        }
+    }
+    let is_first_request = is_request && request.message.elapsed_centiseconds() == Some(0);
+    let is_not_lost = |owner| globals.members.get(&owner).is_some_and(|it| it.serves());
+    match owner_of_free {
+        Some(owner) if owner == context.me.id => false,
+        // In a partition both sides advertise. The client has just heard the other one.
+        Some(_) if is_request && context.mode == Mode::Isolated => true,
+        // A member that has lost its direct links does not count as serving, but answers relay agents.
+        Some(owner) if is_first_request && is_not_lost(owner) => true,
+        Some(owner) if context.serves_instead(owner) => true,
+        _ => bucket_owner(request, context).is_some_and(|owner| context.serves_instead(owner)),
+    }
+}
+
+/// Returns the member that has the client's bucket. All IAs of a client have the same one.
+pub(super) fn bucket_owner<V: LedgerView>(
+    request: &Request<'_>,
+    context: &DecisionContext<'_, V>,
+) -> Option<MemberId> {
+    let identity = request.chosen_identity().map_or(request.duid, |(_, octets)| octets);
+    // Long identifiers of one network differ at their ends.
+    let end = &identity[identity.len().saturating_sub(HASHED_LEN_MAX)..];
+    context.globals().buckets.owner(bucket_of(end))
+}
