@@ -22,9 +22,9 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 /// The length of an IPv4 header without options, in octets (RFC 791 section 3.1).
 const IP_HEADER_LEN: usize = 20;
 /// The length of a UDP header in octets (RFC 768).
-const UDP_HEADER_LEN: usize = 8;
+pub(crate) const UDP_HEADER_LEN: usize = 8;
 /// UDP in the field `protocol`.
-const PROTOCOL_UDP: u8 = 17;
+pub(crate) const PROTOCOL_UDP: u8 = 17;
 /// Version 4 and a header of five words.
 const VERSION_AND_LEN: u8 = 0x45;
 /// The flag "don't fragment", in the field of flags and fragment offset.
@@ -32,19 +32,19 @@ const DO_NOT_FRAGMENT: u16 = 0x4000;
 /// The flag "more fragments", and the fragment offset. One of them is set in each fragment.
 const IS_FRAGMENT: u16 = 0x3fff;
 /// The usual number of hops. The client is on the link, so one would be enough.
-const TIME_TO_LIVE: u8 = 64;
+pub(crate) const TIME_TO_LIVE: u8 = 64;
 /// The sum of valid data including its checksum.
 const SUM_OF_INTACT: u16 = 0xffff;
 
-/// The UDP datagram in an IPv4 packet.
+/// The UDP datagram in an IP packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct UdpDatagram<'p> {
+pub struct UdpDatagram<'p, A = SocketAddrV4> {
     /// The payload.
     pub octets: &'p [u8],
     /// The sender.
-    pub source: SocketAddrV4,
+    pub source: A,
     /// The recipient.
-    pub destination: SocketAddrV4,
+    pub destination: A,
 }
 
 /// Returns the broadcast in this packet to the port of servers. `None` if it is anything else or
@@ -71,13 +71,10 @@ pub fn read(packet: &[u8]) -> Option<UdpDatagram<'_>> {
     if header[9] != PROTOCOL_UDP || !is_whole || !intact {
         return None;
     }
-    let udp_len = usize::from(number(udp, 4)?);
-    if udp_len < UDP_HEADER_LEN {
-        return None;
-    }
-    let udp = udp.get(..udp_len)?;
+    let udp = udp_in(udp)?;
     let (source, destination) = (address(header, 12)?, address(header, 16)?);
-    if !checksum_is_right(source, destination, udp) {
+    // RFC 768: zero means that there is no checksum.
+    if number(udp, 6)? != 0 && !is_checksum_right(&header[12..20], udp) {
         return None;
     }
     let source = SocketAddrV4::new(source, number(udp, 0)?);
@@ -102,13 +99,29 @@ pub fn write(buffer: &mut Vec<u8>, from: SocketAddrV4, to: SocketAddrV4, payload
     buffer.extend(to.ip().octets());
     let checksum = !fold(sum(&buffer[start..]));
     buffer[start + 10..start + 12].copy_from_slice(&checksum.to_be_bytes());
-    let udp = start + IP_HEADER_LEN;
-    buffer.extend(from.port().to_be_bytes());
-    buffer.extend(to.port().to_be_bytes());
-    buffer.extend((total_len - IP_HEADER_LEN as u16).to_be_bytes());
+    let udp_len = total_len - IP_HEADER_LEN as u16;
+    write_udp(buffer, start + 12, [from.port(), to.port(), udp_len], payload);
+    true
+}
+
+/// Returns the UDP header and its payload at the start of these octets.
+pub(crate) fn udp_in(octets: &[u8]) -> Option<&[u8]> {
+    octets.get(..usize::from(number(octets, 4)?)).filter(|udp| udp.len() >= UDP_HEADER_LEN)
+}
+
+/// Appends a datagram to an IP header, which ends with the two addresses from `addresses_at` on.
+/// `fields` are the source port, the destination port and the length.
+pub(crate) fn write_udp(
+    buffer: &mut Vec<u8>,
+    addresses_at: usize,
+    fields: [u16; 3],
+    payload: &[u8],
+) {
+    let udp = buffer.len();
+    buffer.extend(fields.map(u16::to_be_bytes).as_flattened());
     buffer.extend([0, 0]);
     buffer.extend_from_slice(payload);
-    let pseudo = pseudo_header_sum(*from.ip(), *to.ip(), buffer.len() - udp);
+    let pseudo = pseudo_header_sum(&buffer[addresses_at..udp], buffer.len() - udp);
     let checksum = match !fold(pseudo + sum(&buffer[udp..])) {
         // RFC 768: a computed zero is sent as all ones, because zero means that there is no
         // checksum.
@@ -116,7 +129,6 @@ pub fn write(buffer: &mut Vec<u8>, from: SocketAddrV4, to: SocketAddrV4, payload
         checksum => checksum,
     };
     buffer[udp + 6..udp + 8].copy_from_slice(&checksum.to_be_bytes());
-    true
 }
 
 /// Returns the checksum of RFC 1071 for a message whose checksum field is zero. For a valid message
@@ -125,17 +137,17 @@ pub fn internet_checksum(message: &[u8]) -> u16 {
     !fold(sum(message))
 }
 
-/// True if the checksum is missing, right, or left to a network card. In the last case it is the
+/// True if the checksum is right, or left to a network card. In the last case it is the
 /// sum of the pseudo header, as the kernel prepares it.
-fn checksum_is_right(from: Ipv4Addr, to: Ipv4Addr, udp: &[u8]) -> bool {
-    let pseudo = pseudo_header_sum(from, to, udp.len());
+pub(crate) fn is_checksum_right(addresses: &[u8], udp: &[u8]) -> bool {
+    let pseudo = pseudo_header_sum(addresses, udp.len());
     let field = u16::from_be_bytes([udp[6], udp[7]]);
-    field == 0 || field == fold(pseudo) || fold(pseudo + sum(udp)) == SUM_OF_INTACT
+    field == fold(pseudo) || fold(pseudo + sum(udp)) == SUM_OF_INTACT
 }
 
-fn pseudo_header_sum(from: Ipv4Addr, to: Ipv4Addr, udp_len: usize) -> u32 {
+fn pseudo_header_sum(addresses: &[u8], udp_len: usize) -> u32 {
     // The length of a datagram fits into 16 bits.
-    sum(&from.octets()) + sum(&to.octets()) + u32::from(PROTOCOL_UDP) + udp_len as u32
+    sum(addresses) + u32::from(PROTOCOL_UDP) + udp_len as u32
 }
 
 /// Adds up the words of at most 65,535 octets. These are at most 2^15 words below 2^16, so the sum
@@ -152,7 +164,7 @@ fn fold(sum: u32) -> u16 {
     ((once & 0xffff) + (once >> 16)) as u16
 }
 
-fn number(octets: &[u8], at: usize) -> Option<u16> {
+pub(crate) fn number(octets: &[u8], at: usize) -> Option<u16> {
     Some(u16::from_be_bytes([*octets.get(at)?, *octets.get(at + 1)?]))
 }
 
@@ -251,7 +263,7 @@ mod tests {
     #[test]
     fn a_checksum_that_was_left_to_a_card_is_none() {
         let mut packet = packet(CLIENT, ALL, b"abcd");
-        let pseudo = fold(pseudo_header_sum(*CLIENT.ip(), *ALL.ip(), 12));
+        let pseudo = fold(pseudo_header_sum(&packet[12..20], 12));
         packet[26..28].copy_from_slice(&pseudo.to_be_bytes());
         assert_eq!(taken(&packet), Some((b"abcd".to_vec(), CLIENT)));
         packet[27] ^= 1;

@@ -1,14 +1,15 @@
-//! The fuzz target of this crate. Its function panics if a check fails, and returns true if the
+//! The fuzz targets of this crate. Each function panics if a check fails, and returns true if the
 //! octets are valid.
 
 use crate::frame::{read, read_broadcast, write};
+use crate::{frame, frame6};
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 /// A name, and a check that returns false if the octets cannot be decoded.
 pub type Target = (&'static str, fn(&[u8]) -> bool);
 
-/// The target, by the name of its corpus in `tests/fuzz/corpus`.
-pub const TARGETS: &[Target] = &[("frame", frame)];
+/// The targets, by the names of their corpora in `tests/fuzz/corpus`.
+pub const TARGETS: &[Target] = &[("frame", frame), ("frame6", frame6)];
 
 /// The destination of a broadcast.
 const SERVERS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::BROADCAST, 67);
@@ -20,6 +21,22 @@ pub(crate) fn frame(octets: &[u8]) -> bool {
     arrives(&mended(octets));
     leaves(octets);
     read_broadcast(octets).is_some()
+}
+
+/// Checks an IPv6 packet as it is, and again with a checksum that was left to a network card.
+fn frame6(octets: &[u8]) -> bool {
+    let mut mended = octets.to_vec();
+    if let Some(header) = octets.get(..48) {
+        let pseudo = [&header[8..40], &[0, frame::PROTOCOL_UDP], &header[44..46]].concat();
+        mended[46..48].copy_from_slice(&(!frame::internet_checksum(&pseudo)).to_be_bytes());
+    }
+    for datagram in [octets, &mended].into_iter().filter_map(frame6::read) {
+        let mut again = Vec::new();
+        assert!(frame6::write(&mut again, datagram.source, datagram.destination, datagram.octets));
+        assert!(again.len() <= octets.len());
+        assert_eq!(frame6::read(&again), Some(datagram));
+    }
+    frame6::read(octets).is_some()
 }
 
 /// Checks that the parsed payload is part of the packet, and survives being written and parsed

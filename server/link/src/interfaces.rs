@@ -12,7 +12,7 @@ use nix::sys::socket::{
 use nix::sys::time::TimeVal;
 use std::collections::BTreeMap;
 use std::io;
-use std::net::{Ipv4Addr, UdpSocket};
+use std::net::{Ipv4Addr, Ipv6Addr, UdpSocket};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::thread;
 use std::time::Duration;
@@ -20,8 +20,8 @@ use std::time::Duration;
 /// ARPHRD_ETHER: Ethernet and everything that looks like it, such as VLANs, bridges, bonds, virtual
 /// pairs and wireless interfaces.
 const ETHERNET: u16 = 1;
-/// Multicast groups of rtnetlink (`rtnetlink(7)`): links, and IPv4 addresses.
-const LINKS_AND_ADDRESSES: u32 = 0x1 | 0x10;
+/// Multicast groups of rtnetlink (`rtnetlink(7)`): links, IPv4 addresses and IPv6 addresses.
+const LINKS_AND_ADDRESSES: u32 = 0x1 | 0x10 | 0x100;
 /// The octets that are read of a notice. Its content is ignored.
 const NOTICE_LEN: usize = 4096;
 
@@ -43,6 +43,36 @@ pub struct Interface {
     pub hardware: EthernetAddress,
     /// Its IPv4 addresses, in the order of the kernel.
     pub addresses: Vec<LinkAddress>,
+    /// Its IPv6 addresses, link-local ones included, in the order of the kernel.
+    pub addresses6: Vec<LinkAddress6>,
+}
+
+impl Interface {
+    /// Returns its first link-local IPv6 address.
+    pub fn link_local(&self) -> Option<Ipv6Addr> {
+        self.addresses6.iter().map(|it| it.address).find(Ipv6Addr::is_unicast_link_local)
+    }
+
+    /// Returns its IPv6 addresses that are not link-local.
+    pub fn global_addresses6(&self) -> impl Iterator<Item = LinkAddress6> {
+        self.addresses6.iter().copied().filter(|it| !it.address.is_unicast_link_local())
+    }
+}
+
+/// An IPv6 address of an interface.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkAddress6 {
+    /// The address.
+    pub address: Ipv6Addr,
+    /// The length of its prefix in bits.
+    pub prefix_len: u8,
+}
+
+impl LinkAddress6 {
+    /// True if the other address has the same prefix.
+    pub fn has_beside(&self, other: Ipv6Addr) -> bool {
+        (self.address.to_bits() ^ other.to_bits()).leading_zeros() >= self.prefix_len.into()
+    }
 }
 
 /// An address of an interface.
@@ -104,6 +134,11 @@ fn gather(lines: impl Iterator<Item = InterfaceAddress>) -> BTreeMap<String, Int
             let mask = line.netmask.as_ref().and_then(|mask| mask.as_sockaddr_in());
             let mask = mask.map_or(Ipv4Addr::BROADCAST, |mask| mask.ip());
             interface.addresses.push(LinkAddress { address: ipv4.ip(), mask });
+        } else if let Some(ipv6) = address.as_sockaddr_in6() {
+            let mask = line.netmask.as_ref().and_then(|mask| mask.as_sockaddr_in6());
+            // A mask has at most 128 bits.
+            let prefix_len = mask.map_or(128, |mask| mask.ip().to_bits().leading_ones() as u8);
+            interface.addresses6.push(LinkAddress6 { address: ipv6.ip(), prefix_len });
         }
     }
     all

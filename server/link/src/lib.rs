@@ -5,20 +5,25 @@
 //! both. The server and the access concentrator use this crate.
 //!
 //! [`interfaces`] lists the interfaces, and [`InterfaceChanges`] reports when to list them again. A
-//! [`PacketSocket`] receives and sends IPv4 packets on one interface. [`frame`] reads and writes
-//! their headers. [`bind_even_if_absent`] binds an address that an interface gets later.
+//! [`PacketSocket`] receives and sends IP packets on one interface. [`frame`] and [`frame6`] read
+//! and write their headers. [`bind_even_if_absent`] binds an address that an interface gets later.
 
+mod filter;
 pub mod frame;
+pub mod frame6;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod interfaces;
 mod listening;
 mod neighbours;
+mod neighbours6;
 mod offload;
 mod packet_socket;
 mod queue;
 
-pub use interfaces::{Interface, InterfaceChanges, LinkAddress, interfaces, is_routed_here};
+pub use interfaces::{
+    Interface, InterfaceChanges, LinkAddress, LinkAddress6, interfaces, is_routed_here,
+};
 pub use listening::{ReservedPort, bind_even_if_absent, listen_even_if_absent};
 pub use neighbours::Neighbours;
 pub use offload::undividing_interface;

@@ -1,11 +1,12 @@
-//! Finds out for which recipients a datagram would have to wait for ARP.
+//! Finds out for which recipients a datagram would have to wait for ARP or neighbour discovery.
 
-use crate::interfaces::{LinkAddress, interfaces};
+use crate::interfaces::{LinkAddress, LinkAddress6, interfaces};
+use crate::neighbours6;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// The flag of an entry with a hardware address (ATF_COM, `arp(7)`).
 const IS_COMPLETE: u32 = 0x2;
@@ -42,10 +43,25 @@ pub struct Neighbours {
     /// In the order in which the kernel prefers them.
     routes: Vec<Route>,
     resolved: BTreeSet<Ipv4Addr>,
+    networks6: Vec<LinkAddress6>,
+    resolved6: BTreeSet<Ipv6Addr>,
 }
 
 impl Neighbours {
-    /// Reads them.
+    /// Reads the links and the neighbours of IPv6. Replies of DHCPv6 go only to senders, so no
+    /// gateway towards them is down, and routes do not matter.
+    ///
+    /// # Errors
+    /// The kernel does not return them.
+    pub fn read6() -> io::Result<Neighbours> {
+        let links = interfaces()?.into_values().filter(|interface| interface.is_ethernet);
+        let networks6: Vec<_> = links.flat_map(|interface| interface.addresses6).collect();
+        let mut resolved6 = neighbours6::resolved()?;
+        resolved6.extend(networks6.iter().map(|own| own.address));
+        Ok(Neighbours { networks6, resolved6, ..Neighbours::default() })
+    }
+
+    /// Reads those of IPv4.
     ///
     /// # Errors
     /// The kernel does not return them.
@@ -72,11 +88,18 @@ impl Neighbours {
             (flags & IS_COMPLETE != 0).then_some(address)
         });
         let resolved = resolved.chain(networks.iter().map(|own| own.address)).collect();
-        Neighbours { networks, routes, resolved }
+        Neighbours { networks, routes, resolved, ..Neighbours::default() }
     }
 
     /// True if the hardware address of the next hop towards this address is not known.
-    pub fn is_unresolved(&self, address: Ipv4Addr) -> bool {
+    pub fn is_unresolved(&self, address: IpAddr) -> bool {
+        let address = match address {
+            IpAddr::V4(address) => address,
+            IpAddr::V6(address) => {
+                let is_near = self.networks6.iter().any(|own| own.has_beside(address));
+                return is_near && !self.resolved6.contains(&address);
+            }
+        };
         let route = self.routes.iter().find(|route| route.network.has_beside(address));
         let gateway = route.map(|route| route.gateway).filter(|gateway| !gateway.is_unspecified());
         let is_near = |hop| self.networks.iter().any(|own| own.has_beside(hop));
@@ -98,7 +121,7 @@ mod tests {
                      10.0.0.3    0x1      0x0    00:00:00:00:00:00  *     eth0\n";
         let neighbours = Neighbours::new(vec![own], "", table);
         let hosts = [[10, 0, 0, 1], [10, 0, 0, 2], [10, 0, 0, 3], [10, 0, 0, 4], [10, 0, 1, 4]];
-        let found = hosts.map(|host| neighbours.is_unresolved(host.into()));
+        let found = hosts.map(|host: [u8; 4]| neighbours.is_unresolved(host.into()));
         assert_eq!(found, [false, false, true, true, false]);
 
         let route = |network: [u8; 4], mask: [u8; 4], gateway: u8, metric: u32| {
@@ -115,7 +138,7 @@ mod tests {
         ];
         let neighbours = Neighbours::new(vec![own], &routes.concat(), table);
         let hosts = [[10, 0, 0, 2], [10, 1, 0, 1], [10, 2, 0, 1], [127, 0, 0, 1]];
-        let found = hosts.map(|host| neighbours.is_unresolved(host.into()));
+        let found = hosts.map(|host: [u8; 4]| neighbours.is_unresolved(host.into()));
         assert_eq!(found, [false, false, true, false]);
     }
 }
