@@ -1,7 +1,7 @@
 //! The traits through which the packet path and leasequery over TCP use this member.
 
 use replication_ledger::{
-    Command, LeasequerySecret, LedgerView, MemberId, PastUnreadable, PastView, Timestamp,
+    Command, LeasequerySecret, LedgerView, MemberId, Octets, PastUnreadable, PastView, Timestamp,
     VpnAddress,
 };
 use replication_member::{
@@ -10,7 +10,9 @@ use replication_member::{
 use replication_raft::{
     ChangeListener, MemberHandle, ProposeError, StateMachineStore, TokioRuntime,
 };
+use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::net::{Ipv6Addr, SocketAddrV6};
 use std::sync::Arc;
 
 /// Called once with one result per command, in the order of the commands. It may run on any thread,
@@ -54,6 +56,16 @@ pub trait LeaseBackend: Send + Sync + 'static {
 
     /// Decrypts the secrets of requestors. The ledger has them encrypted.
     fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret>;
+
+    /// Returns the secret from which Reconfigure keys are made. Without one, clients get no key.
+    fn reconfigure_secret(&self) -> Option<Octets> {
+        None
+    }
+
+    /// Returns the peer addresses that are written as IPv6 addresses. It reads the ledger.
+    fn peer_addresses6(&self) -> BTreeMap<MemberId, Ipv6Addr> {
+        BTreeMap::new()
+    }
 }
 
 /// The member, for leasequery over TCP.
@@ -112,6 +124,17 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
         let key = self.cluster_key();
         key.map(|key| key.decrypt_leasequery_secrets(secrets)).unwrap_or_default()
     }
+
+    fn reconfigure_secret(&self) -> Option<Octets> {
+        self.cluster_key().ok().map(|key| key.reconfigure_secret())
+    }
+
+    fn peer_addresses6(&self) -> BTreeMap<MemberId, Ipv6Addr> {
+        let members = self.status().members.into_iter();
+        members
+            .filter_map(|it| Some((it.id, *it.address.parse::<SocketAddrV6>().ok()?.ip())))
+            .collect()
+    }
 }
 
 impl<S: StateMachineStore> LeasequeryBackend for MemberHandle<TokioRuntime, S> {
@@ -164,6 +187,14 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 
     fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret> {
         self.as_ref().decrypt(secrets)
+    }
+
+    fn reconfigure_secret(&self) -> Option<Octets> {
+        self.as_ref().reconfigure_secret()
+    }
+
+    fn peer_addresses6(&self) -> BTreeMap<MemberId, Ipv6Addr> {
+        self.as_ref().peer_addresses6()
     }
 }
 

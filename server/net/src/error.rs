@@ -1,7 +1,7 @@
 //! Errors of sockets and threads.
 
 use std::io;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 
 /// The reasons for which the sockets of a member cannot be served.
 #[derive(Debug, thiserror::Error)]
@@ -11,13 +11,13 @@ pub enum ListenError {
     #[error("cannot listen on {address}: it is not a unicast address of one host")]
     NotUnicast {
         /// The configured address.
-        address: SocketAddrV4,
+        address: SocketAddr,
     },
     /// The port is in use or privileged, or this machine does not have the address.
     #[error("cannot listen on {address}")]
     Bind {
         /// The configured address.
-        address: SocketAddrV4,
+        address: SocketAddr,
         /// The error of the system.
         #[source]
         source: io::Error,

@@ -3,13 +3,14 @@
 use crate::limits::SOCKET_BUFFER_LEN;
 use parking_lot::Mutex;
 use std::io;
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::time::Instant;
 
 /// The state of the sockets of a packet path.
 #[derive(Debug, Default)]
 pub struct SocketHealth {
     unserved_links: Mutex<Vec<(String, &'static str)>>,
+    unserved_links6: Mutex<Vec<(String, &'static str)>>,
     overflow: Mutex<Option<SocketOverflow>>,
     refused: Mutex<Option<RefusedReply>>,
 }
@@ -29,7 +30,7 @@ pub struct RefusedReply {
     /// The arrival of the message that it answers.
     pub at: Instant,
     /// Its destination.
-    pub to: Ipv4Addr,
+    pub to: IpAddr,
     /// The reason.
     pub error: io::ErrorKind,
 }
@@ -38,6 +39,11 @@ impl SocketHealth {
     /// The interfaces whose clients are not served, each with the reason.
     pub fn unserved_links(&self) -> Vec<(String, &'static str)> {
         self.unserved_links.lock().clone()
+    }
+
+    /// The same for DHCPv6.
+    pub fn unserved_links6(&self) -> Vec<(String, &'static str)> {
+        self.unserved_links6.lock().clone()
     }
 
     /// The newest overflow of any socket.
@@ -50,8 +56,13 @@ impl SocketHealth {
         *self.refused.lock()
     }
 
-    pub(crate) fn set_unserved_links(&self, links: Vec<(String, &'static str)>) {
+    pub(crate) fn set_unserved_links(
+        &self,
+        links: Vec<(String, &'static str)>,
+        links6: Vec<(String, &'static str)>,
+    ) {
         *self.unserved_links.lock() = links;
+        *self.unserved_links6.lock() = links6;
     }
 
     /// `capacity` is that of the socket, which is twice the size that it was given (`socket(7)`).

@@ -4,7 +4,8 @@
 //! decides about every message. Replies that promise nothing are sent immediately. All other
 //! messages become commands, which are proposed in one call. Their DHCPACKs are encoded and kept.
 //! The thread that learns the outcomes sends these DHCPACKs [AV-Q1]. So no thread waits for a
-//! commit. `v4/dispatch.rs` and `v4/transmit.rs` have the two halves.
+//! commit. `packets/receive.rs` and `packets/transmit.rs` have the two halves for both families.
+//! `v4/` and `v6/` have all that depends on the messages.
 //!
 //! A panic while a batch is processed drops that batch only. Its clients repeat their messages.
 //!
@@ -14,23 +15,28 @@
 
 mod backend;
 mod error;
+#[cfg(test)]
+mod fixture;
 mod health;
 mod leasequery;
 pub mod limits;
 mod metrics;
+mod packets;
 mod recent;
 mod relay_sources;
 mod targets;
 mod v4;
+mod v6;
 
 pub use backend::{LeaseBackend, LeasequeryBackend, OnOutcomes};
 pub use error::ListenError;
 pub use health::{RefusedReply, SocketHealth, SocketOverflow};
 pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery};
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
-pub use metrics::describe;
+pub use metrics::{describe, describe6};
+pub use packets::rate::Rates;
+pub use packets::service::{LineSink, OfferTable, Service};
+pub use packets::threads::{Listeners, NetConfig, PacketThreads, run};
 pub use recent::{FoundClients, RecentClientTable};
 pub use relay_sources::RelaySources;
-pub use v4::rate::Rates;
-pub use v4::service::{LineSink, OfferTable, Service};
-pub use v4::udp::{Listeners, NetConfig, PacketThreads, run};
+pub use v6::reconfigure::Reconfigurer;

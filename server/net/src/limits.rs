@@ -113,6 +113,10 @@ pub const PROBES_PER_MESSAGE_MAX: u8 = 4;
 /// While probes run, the time between two checks for new probes and for timeouts.
 pub const PROBE_TICK: Duration = Duration::from_millis(5);
 
+/// DHCPv6 messages that wait for a second decision after the ledger has refused one of their IAs, at
+/// most. Further ones are dropped.
+pub const SECOND_DECISIONS_MAX: usize = 1024;
+
 /// The time for which a stopping member waits for the outcomes of its promises.
 pub const STOP_WAIT_MAX: Duration = Duration::from_secs(3);
 
@@ -168,3 +172,10 @@ pub const THROTTLE_BUSY_FOR: Duration = Duration::from_millis(20);
 /// Messages that one packet thread keeps while `leasehold why` reads the table of recent clients,
 /// at most. Further ones are missing there.
 pub const RECENT_MESSAGES_MAX: usize = 1024;
+
+/// The most Reconfigure messages that are sent at once, every `STOP_CHECK_EVERY`. Relay agents limit
+/// the rate of DHCP messages, and each client answers with a Renew.
+pub const RECONFIGURES_PER_ROUND: usize = 50;
+
+/// The time between two looks at the IPv6 addresses of the members.
+pub const MEMBERS_READ_EVERY: Duration = Duration::from_secs(1);

@@ -1,12 +1,12 @@
 //! Every metric of this crate. Each thread counts for itself, and adds its counts once per batch.
 
 use crate::health::RefusedReply;
+use crate::packets::family::Family;
 use crate::v4::prober::ProbeResult;
 use metrics::{Counter, Histogram, counter, describe_counter, describe_gauge, describe_histogram};
-use metrics::{Unit, gauge, histogram};
+use metrics::{Gauge, Unit, gauge, histogram};
 use replication_ledger::{LeasequeryDialect, LeasequeryKind};
-use server_rules::{DefaultLimit, DropReason, drop_labels, leasequery};
-use server_wire::MessageType;
+use server_rules::{DefaultLimit, DropReason, drop_labels, drop_labels6, leasequery};
 use std::time::Duration;
 
 /// Describes each metric for the exporter. Must be called once, after the exporter is installed.
@@ -49,15 +49,84 @@ pub fn describe() {
         "leasehold_dhcp_interface_serving",
         "1 if the clients on the link of this interface are served"
     );
-    // Prometheus does not see the first increment of a counter that it has not read before.
-    for reason in drop_labels() {
-        counter!("leasehold_dhcp_drops_total", "reason" => reason).absolute(0);
-    }
-    DefaultLimit::ALL.iter().for_each(|limit| refusals_by(limit).absolute(0));
+    FamilyMetrics::DHCP4.show_zeros(drop_labels(), &DefaultLimit::ALL);
 }
 
-fn refusals_by(limit: &DefaultLimit) -> Counter {
-    counter!("leasehold_dhcp_default_limit_refusals_total", "key" => limit.key())
+/// Describes the metrics of DHCPv6, after [`describe`]. Only a server with `[dhcp6]` has them.
+pub fn describe6() {
+    describe_counter!("leasehold_dhcp6_messages_total", "DHCPv6 messages received and sent");
+    describe_counter!("leasehold_dhcp6_drops_total", "DHCPv6 messages not answered, by reason");
+    describe_counter!(
+        "leasehold_dhcp6_refusals_total",
+        "DHCPv6 replies that deny an address or a prefix, by reason"
+    );
+    describe_counter!(
+        "leasehold_dhcp6_default_limit_refusals_total",
+        "DHCPv6 messages refused by a limit on leases that is not configured, by the key that sets it"
+    );
+    describe_histogram!(
+        "leasehold_dhcp6_reply_seconds",
+        Unit::Seconds,
+        "Time from the reception of a DHCPv6 request to the sending of its reply"
+    );
+    describe_counter!(
+        "leasehold_dhcp6_duid_changes_total",
+        "Replies that gave a running lease to another DUID with the same line or hardware address"
+    );
+    describe_gauge!(
+        "leasehold_dhcp6_interface_serving",
+        "1 if the DHCPv6 clients on the link of this interface are served"
+    );
+    FamilyMetrics::DHCP6.show_zeros(drop_labels6(), &DefaultLimit::ALL6);
+    for reason in ["no_address", "no_prefix"] {
+        refusals6(reason).absolute(0);
+    }
+    counter!("leasehold_dhcp6_duid_changes_total").absolute(0);
+}
+
+fn refusals6(reason: &'static str) -> Counter {
+    counter!("leasehold_dhcp6_refusals_total", "reason" => reason)
+}
+
+pub(crate) fn count_duid_change() {
+    counter!("leasehold_dhcp6_duid_changes_total").increment(1);
+}
+
+/// The metrics that each family has for itself.
+pub(crate) struct FamilyMetrics {
+    messages: fn(&'static str, &'static str) -> Counter,
+    drops: fn(&'static str) -> Counter,
+    default_limits: fn(&'static str) -> Counter,
+    reply_seconds: fn(&'static str) -> Histogram,
+    interface_serving: fn(String) -> Gauge,
+}
+
+impl FamilyMetrics {
+    pub(crate) const DHCP4: FamilyMetrics = FamilyMetrics {
+        messages: |kind, way| counter!("leasehold_dhcp_messages_total", "type" => kind, "direction" => way),
+        drops: |reason| counter!("leasehold_dhcp_drops_total", "reason" => reason),
+        default_limits: |key| counter!("leasehold_dhcp_default_limit_refusals_total", "key" => key),
+        reply_seconds: |kind| histogram!("leasehold_dhcp_reply_seconds", "type" => kind),
+        interface_serving: |name| gauge!("leasehold_dhcp_interface_serving", "interface" => name),
+    };
+
+    pub(crate) const DHCP6: FamilyMetrics = FamilyMetrics {
+        messages: |kind, way| counter!("leasehold_dhcp6_messages_total", "type" => kind, "direction" => way),
+        drops: |reason| counter!("leasehold_dhcp6_drops_total", "reason" => reason),
+        default_limits: |key| counter!("leasehold_dhcp6_default_limit_refusals_total", "key" => key),
+        reply_seconds: |kind| histogram!("leasehold_dhcp6_reply_seconds", "type" => kind),
+        interface_serving: |name| gauge!("leasehold_dhcp6_interface_serving", "interface" => name),
+    };
+
+    /// Prometheus does not see the first increment of a counter that it has not read before.
+    fn show_zeros(&self, reasons: impl Iterator<Item = &'static str>, limits: &[DefaultLimit]) {
+        reasons.for_each(|reason| (self.drops)(reason).absolute(0));
+        limits.iter().for_each(|limit| self.refusals_by(limit).absolute(0));
+    }
+
+    fn refusals_by(&self, limit: &DefaultLimit) -> Counter {
+        (self.default_limits)(limit.key())
+    }
 }
 
 /// Counts a probe that has ended or was skipped.
@@ -66,41 +135,56 @@ pub(crate) fn count_probe(result: ProbeResult) {
 }
 
 /// Shows whether the clients of an interface are served.
-pub(crate) fn show_interface(name: &str, is_served: bool) {
-    let name = name.to_owned();
-    gauge!("leasehold_dhcp_interface_serving", "interface" => name)
-        .set(f64::from(u8::from(is_served)));
+pub(crate) fn show_interface<F: Family>(name: &str, is_served: bool) {
+    (F::METRICS.interface_serving)(name.to_owned()).set(f64::from(u8::from(is_served)));
 }
 
 /// The counts of one thread since it last added them to the metrics.
-#[derive(Default)]
-pub(crate) struct ThreadCounters {
-    received: CountsByLabel<Option<MessageType>>,
-    sent: CountsByLabel<Option<MessageType>>,
+pub(crate) struct ThreadCounters<F: Family> {
+    received: CountsByLabel<F::MessageType>,
+    sent: CountsByLabel<F::MessageType>,
     drops: CountsByLabel<DropReason>,
+    refusals: CountsByLabel<&'static str>,
     default_limits: CountsByLabel<DefaultLimit>,
     queries: CountsByLabel<(&'static str, &'static str, &'static str)>,
     omitted: CountsByLabel<()>,
-    seconds: Vec<(Option<MessageType>, Histogram)>,
+    seconds: Vec<(F::MessageType, Histogram)>,
     /// The newest reply that was not sent, until the thread passes it on.
     pub(crate) refused: Option<RefusedReply>,
 }
 
-impl ThreadCounters {
-    /// Counts a received message. The type is `None` for BOOTP.
-    pub(crate) fn received(&mut self, message_type: Option<MessageType>) {
+impl<F: Family> Default for ThreadCounters<F> {
+    fn default() -> Self {
+        let (received, sent, drops, refusals, default_limits, queries, omitted, seconds, refused) =
+            Default::default();
+        ThreadCounters {
+            received,
+            sent,
+            drops,
+            refusals,
+            default_limits,
+            queries,
+            omitted,
+            seconds,
+            refused,
+        }
+    }
+}
+
+impl<F: Family> ThreadCounters<F> {
+    /// Counts a received message.
+    pub(crate) fn received(&mut self, message_type: F::MessageType) {
         self.received.add(message_type, 1);
     }
 
     /// Counts a reply that was sent `after` its request was received.
-    pub(crate) fn sent(&mut self, message_type: Option<MessageType>, after: Duration) {
+    pub(crate) fn sent(&mut self, message_type: F::MessageType, after: Duration) {
         self.sent.add(message_type, 1);
         let found = self.seconds.iter().find(|(known, _)| *known == message_type);
         match found {
             Some((_, seconds)) => seconds.record(after),
             None => {
-                let seconds =
-                    histogram!("leasehold_dhcp_reply_seconds", "type" => type_label(message_type));
+                let seconds = (F::METRICS.reply_seconds)(F::type_label(message_type));
                 seconds.record(after);
                 self.seconds.push((message_type, seconds));
             }
@@ -118,6 +202,11 @@ impl ThreadCounters {
     pub(crate) fn not_sent(&mut self, reply: RefusedReply) {
         self.dropped(DropReason::SendFailed);
         self.refused = Some(reply);
+    }
+
+    /// Counts a DHCPv6 reply that denies a lease.
+    pub(crate) fn refused_lease(&mut self, reason: &'static str) {
+        self.refusals.add(reason, 1);
     }
 
     pub(crate) fn refused_by_default(&mut self, limit: DefaultLimit) {
@@ -140,19 +229,14 @@ impl ThreadCounters {
 
     /// Adds the counts to the metrics and sets them to 0.
     pub(crate) fn flush(&mut self) {
-        let messages = |message_type: &Option<MessageType>, direction: &'static str| {
-            let message_type = type_label(*message_type);
-            counter!(
-                "leasehold_dhcp_messages_total",
-                "type" => message_type,
-                "direction" => direction
-            )
+        let messages = |message_type: &F::MessageType, direction: &'static str| {
+            (F::METRICS.messages)(F::type_label(*message_type), direction)
         };
         self.received.flush(|message_type| messages(message_type, "received"));
         self.sent.flush(|message_type| messages(message_type, "sent"));
-        self.drops
-            .flush(|reason| counter!("leasehold_dhcp_drops_total", "reason" => reason.as_str()));
-        self.default_limits.flush(refusals_by);
+        self.drops.flush(|reason| (F::METRICS.drops)(reason.as_str()));
+        self.refusals.flush(|reason| refusals6(reason));
+        self.default_limits.flush(|limit| F::METRICS.refusals_by(limit));
         self.queries.flush(|(dialect, query, result)| {
             counter!(
                 "leasehold_leasequery_total",
@@ -166,17 +250,15 @@ impl ThreadCounters {
     }
 }
 
-fn type_label(message_type: Option<MessageType>) -> &'static str {
-    message_type.map_or("bootp", MessageType::as_str)
-}
-
 /// Counts the queries that a connection has answered.
-pub(crate) fn count_leasequeries(counts: &leasequery::QueryCounts) {
+pub(crate) fn count_leasequeries(counts: &leasequery::QueryCounts, is_ipv6: bool) {
     if counts.bindings > 0 {
         counter!("leasehold_leasequery_bindings_sent_total").increment(counts.bindings);
     }
     for answered in &counts.queries {
         let dialect = match (answered.dialect, answered.kind) {
+            (_, Some(LeasequeryKind::Active)) if is_ipv6 => "rfc7653",
+            _ if is_ipv6 => "rfc5460",
             (LeasequeryDialect::Draft, _) => "dtv",
             (LeasequeryDialect::Rfc, Some(LeasequeryKind::Active)) => "rfc7724",
             (LeasequeryDialect::Rfc, _) => "rfc6926",
@@ -228,7 +310,9 @@ impl<L: PartialEq> CountsByLabel<L> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use metrics::{Gauge, Key, KeyName, Metadata, Recorder, SharedString};
+    use crate::v4::Dhcp4;
+    use metrics::{Key, KeyName, Metadata, Recorder, SharedString};
+    use server_wire::MessageType;
     use std::collections::BTreeMap;
     use std::sync::atomic::{AtomicU64, Ordering};
     use std::sync::{Arc, Mutex};
@@ -263,7 +347,7 @@ mod tests {
         let recorded = RecordedCounters::default();
         metrics::with_local_recorder(&recorded, || {
             describe();
-            let mut counters = ThreadCounters::default();
+            let mut counters = ThreadCounters::<Dhcp4>::default();
             counters.dropped(DropReason::NoAddress);
             counters.flush();
         });
@@ -282,7 +366,7 @@ mod tests {
     fn counts_are_added_once() {
         let recorded = RecordedCounters::default();
         metrics::with_local_recorder(&recorded, || {
-            let mut counters = ThreadCounters::default();
+            let mut counters = ThreadCounters::<Dhcp4>::default();
             counters.received(Some(MessageType::Discover));
             counters.received(Some(MessageType::Discover));
             counters.sent(Some(MessageType::Offer), Duration::from_millis(1));

@@ -8,22 +8,22 @@ use crate::limits::RECENT_MESSAGES_MAX;
 use crate::relay_sources::RelaySources;
 use parking_lot::Mutex;
 use server_rules::limits::RECENT_CLIENTS;
-use server_rules::{ClientMessage, ClientSearch, RecentClient, RecentClients};
+use server_rules::{ClientMessage, ClientSearch, Family, RecentClient, RecentClients, V4};
 use std::hash::RandomState;
 use std::time::Instant;
 
 /// The last messages of the clients of this member, with their replies.
 #[derive(Debug)]
-pub struct RecentClientTable {
-    clients: Mutex<RecentClients>,
+pub struct RecentClientTable<F: Family = V4> {
+    clients: Mutex<RecentClients<F>>,
     started: Instant,
     /// The keys of the hashes in messages for this table. They are random in every process.
     pub keys: RandomState,
     /// The relay agents of these clients.
-    pub relay_sources: RelaySources,
+    pub relay_sources: RelaySources<F::Address>,
 }
 
-impl Default for RecentClientTable {
+impl<F: Family> Default for RecentClientTable<F> {
     fn default() -> Self {
         RecentClientTable::new(RECENT_CLIENTS)
     }
@@ -31,16 +31,16 @@ impl Default for RecentClientTable {
 
 /// The clients that a search has found.
 #[derive(Clone, Debug)]
-pub struct FoundClients {
+pub struct FoundClients<F: Family = V4> {
     /// The time of the search, in milliseconds since the start of the member.
     pub now_millis: u64,
     /// The clients, the newest first.
-    pub clients: Vec<RecentClient>,
+    pub clients: Vec<RecentClient<F>>,
 }
 
-impl RecentClientTable {
+impl<F: Family> RecentClientTable<F> {
     /// Makes a table for this number of clients.
-    pub fn new(clients: usize) -> RecentClientTable {
+    pub fn new(clients: usize) -> Self {
         let clients = Mutex::new(RecentClients::new(clients));
         let (keys, relay_sources) = (RandomState::new(), RelaySources::default());
         RecentClientTable { clients, started: Instant::now(), keys, relay_sources }
@@ -54,7 +54,7 @@ impl RecentClientTable {
 
     /// Moves the messages of a packet thread into the table. While another thread uses the table,
     /// they stay in `collected` for the next call, at most [`RECENT_MESSAGES_MAX`].
-    pub fn add(&self, collected: &mut Vec<ClientMessage>) {
+    pub fn add(&self, collected: &mut Vec<ClientMessage<F>>) {
         match self.clients.try_lock() {
             Some(mut clients) => {
                 clients.add_all(collected);
@@ -66,8 +66,8 @@ impl RecentClientTable {
 
     /// Returns the newest clients that match, at most `limit`. It reads the table in parts, so that
     /// packet threads can add messages in between.
-    pub fn search(&self, wanted: &ClientSearch, limit: usize) -> FoundClients {
-        let mut clients: Vec<RecentClient> = Vec::new();
+    pub fn search(&self, wanted: &ClientSearch<F>, limit: usize) -> FoundClients<F> {
+        let mut clients: Vec<RecentClient<F>> = Vec::new();
         let parts = self.clients.lock().parts();
         for part in 0..parts {
             let found = self.clients.lock().search(part, wanted);

@@ -1,30 +1,37 @@
-//! The addresses from which relay agents have lately sent, where these differ from their giaddr.
+//! The addresses from which relay agents have lately sent, where these are not on their clients' link.
 //!
 //! Without `permitted_relays`, a pool over such an address cuts the relay agent off. No
 //! configuration names them, so only this list can tell before the pool is made.
 
 use parking_lot::Mutex;
 use std::collections::HashSet;
-use std::net::Ipv4Addr;
+use std::hash::Hash;
 
 /// A generation ends with this many addresses, or after this time. Two are kept.
 const GENERATION_LEN_MAX: usize = 16_384;
 const GENERATION_MILLIS: u64 = 24 * 3_600_000;
 
 /// Packet threads add addresses, and the admin API reads them.
-#[derive(Debug, Default)]
-pub struct RelaySources(Mutex<Generations>);
+#[derive(Debug)]
+pub struct RelaySources<A>(Mutex<Generations<A>>);
 
-#[derive(Debug, Default)]
-struct Generations {
-    older: HashSet<Ipv4Addr>,
-    newer: HashSet<Ipv4Addr>,
+#[derive(Debug)]
+struct Generations<A> {
+    older: HashSet<A>,
+    newer: HashSet<A>,
     newer_since_millis: u64,
 }
 
-impl RelaySources {
+impl<A> Default for RelaySources<A> {
+    fn default() -> Self {
+        let (older, newer) = Default::default();
+        RelaySources(Mutex::new(Generations { older, newer, newer_since_millis: 0 }))
+    }
+}
+
+impl<A: Copy + Eq + Hash> RelaySources<A> {
     /// Adds an address, unless another thread uses the list: its relay agent will send again.
-    pub fn add(&self, source: Ipv4Addr, now_millis: u64) {
+    pub fn add(&self, source: A, now_millis: u64) {
         let Some(mut known) = self.0.try_lock() else { return };
         let is_old = now_millis.saturating_sub(known.newer_since_millis) >= GENERATION_MILLIS;
         if is_old || known.newer.len() == GENERATION_LEN_MAX {
@@ -35,7 +42,7 @@ impl RelaySources {
     }
 
     /// Returns the addresses, in no order.
-    pub fn all(&self) -> Vec<Ipv4Addr> {
+    pub fn all(&self) -> Vec<A> {
         let known = self.0.lock();
         known.older.union(&known.newer).copied().collect()
     }
@@ -44,6 +51,7 @@ impl RelaySources {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::net::Ipv4Addr;
 
     #[test]
     fn addresses_are_forgotten_after_two_days_or_in_a_flood() {

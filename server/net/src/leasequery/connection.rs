@@ -19,7 +19,7 @@ use server_rules::leasequery::{
 use server_wire::Framing;
 use std::future::poll_fn;
 use std::io;
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::task::Poll;
 use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
@@ -91,7 +91,7 @@ impl<A: LeasequeryBackend> AcceptedConnection<A> {
     }
 
     /// Serves the connection. Returns its requestor, and the reason for its end.
-    pub(crate) async fn run(self) -> (Ipv4Addr, Ending) {
+    pub(crate) async fn run(self) -> (IpAddr, Ending) {
         let requestor = self.slot.requestor;
         let ending = match RequestorConnection::begin(self).await {
             Ok(connection) => connection.serve().await,
@@ -217,7 +217,7 @@ impl<A: LeasequeryBackend> RequestorConnection<A> {
         let source = BackendSource(&self.slot.server.backend);
         let octets = &mut self.outgoing.octets;
         let next = self.leasequery.proceed(&source, call_time, octets, LEASEQUERY_CHUNK_LEN);
-        count_leasequeries(&self.leasequery.take_counts());
+        count_leasequeries(&self.leasequery.take_counts(), self.slot.requestor.is_ipv6());
         next
     }
 
@@ -229,6 +229,7 @@ impl<A: LeasequeryBackend> RequestorConnection<A> {
         }
         self.has_sent = true;
         let framing = match self.leasequery.dialect() {
+            _ if self.slot.requestor.is_ipv6() => Framing::Dhcp6,
             Some(LeasequeryDialect::Draft) => Framing::FourOctet,
             _ => Framing::TwoOctet,
         };
@@ -394,7 +395,7 @@ async fn secure<A: LeasequeryBackend>(
     let stream = done.map_err(Ending::HandshakeFailed)?;
     let name = slot.server.backend.with_view(|view| {
         let settings = &view.globals().settings.leasequery;
-        settings.requestor(slot.requestor).and_then(|found| found.certificate_name.clone())
+        settings.certificate_name(slot.requestor).map(str::to_owned)
     });
     match name {
         Some(name) if !stream.certificate_has(&name) => Err(Ending::CertificateName),

@@ -11,9 +11,9 @@
 use crate::limits::{
     BACKLOG_BATCHES, BATCH_LEN_MAX, LEASEQUERIES_PER_REQUESTOR_MAX, LIMITED_BATCHES,
 };
+use crate::packets::origin::Purpose;
 use server_rules::DropReason;
-use server_wire::MessageType;
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 
 /// The recent load of one receiving thread.
 #[derive(Debug, Default)]
@@ -24,9 +24,9 @@ pub(crate) struct FloodGuard {
     /// requestor has sent a message.
     limited_batches: u32,
     /// The requestor that sent the last query.
-    last_requestor: Option<Ipv4Addr>,
+    last_requestor: Option<IpAddr>,
     /// The number of queries in this batch by requestor, while there is a backlog.
-    query_counts: Vec<(Ipv4Addr, u32)>,
+    query_counts: Vec<(IpAddr, u32)>,
 }
 
 impl FloodGuard {
@@ -38,25 +38,25 @@ impl FloodGuard {
         self.query_counts.clear();
     }
 
-    /// Permits or refuses a message. `giaddr` counts only for leasequeries.
+    /// Permits or refuses a message. `requestor` counts only for leasequeries.
     ///
     /// # Errors
     /// The requestor has sent too many queries in this batch.
     // Each requestor gets its share of a batch.
     pub(crate) fn admit(
         &mut self,
-        message_type: MessageType,
-        giaddr: Ipv4Addr,
+        purpose: impl Into<Purpose>,
+        requestor: impl Into<IpAddr>,
     ) -> Result<(), DropReason> {
-        if !matches!(message_type, MessageType::LeaseQuery | MessageType::DraftLeaseQuery) {
+        if purpose.into() != Purpose::Leasequery {
             self.limited_batches = LIMITED_BATCHES;
-        } else if !self.may_answer(giaddr) {
+        } else if !self.may_answer(requestor.into()) {
             return Err(DropReason::QueryFlood);
         }
         Ok(())
     }
 
-    fn may_answer(&mut self, requestor: Ipv4Addr) -> bool {
+    fn may_answer(&mut self, requestor: IpAddr) -> bool {
         if self.last_requestor.replace(requestor).is_some_and(|last| last != requestor) {
             self.limited_batches = LIMITED_BATCHES;
         }
@@ -77,6 +77,8 @@ impl FloodGuard {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use server_wire::MessageType;
+    use std::net::Ipv4Addr;
 
     const FLOODER: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
     const OTHER: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 2);

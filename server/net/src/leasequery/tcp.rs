@@ -24,7 +24,7 @@ use parking_lot::Mutex;
 use replication_ledger::LedgerView;
 use server_rules::leasequery::AnsweringMember;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpListener as StdListener};
+use std::net::{IpAddr, SocketAddr, TcpListener as StdListener};
 use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
@@ -51,8 +51,8 @@ impl LeasequeryListeners {
     ///
     /// # Errors
     /// An address is in use, or not permitted.
-    // [D-02] [B-01] The default port in the configuration is 67.
-    pub fn bind(listen: &[SocketAddrV4]) -> Result<LeasequeryListeners, ListenError> {
+    // [D-02] [B-01] The default port in the configuration is 67, and [Y-12] 547 for IPv6.
+    pub fn bind(listen: &[SocketAddr]) -> Result<LeasequeryListeners, ListenError> {
         let sockets = listen.iter().map(|address| {
             bind(*address).map_err(|source| ListenError::Bind { address: *address, source })
         });
@@ -65,15 +65,19 @@ impl LeasequeryListeners {
     }
 }
 
-fn bind(address: SocketAddrV4) -> io::Result<StdListener> {
-    let (domain, kind) = (socket2::Domain::IPV4, socket2::Type::STREAM);
+fn bind(address: SocketAddr) -> io::Result<StdListener> {
+    let (domain, kind) = (socket2::Domain::for_address(address), socket2::Type::STREAM);
     let socket = socket2::Socket::new(domain, kind, Some(socket2::Protocol::TCP))?;
+    if address.is_ipv6() {
+        // The family of the connection decides between DHCPv4 and DHCPv6.
+        socket.set_only_v6(true)?;
+    }
     // Connections of an earlier run may still exist, and would block the port.
     socket.set_reuse_address(true)?;
     // Accepted connections inherit both sizes.
     socket.set_send_buffer_size(LEASEQUERY_SEND_BUFFER_LEN)?;
     socket.set_recv_buffer_size(LEASEQUERY_RECEIVE_BUFFER_LEN)?;
-    server_link::bind_even_if_absent(&socket, address.into())?;
+    server_link::bind_even_if_absent(&socket, address)?;
     socket.listen(LEASEQUERY_BACKLOG)?;
     socket.set_nonblocking(true)?;
     Ok(socket.into())
@@ -150,7 +154,7 @@ struct OpenConnections {
 
 struct OpenConnection {
     id: u64,
-    requestor: Ipv4Addr,
+    requestor: IpAddr,
     /// The time of the end of the last answer. `None` while a query is answered.
     idle_since: Option<Instant>,
     close_requested: Arc<Notify>,
@@ -159,7 +163,7 @@ struct OpenConnection {
 /// The slot of a connection. Dropping it frees the slot.
 pub(crate) struct ConnectionSlot<A: LeasequeryBackend> {
     pub(crate) server: Arc<LeasequeryServer<A>>,
-    pub(crate) requestor: Ipv4Addr,
+    pub(crate) requestor: IpAddr,
     /// Notified when a new connection needs the slot.
     pub(crate) close_requested: Arc<Notify>,
     id: u64,
@@ -210,14 +214,11 @@ impl<A: LeasequeryBackend> LeasequeryServer<A> {
 
     /// Takes a slot for a connection from this address.
     // [D-54] [B-52] The system has accepted the connection already. Beyond the limits it is closed
-    // immediately.
-    fn admit(
-        self: &Arc<Self>,
-        requestor: Ipv4Addr,
-    ) -> Result<ConnectionSlot<A>, ConnectionRefusal> {
+    // immediately. [Y-18] Both families share the limits.
+    fn admit(self: &Arc<Self>, requestor: IpAddr) -> Result<ConnectionSlot<A>, ConnectionRefusal> {
         let (permitted, all_max, own_max) = self.backend.with_view(|view| {
             let settings = &view.globals().settings.leasequery;
-            let permitted = settings.permits(requestor);
+            let permitted = settings.permits_source(requestor);
             (permitted, settings.connections_max, settings.connections_per_requestor_max)
         });
         if !permitted {
@@ -385,9 +386,7 @@ fn receive<A: LeasequeryBackend>(
     stream: TcpStream,
     from: SocketAddr,
 ) -> Option<AcceptedConnection<A>> {
-    // The sockets are IPv4.
-    let SocketAddr::V4(from) = from else { return None };
-    match server.admit(*from.ip()) {
+    match server.admit(from.ip()) {
         Ok(slot) => Some(AcceptedConnection::new(slot, stream)),
         Err(refusal) => {
             let reason = refusal.as_str();
@@ -405,7 +404,7 @@ fn receive<A: LeasequeryBackend>(
 }
 
 /// Counts a closed connection by its reason.
-fn report(ended: Result<(Ipv4Addr, Ending), tokio::task::JoinError>) {
+fn report(ended: Result<(IpAddr, Ending), tokio::task::JoinError>) {
     let reason = match ended {
         Ok((requestor, ending)) => {
             let (reason, cause) = (ending.as_str(), ending.cause());

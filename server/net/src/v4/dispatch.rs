@@ -1,99 +1,42 @@
 //! Processes a batch of datagrams: decodes them, decides about each, and encodes the replies.
 //!
 //! The whole batch is processed under one lock of the ledger. Commands are only collected here.
-//! `transmit.rs` sends the replies that wait for them.
+//! `outcomes.rs` sends the replies that wait for them.
 
 use crate::backend::LeaseBackend;
-use crate::leasequery::flood::FloodGuard;
 use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
+use crate::packets::outbox::Datagram;
+use crate::packets::receive::BatchOutput;
+use crate::packets::service::{Service, repeat_facts, with_context};
+use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::targets;
+use crate::v4::Dhcp4;
 use crate::v4::dhcpd_line;
-use crate::v4::limit_events::LimitEvents;
-use crate::v4::observations::Observations;
-use crate::v4::outbox::{Datagram, Outbox};
-use crate::v4::overload::Overload;
+use crate::v4::outcomes::PendingOutcome;
 use crate::v4::prober::ProbeResult;
-use crate::v4::rate::RateGuard;
-use crate::v4::reply_address::{Ports, ReplyAddress, answer_address, on_link, reply_address};
-use crate::v4::service::Service;
-use crate::v4::sockets::{ReplyRoute, SocketId, Sockets};
-use replication_ledger::{Command, LedgerView, Octets, Settings, VpnAddress};
-use replication_member::{Observation, RepeatFacts};
-use server_link::LinkAddress;
+use crate::v4::reply_address::{answer_address, on_link, reply_address};
+use crate::v4::routes::ReceivedOn;
+use replication_ledger::{Command, LedgerView, Octets, Settings};
+use replication_member::Observation;
 use server_rules::{
-    Arrival, ClientMessage, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, NetworkIndex,
-    Offers, ParsedMessage, PendingReply, Repeated, ReplyPlan, address_of_link, answer_partner,
-    check_relay, decide, encode_reply, leasequery, message_rates, repeat, sign_in,
+    Arrival, ClientMessage, DecisionContext, DropReason, Intent, NetworkIndex, Offers,
+    ParsedMessage, Repeated, ReplyPlan, address_of_link, answer_partner, check_relay, decide,
+    encode_reply, leasequery, message_rates, repeat, sign_in,
 };
 use server_wire::{Message, MessageType, OptionCode, OptionSet, PairQuery};
-use std::cell::Cell;
-use std::net::{Ipv4Addr, SocketAddrV4};
-use std::sync::Arc;
+use std::net::Ipv4Addr;
 use std::time::Instant;
-
-/// The reply that waits for the command at the same position in [`BatchOutput::commands`].
-pub(crate) enum PendingOutcome {
-    /// A DHCPACK. `ack` is its position in [`BatchOutput::acks`].
-    Ack { pending: PendingReply, ack: HeldAck, ack_to: ReplyAddress, nak_to: ReplyAddress },
-    /// There is no reply.
-    Record { declined: Option<VpnAddress> },
-}
-
-/// The replies and commands that follow from a batch of datagrams.
-#[derive(Default)]
-pub(crate) struct BatchOutput {
-    /// Replies that are sent now.
-    pub(crate) outbox: Outbox,
-    /// Commands that are proposed now.
-    pub(crate) commands: Vec<Command>,
-    /// The number of the standing under which the commands were decided.
-    pub(crate) standing: u64,
-    /// A reply for each of `commands`.
-    pub(crate) pending_outcomes: Vec<PendingOutcome>,
-    /// The message for each of `pending_outcomes`.
-    pub(crate) pending_messages: Vec<Option<ClientMessage>>,
-    /// The log line for each of `pending_outcomes` if it succeeds. Empty without that log.
-    pub(crate) pending_lines: Vec<Option<String>>,
-    /// The encoded DHCPACKs of `pending_outcomes`.
-    pub(crate) acks: HeldAcks,
-    /// The messages whose reply is known. They are kept until the table of recent clients has them.
-    pub(crate) recent: Vec<ClientMessage>,
-    /// Keeps its state from batch to batch.
-    pub(crate) flood: FloodGuard,
-    /// Keeps its state from batch to batch.
-    pub(crate) rates: RateGuard,
-    /// Keeps its state from batch to batch.
-    pub(crate) limit_events: LimitEvents,
-    /// Keeps its state from batch to batch.
-    pub(crate) observations: Observations,
-    /// Keeps its state from batch to batch.
-    pub(crate) overload: Overload,
-}
-
-/// The socket that has received a batch of datagrams.
-pub(crate) struct ReceivedOn {
-    pub(crate) socket_id: SocketId,
-    /// The address of the socket. 0.0.0.0 for a direct link, and for a socket of all addresses.
-    pub(crate) local: SocketAddrV4,
-    pub(crate) ports: Ports,
-    /// The addresses of the interface, for a direct link.
-    pub(crate) link: Option<Arc<[LinkAddress]>>,
-    /// True if a switch on this link adds option 82. Then the option counts without a giaddr, too.
-    pub(crate) trusts_option_82: bool,
-}
 
 /// Decides about a batch of datagrams.
 pub(crate) fn dispatch<'b, P: LeaseBackend>(
     service: &Service<P>,
-    sockets: &Sockets,
+    sockets: &Sockets<Dhcp4>,
     received_on: &ReceivedOn,
-    datagrams: impl ExactSizeIterator<Item = Datagram<'b>>,
-    output: &mut BatchOutput,
-    counters: &mut ThreadCounters,
+    datagrams: impl ExactSizeIterator<Item = Datagram<'b, Dhcp4>>,
+    output: &mut BatchOutput<Dhcp4>,
+    counters: &mut ThreadCounters<Dhcp4>,
 ) {
-    output.flood.begin(datagrams.len());
-    output.rates.begin(Instant::now());
     let (at_millis, keys) = (service.recent.now_millis(), &service.recent.keys);
     (output.standing, ()) = with_context(service, |context, offers| {
         let settings = &context.view.globals().settings;
@@ -134,7 +77,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             if context.is_unconfirmed && admitted.is_ok() {
                 let local = arrival(&datagram, received_on, parsed.message, context).local;
                 let sign = sign_in(&parsed, local, context);
-                observe(service, sign.map(Observation::Sign), output);
+                output.observe(service, sign.map(Observation::Sign));
             }
             let result = admitted.and_then(|message_type| {
                 let received = (&datagram, &parsed, message_type);
@@ -153,12 +96,12 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             let findings = context.findings.take();
             if let (Some(limit), Err(_)) = (findings.default_limit, &result) {
                 counters.refused_by_default(limit);
-                output.limit_events.refused(limit, &parsed, Instant::now());
+                output.limit_events.refused(limit, (&parsed).into(), Instant::now());
             }
             if let Some(left) = findings.left_address {
                 service.prober.add_left(left);
             }
-            observe(service, findings.starved.map(Observation::Starved), output);
+            output.observe(service, findings.starved.map(Observation::Starved));
             let mut recent = ClientMessage::new(&parsed, findings, revision, at_millis, keys);
             match result {
                 Ok(MessageResult::Replied { message_type, yiaddr, reason, has_lease }) => {
@@ -170,7 +113,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                     }
                     output.recent.extend(recent);
                 }
-                Ok(MessageResult::Proposed) => output.pending_messages.push(recent),
+                Ok(MessageResult::Proposed) => output.pending.messages.push(recent),
                 Ok(MessageResult::Unrecorded) => {}
                 Err(reason) => {
                     if let Some(recent) = &mut recent {
@@ -181,18 +124,6 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             }
         }
     });
-}
-
-fn observe<P: LeaseBackend>(
-    service: &Service<P>,
-    observation: Option<Observation>,
-    output: &mut BatchOutput,
-) {
-    if let Some(observation) = observation
-        && output.observations.admit(observation, Instant::now())
-    {
-        service.backend.observe(observation);
-    }
 }
 
 /// The result for a message that was not dropped.
@@ -231,48 +162,20 @@ fn report_drop(parsed: &ParsedMessage<'_>, source: Ipv4Addr, reason: DropReason)
     );
 }
 
-/// Calls `body` with the context for decisions, under one lock of the ledger. Also returns the
-/// number of the standing: the decisions are valid only under it.
-pub(crate) fn with_context<P: LeaseBackend, R>(
-    service: &Service<P>,
-    body: impl FnOnce(&DecisionContext<'_, P::View<'_>>, &mut Offers) -> R,
-) -> (u64, R) {
-    let ((standing, mode), now) = (service.backend.standing(), service.backend.now());
-    let (serving, is_unconfirmed) = (service.backend.serving(), service.backend.is_unconfirmed());
-    let result = service.backend.with_view(|view| {
-        let now = now.max(view.globals().log_time.at);
-        let index = service.network_index(&view.globals().settings);
-        let (me, serving) = (&service.me, &serving[..]);
-        let findings = Cell::default();
-        let context = DecisionContext {
-            view,
-            index: &index,
-            me,
-            mode,
-            is_unconfirmed,
-            now,
-            serving,
-            findings,
-        };
-        body(&context, &mut service.offers.lock())
-    });
-    (standing, result)
-}
-
 /// Counts a message, and checks its origin. Returns its type.
 fn admit(
     received_on: &ReceivedOn,
-    datagram: &Datagram<'_>,
+    datagram: &Datagram<'_, Dhcp4>,
     message: &mut Message<'_>,
     network @ (settings, _): (&Settings, &NetworkIndex),
-    output: &mut BatchOutput,
-    counters: &mut ThreadCounters,
+    output: &mut BatchOutput<Dhcp4>,
+    counters: &mut ThreadCounters<Dhcp4>,
 ) -> Result<Option<MessageType>, DropReason> {
     let numbers = &settings.leasequery.numbers;
     // The table of the drafts' message types is made only if a message needs it.
     let draft = || message.message_type_with(&leasequery::code_points(numbers));
     let message_type = message.message_type().or_else(draft);
-    if datagram.probes > 0 {
+    if datagram.passes > 0 {
         // It was counted before its probe.
     } else if let Some(message_type) = message_type {
         counters.received(Some(message_type));
@@ -292,14 +195,18 @@ fn admit(
 
 /// Decides about a message, and encodes its reply.
 fn process<P: LeaseBackend>(
-    (service, sockets, received_on): (&Service<P>, &Sockets, &ReceivedOn),
-    (datagram, parsed, message_type): (&Datagram<'_>, &ParsedMessage<'_>, Option<MessageType>),
+    (service, sockets, received_on): (&Service<P>, &Sockets<Dhcp4>, &ReceivedOn),
+    (datagram, parsed, message_type): (
+        &Datagram<'_, Dhcp4>,
+        &ParsedMessage<'_>,
+        Option<MessageType>,
+    ),
     context: &DecisionContext<'_, P::View<'_>>,
     offers: &mut Offers,
-    output: &mut BatchOutput,
-    counters: &mut ThreadCounters,
+    output: &mut BatchOutput<Dhcp4>,
+    counters: &mut ThreadCounters<Dhcp4>,
 ) -> Result<MessageResult, DropReason> {
-    let (message, is_new) = (parsed.message, datagram.probes == 0);
+    let (message, is_new) = (parsed.message, datagram.passes == 0);
     let arrival = arrival(datagram, received_on, message, context);
     let to = |message_type, yiaddr, is_always_broadcast: bool| {
         let source_port = datagram.source.port();
@@ -344,7 +251,7 @@ fn process<P: LeaseBackend>(
         decide(parsed, arrival, context, offers)
     };
     let intent = match decided {
-        Intent::Probe(probe) if datagram.probes >= PROBES_PER_MESSAGE_MAX => {
+        Intent::Probe(probe) if datagram.passes >= PROBES_PER_MESSAGE_MAX => {
             // The next message of the client starts with new probes.
             offers.settle(probe.address);
             Intent::Drop(DropReason::AddressesInUse)
@@ -385,11 +292,11 @@ fn process<P: LeaseBackend>(
         }
         _ if output.commands.len() >= service.promises_left() => Err(DropReason::Overloaded),
         Intent::Promise { command, ack, pending } => {
-            let (held, left_out) = output.acks.hold(&ack);
+            let (held, left_out) = output.pending.acks.hold(&ack);
             count_omitted(message, left_out, counters);
             output.commands.push(command);
-            output.pending_lines.extend(line(ack.message_type(), ack.yiaddr()));
-            output.pending_outcomes.push(PendingOutcome::Ack {
+            output.pending.lines.extend(line(ack.message_type(), ack.yiaddr()));
+            output.pending.outcomes.push(PendingOutcome::Ack {
                 pending,
                 ack: held,
                 ack_to: to(ack.message_type(), ack.yiaddr(), ack.is_always_broadcast()),
@@ -406,28 +313,16 @@ fn process<P: LeaseBackend>(
                 counters.dropped(DropReason::DeclineLimit);
             }
             output.commands.push(command);
-            output.pending_lines.extend(has_log.then(|| dhcpd_line::of_end(message, via())));
-            output.pending_outcomes.push(PendingOutcome::Record { declined });
+            output.pending.lines.extend(has_log.then(|| dhcpd_line::of_end(message, via())));
+            output.pending.outcomes.push(PendingOutcome::Record { declined });
             Ok(MessageResult::Proposed)
         }
     }
 }
 
-/// Returns the facts for a repeat. The member does not know the `collected` commands of this batch
-/// yet.
-fn repeat_facts<P: LeaseBackend>(
-    service: &Service<P>,
-    collected: &[Command],
-    address: VpnAddress,
-) -> RepeatFacts {
-    let mut facts = service.backend.repeat_facts(address);
-    facts.is_end_pending |= collected.iter().any(|one| one.ended_address() == Some(address));
-    facts
-}
-
 /// Returns the origin of a datagram, for `server-rules`.
 fn arrival<V: LedgerView>(
-    datagram: &Datagram<'_>,
+    datagram: &Datagram<'_, Dhcp4>,
     received_on: &ReceivedOn,
     message: &Message<'_>,
     context: &DecisionContext<'_, V>,
@@ -441,23 +336,12 @@ fn arrival<V: LedgerView>(
     Arrival { source, source_port, local, link }
 }
 
-impl BatchOutput {
-    pub(crate) fn clear(&mut self) {
-        self.outbox.clear();
-        self.commands.clear();
-        self.pending_outcomes.clear();
-        self.pending_messages.clear();
-        self.pending_lines.clear();
-        self.acks.clear();
-    }
-}
-
-fn encode(plan: &ReplyPlan<'_>, buffer: &mut Vec<u8>, counters: &mut ThreadCounters) {
+fn encode(plan: &ReplyPlan<'_>, buffer: &mut Vec<u8>, counters: &mut ThreadCounters<Dhcp4>) {
     let left_out = encode_reply(plan, buffer);
     count_omitted(plan.message, left_out, counters);
 }
 
-fn count_omitted(message: &Message<'_>, left_out: OptionSet, counters: &mut ThreadCounters) {
+fn count_omitted(message: &Message<'_>, left_out: OptionSet, counters: &mut ThreadCounters<Dhcp4>) {
     if left_out.contains(OptionCode::RELAY_AGENT_INFORMATION) {
         counters.relay_information_omitted();
         tracing::debug!(

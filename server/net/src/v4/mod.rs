@@ -1,23 +1,14 @@
-//! The DHCPv4 packet path: sockets, receive, dispatch, transmit, direct links and ICMP probes.
+//! The parts of the packet path that are specific to DHCPv4.
 
 mod dhcpd_line;
-mod direct_link;
 mod dispatch;
 mod echo;
-mod limit_events;
-mod link_watch;
-mod observations;
-mod offload_watch;
-mod outbox;
-mod overload;
-mod partner_watch;
+mod family;
+mod outcomes;
 pub(crate) mod prober;
-pub(crate) mod rate;
-mod receive;
 mod reply_address;
-mod send;
-mod send_buffer;
-pub(crate) mod service;
-mod sockets;
-mod transmit;
-pub(crate) mod udp;
+mod routes;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use family::Dhcp4;

@@ -10,13 +10,14 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, count_probe};
+use crate::packets::outbox::Datagram;
+use crate::packets::receive::{BatchOutput, Dispatcher, serve_batch};
+use crate::packets::service::with_context;
+use crate::packets::sockets::SocketId;
+use crate::packets::udp::join_vrf;
 use crate::targets;
-use crate::v4::dispatch::{BatchOutput, with_context};
+use crate::v4::Dhcp4;
 use crate::v4::echo;
-use crate::v4::outbox::Datagram;
-use crate::v4::receive::{Dispatcher, serve_batch};
-use crate::v4::sockets::SocketId;
-use crate::v4::udp::join_vrf;
 use nix::errno::Errno;
 use nix::sys::socket::sockopt::ReceiveTimeout;
 use nix::sys::socket::{SockaddrIn, recvfrom, setsockopt};
@@ -105,13 +106,18 @@ impl ProbeResult {
 impl Prober {
     /// Adds a probe and stores the datagram until it has ended. Returns false if there are too many
     /// probes, or none are possible.
-    pub(crate) fn add(&self, probe: Probe, datagram: &Datagram<'_>, socket_id: SocketId) -> bool {
+    pub(crate) fn add(
+        &self,
+        probe: Probe,
+        datagram: &Datagram<'_, Dhcp4>,
+        socket_id: SocketId,
+    ) -> bool {
         let message = DeferredMessage {
             octets: datagram.octets.into(),
             source: datagram.source,
             socket_id,
             received_at: Instant::now(),
-            probes: datagram.probes + 1,
+            probes: datagram.passes + 1,
         };
         self.add_with(probe, Sequel::Message(message))
     }
@@ -191,7 +197,7 @@ impl Prober {
 }
 
 /// The loop of the thread that makes all probes.
-pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &AtomicBool) {
+pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P, Dhcp4>>, stop: &AtomicBool) {
     let prober = &dispatcher.service.prober;
     let mut open = None;
     let (output, counters) = (BatchOutput::default(), ThreadCounters::default());
@@ -237,9 +243,9 @@ pub(crate) fn probe<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P>>, stop: &Ato
 
 /// Processes messages for the second time, after their probes.
 struct SecondDispatch<'s, P: LeaseBackend> {
-    dispatcher: &'s Arc<Dispatcher<P>>,
-    output: BatchOutput,
-    counters: ThreadCounters,
+    dispatcher: &'s Arc<Dispatcher<P, Dhcp4>>,
+    output: BatchOutput<Dhcp4>,
+    counters: ThreadCounters<Dhcp4>,
 }
 
 impl<P: LeaseBackend> SecondDispatch<'_, P> {
@@ -290,7 +296,8 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
             service.backend.propose_many(standing, commands, Box::new(done));
         }
         let DeferredMessage { octets, source, socket_id, received_at, probes } = message;
-        let datagram = Datagram { octets, source: *source, local: None, probes: *probes };
+        let datagram =
+            Datagram { octets, source: *source, local: None, hardware: None, passes: *probes };
         serve_batch(
             self.dispatcher,
             *socket_id,
@@ -395,7 +402,8 @@ mod tests {
     fn add(prober: &Prober, number: u8) -> bool {
         let probe = Probe { address: address(number), wait_millis: TIMEOUT_MILLIS };
         let source = SocketAddrV4::new(address(1).ip, 67);
-        let datagram = Datagram { octets: &[number], source, local: None, probes: 0 };
+        let datagram =
+            Datagram { octets: &[number], source, local: None, hardware: None, passes: 0 };
         prober.add(probe, &datagram, SocketId::Udp(0))
     }
 
@@ -430,7 +438,7 @@ mod tests {
         for number in 0..PROBES_IN_FLIGHT_MAX {
             let address = VpnAddress::global(Ipv4Addr::from(number as u32));
             let probe = Probe { address, wait_millis: 1 };
-            let datagram = Datagram { octets: &[], source, local: None, probes: 0 };
+            let datagram = Datagram { octets: &[], source, local: None, hardware: None, passes: 0 };
             assert!(prober.add(probe, &datagram, SocketId::Udp(0)));
         }
         assert!(!add(&prober, 10));

@@ -18,6 +18,7 @@ use server_wire::{
     Framer, Framing, Header, Message, MessageType, MessageWriter, Op, OptionCode, StatusCode,
 };
 use std::io::{ErrorKind, Read, Write};
+use std::net::Ipv4Addr;
 use std::net::{Shutdown, TcpStream};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -343,7 +344,7 @@ fn only_permitted_requestors_are_let_in() {
 #[test]
 fn an_address_in_use_is_named_in_the_error() {
     let fixture = Fixture::new(local(), 0);
-    let SocketAddr::V4(address) = fixture.server else { panic!("IPv4 was asked for") };
+    let address = fixture.server;
     let error = LeasequeryListeners::bind(&[address]).expect_err("it is taken");
     assert_eq!(error.to_string(), format!("cannot listen on {address}"));
 }

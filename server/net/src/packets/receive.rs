@@ -1,19 +1,27 @@
 //! The loop of a receiving thread.
 
 use crate::backend::LeaseBackend;
+use crate::leasequery::flood::FloodGuard;
 use crate::limits::{
     BATCH_LEN_MAX, PROMISES_BACKLOG, REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX,
 };
 use crate::metrics::ThreadCounters;
+use crate::packets::family::Family;
+use crate::packets::limit_events::LimitEvents;
+use crate::packets::observations::Observations;
+use crate::packets::outbox::{Datagram, Outbox};
+use crate::packets::overload::Overload;
+use crate::packets::rate::RateGuard;
+use crate::packets::service::Service;
+use crate::packets::sockets::{SocketId, Sockets};
+use crate::packets::transmit::{Completed, Overflow, Transmitter, transmit};
 use crate::targets;
-use crate::v4::dispatch::{BatchOutput, dispatch};
-use crate::v4::outbox::{Datagram, Outbox};
-use crate::v4::service::Service;
-use crate::v4::sockets::{SocketId, Sockets};
-use crate::v4::transmit::{Completed, Overflow, Transmitter, transmit};
 use parking_lot::Mutex;
+use replication_ledger::Command;
+use replication_member::Observation;
+use server_link::EthernetAddress;
 use server_rules::DropReason;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -24,33 +32,99 @@ use std::time::Instant;
 pub(crate) type Buffer = [u8; REQUEST_LEN_MAX];
 
 /// A datagram in one of the buffers.
-pub(crate) struct ReceivedDatagram {
+pub(crate) struct ReceivedDatagram<F: Family> {
     /// The index of the buffer.
     pub(crate) buffer: usize,
     /// The position of the datagram in the buffer.
     pub(crate) octets: Range<usize>,
-    pub(crate) source: SocketAddrV4,
-    /// The address to which it was sent, if its socket has all addresses.
+    pub(crate) source: F::Address,
+    /// The IPv4 address to which it was sent, if its socket has all addresses.
     pub(crate) local: Option<Ipv4Addr>,
+    /// The sender of its frame, on a direct link.
+    pub(crate) hardware: Option<EthernetAddress>,
+}
+
+/// The replies and commands that follow from a batch of datagrams.
+pub(crate) struct BatchOutput<F: Family> {
+    /// Replies that are sent now.
+    pub(crate) outbox: Outbox<F>,
+    /// Commands that are proposed now.
+    pub(crate) commands: Vec<Command>,
+    /// The number of the standing under which the commands were decided.
+    pub(crate) standing: u64,
+    /// The replies that wait for `commands`.
+    pub(crate) pending: F::Pending,
+    /// The messages whose reply is known. They are kept until the table of recent clients has them.
+    pub(crate) recent: Vec<F::Recent>,
+    /// Keeps its state from batch to batch.
+    pub(crate) flood: FloodGuard,
+    /// Keeps its state from batch to batch.
+    pub(crate) rates: RateGuard,
+    /// Keeps its state from batch to batch.
+    pub(crate) limit_events: LimitEvents,
+    /// Keeps its state from batch to batch.
+    pub(crate) observations: Observations,
+    /// Keeps its state from batch to batch.
+    pub(crate) overload: Overload,
+}
+
+impl<F: Family> Default for BatchOutput<F> {
+    fn default() -> Self {
+        let (outbox, commands, standing, pending, recent) = Default::default();
+        let (flood, rates, limit_events, observations, overload) = Default::default();
+        BatchOutput {
+            outbox,
+            commands,
+            standing,
+            pending,
+            recent,
+            flood,
+            rates,
+            limit_events,
+            observations,
+            overload,
+        }
+    }
+}
+
+impl<F: Family> BatchOutput<F> {
+    pub(crate) fn clear(&mut self) {
+        self.outbox.clear();
+        self.commands.clear();
+        self.pending = F::Pending::default();
+    }
+
+    /// Tells the member an observation, unless this thread has done so lately.
+    pub(crate) fn observe(
+        &mut self,
+        service: &Service<impl LeaseBackend>,
+        observation: Option<Observation>,
+    ) {
+        if let Some(observation) = observation
+            && self.observations.admit(observation, Instant::now())
+        {
+            service.backend.observe(observation);
+        }
+    }
 }
 
 /// The parts of the packet path that all threads need to process messages.
-pub(crate) struct Dispatcher<P: LeaseBackend> {
+pub(crate) struct Dispatcher<P: LeaseBackend, F: Family> {
     pub(crate) service: Arc<Service<P>>,
-    pub(crate) sockets: Arc<Sockets>,
+    pub(crate) sockets: Arc<Sockets<F>>,
     /// It is locked before the offers.
-    pub(crate) transmitter: Mutex<Transmitter<P::Error>>,
+    pub(crate) transmitter: Mutex<Transmitter<P::Error, F>>,
 }
 
 /// Serves one socket until the packet path stops.
-pub(crate) fn receive<P: LeaseBackend>(
-    dispatcher: &Arc<Dispatcher<P>>,
+pub(crate) fn receive<P: LeaseBackend, F: Family>(
+    dispatcher: &Arc<Dispatcher<P, F>>,
     socket_id: SocketId,
     stop: &AtomicBool,
 ) {
     let mut buffers = vec![[0; REQUEST_LEN_MAX]; BATCH_LEN_MAX];
-    let mut received: Vec<ReceivedDatagram> = Vec::with_capacity(BATCH_LEN_MAX);
-    let (mut output, mut counters) = (BatchOutput::default(), ThreadCounters::default());
+    let mut received: Vec<ReceivedDatagram<F>> = Vec::with_capacity(BATCH_LEN_MAX);
+    let (mut output, mut counters) = (BatchOutput::<F>::default(), ThreadCounters::<F>::default());
     let mut headers = dispatcher.sockets.headers(socket_id);
     let (mut drops, mut drops_read_at) = (0, Instant::now());
     while !stop.load(Ordering::Acquire) {
@@ -77,14 +151,15 @@ pub(crate) fn receive<P: LeaseBackend>(
         output.overload.begin(queue.filter(|_| is_full), promises, received_at);
         if received.is_empty() {
             counters.flush();
-            dispatcher.service.recent.add(&mut output.recent);
+            F::remember(&dispatcher.service, &mut output.recent);
             continue;
         }
         let datagrams = received.iter().map(|datagram| Datagram {
             octets: &buffers[datagram.buffer][datagram.octets.clone()],
             source: datagram.source,
             local: datagram.local,
-            probes: 0,
+            hardware: datagram.hardware,
+            passes: 0,
         });
         serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
     }
@@ -97,20 +172,22 @@ pub(crate) fn receive<P: LeaseBackend>(
 
 /// Decides about a batch of datagrams from one socket. Sends the replies that are ready, and
 /// proposes the commands.
-pub(crate) fn serve_batch<'b, P: LeaseBackend>(
-    dispatcher: &Arc<Dispatcher<P>>,
+pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
+    dispatcher: &Arc<Dispatcher<P, F>>,
     socket_id: SocketId,
-    datagrams: impl ExactSizeIterator<Item = Datagram<'b>>,
+    datagrams: impl ExactSizeIterator<Item = Datagram<'b, F>>,
     received_at: Instant,
-    output: &mut BatchOutput,
-    counters: &mut ThreadCounters,
+    output: &mut BatchOutput<F>,
+    counters: &mut ThreadCounters<F>,
 ) {
     let Dispatcher { service, sockets, .. } = &**dispatcher;
-    let (received_on, count) = (sockets.received_on(socket_id), datagrams.len());
+    let count = datagrams.len();
+    output.flood.begin(count);
+    output.rates.begin(Instant::now());
     // A message that causes a panic must not end the thread. Its batch is dropped, and the clients
     // repeat their messages.
     let decided = catch_unwind(AssertUnwindSafe(|| {
-        dispatch(service, sockets, &received_on, datagrams, output, counters);
+        F::dispatch(dispatcher, socket_id, datagrams, output, counters);
     }));
     if decided.is_err() {
         tracing::error!(target: targets::RECEIVE, datagrams = count, "dhcp.batch_panicked");
@@ -129,31 +206,27 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend>(
     service.health.note_refused(counters.refused.take());
     output.outbox.clear();
     propose(dispatcher, socket_id, output, received_at);
-    service.recent.add(&mut output.recent);
+    F::remember(service, &mut output.recent);
     counters.flush();
 }
 
 /// Proposes all commands of a batch at once.
-fn propose<P: LeaseBackend>(
-    dispatcher: &Arc<Dispatcher<P>>,
+fn propose<P: LeaseBackend, F: Family>(
+    dispatcher: &Arc<Dispatcher<P, F>>,
     socket_id: SocketId,
-    output: &mut BatchOutput,
+    output: &mut BatchOutput<F>,
     received_at: Instant,
 ) {
     if output.commands.is_empty() {
         return;
     }
     let service = &dispatcher.service;
-    service.add_pending(output.commands.len());
-    // The lists of `output` keep their memory, so that they need not grow in every batch.
-    let (commands, acks) = (output.commands.split_off(0), output.acks.take());
-    let pending_outcomes = output.pending_outcomes.split_off(0);
-    let messages = output.pending_messages.split_off(0);
-    let lines = std::mem::take(&mut output.pending_lines);
+    let (commands, pending) = (output.commands.split_off(0), F::take(&mut output.pending));
+    let commands_len = commands.len();
+    service.add_pending(commands_len);
     let dispatcher = Arc::downgrade(dispatcher);
     let done = move |outcomes| {
-        let batch =
-            Completed { socket_id, acks, pending_outcomes, messages, lines, outcomes, received_at };
+        let batch = Completed { socket_id, pending, commands_len, outcomes, received_at };
         // If the packet path has stopped, the replies are dropped.
         if let Some(dispatcher) = dispatcher.upgrade() {
             transmit(dispatcher, batch);

@@ -2,168 +2,24 @@
 //! of one member commits.
 
 use super::*;
-use crate::backend::OnOutcomes;
-use crate::limits::REQUEST_LEN_MAX;
-use crate::v4::service::OfferTable;
-use crate::v4::sockets::{ReplyRoute, SocketId};
-use crate::v4::transmit::Overflow;
-use parking_lot::{Mutex, RwLock};
+use crate::fixture::{Cluster, TIMEOUT, now};
+use crate::limits::{REQUEST_LEN_MAX, STOP_CHECK_EVERY};
+use crate::packets::outbox::Outbox;
+use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
+use crate::packets::transmit::{Overflow, send_overflow};
+use crate::*;
 use replication_ledger::{
-    AddressRange, AuthenticationProtocol, Batch, Command, HardwareAddress, LeasequerySecret,
-    LeasequerySettings, LedgerView, LogTime, MemberId, Outcome, Prefix, Proposal, ReferenceTable,
-    Role, Session, Settings, Subnet, Timestamp, VpnAddress, apply,
-};
-use replication_member::{
-    BootTime, Content, GatedOutcome, Mode, Observation, Proposals, Proposer, RepeatFacts,
+    AddressRange, AuthenticationProtocol, Command, HardwareAddress, LeasequerySecret,
+    LeasequerySettings, LedgerView, MemberId, Outcome, Prefix, Settings, Subnet, VpnAddress,
 };
 use server_rules::{ClientSearch, Exchange, MemberFacts, OfferLimits};
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
-use std::net::Ipv4Addr;
-use std::sync::atomic::{AtomicU64, AtomicUsize};
-use std::time::Duration;
-
-/// The longest time for a reply on a slow machine. Tests that pass do not wait so long.
-const TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Commands whose outcome is held back.
-type HeldProposal = (Vec<Command>, OnOutcomes<&'static str>);
-
-/// A cluster of one member, with its ledger in memory.
-struct Cluster {
-    table: RwLock<ReferenceTable>,
-    next_index: AtomicUsize,
-    calls: AtomicUsize,
-    /// The held proposals. `None` if proposals are committed immediately.
-    held: Mutex<Option<Vec<HeldProposal>>>,
-    unreachable: AtomicBool,
-    panics_left: AtomicUsize,
-    durable_index: AtomicU64,
-}
-
-impl Cluster {
-    fn new(relay: Ipv4Addr) -> Arc<Cluster> {
-        let cluster = Cluster {
-            table: RwLock::default(),
-            next_index: AtomicUsize::new(1),
-            calls: AtomicUsize::new(0),
-            held: Mutex::new(None),
-            unreachable: AtomicBool::new(false),
-            panics_left: AtomicUsize::new(0),
-            durable_index: AtomicU64::new(u64::MAX),
-        };
-        let member = MemberId(1);
-        let (name, role, server_identifier) = ("m1".into(), Role::Server, None);
-        let settings = Box::new(settings(relay));
-        cluster.commit(vec![
-            Command::Enroll { member, name, role, server_identifier, key: None },
-            Command::ContactRestored { member, session: Session(1) },
-            Command::Configure { replaces_revision: 0, settings },
-        ]);
-        Arc::new(cluster)
-    }
-
-    fn commit(&self, commands: Vec<Command>) -> Vec<Outcome> {
-        let index = self.next_index.fetch_add(1, Ordering::Relaxed) as u64;
-        let (member, session) = (MemberId(1), Session(1));
-        let proposal = Proposal { member, session, sequence: index, commands };
-        let batch = Batch { log_time: LogTime::of(now()), proposals: vec![proposal] };
-        apply(&mut *self.table.write(), index, batch).remove(0)
-    }
-
-    fn hold_proposals(&self) {
-        *self.held.lock() = Some(Vec::new());
-    }
-
-    fn commit_held(&self) {
-        for (commands, done) in self.held.lock().take().unwrap_or_default() {
-            done(gated(self.commit(commands)));
-        }
-    }
-}
-
-#[derive(Clone)]
-struct AnyCommands;
-
-impl Content for AnyCommands {
-    fn commands_len(&self) -> usize {
-        1
-    }
-
-    fn bytes_len(&self) -> usize {
-        1
-    }
-}
-
-/// Passes outcomes through a gate to the log, as applied and durable.
-fn gated(outcomes: Vec<Outcome>) -> Vec<Result<GatedOutcome, &'static str>> {
-    let (mut gate, now) = (Proposals::default(), BootTime(0));
-    gate.begin_session(Session(1));
-    let number = gate.number(Proposer::Member, 1, now).expect("a session has begun");
-    gate.take(Proposer::Member, number, AnyCommands, (), now).expect("a session has begun");
-    let ((), outcomes) = gate.applied(1, Some(1), number.1, outcomes).expect("durable");
-    outcomes.into_iter().map(Ok).collect()
-}
-
-impl LeaseBackend for Cluster {
-    type View<'v> = ReferenceTable;
-    type Error = &'static str;
-
-    fn propose_many(&self, _standing: u64, commands: Vec<Command>, done: OnOutcomes<&'static str>) {
-        self.calls.fetch_add(1, Ordering::Relaxed);
-        if self.unreachable.load(Ordering::Relaxed) {
-            return done(commands.iter().map(|_| Err("no quorum")).collect());
-        }
-        if let Some(held) = &mut *self.held.lock() {
-            return held.push((commands, done));
-        }
-        done(gated(self.commit(commands)));
-    }
-
-    fn with_view<R>(&self, look: impl FnOnce(&ReferenceTable) -> R) -> R {
-        let once = |left: usize| left.checked_sub(1);
-        if self.panics_left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, once).is_ok() {
-            panic!("a test wants this");
-        }
-        look(&self.table.read())
-    }
-
-    fn standing(&self) -> (u64, Mode) {
-        (1, Mode::Quorum)
-    }
-
-    fn repeat_facts(&self, _: VpnAddress) -> RepeatFacts {
-        RepeatFacts {
-            me: MemberId(1),
-            mode: Mode::Quorum,
-            durable_index: self.durable_index.load(Ordering::Relaxed),
-            peers: Vec::new(),
-            is_end_pending: false,
-        }
-    }
-
-    fn serving(&self) -> Vec<MemberId> {
-        Vec::new()
-    }
-
-    fn is_unconfirmed(&self) -> bool {
-        false
-    }
-
-    fn observe(&self, _observation: Observation) {}
-
-    fn now(&self) -> Timestamp {
-        now()
-    }
-
-    fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret> {
-        secrets.to_vec()
-    }
-}
-
-/// The time in all tests.
-fn now() -> Timestamp {
-    Timestamp::from_seconds(1_000_000)
-}
+use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::channel;
+use std::thread;
+use std::time::{Duration, Instant};
 
 fn settings(relay: Ipv4Addr) -> Settings {
     let range = |first, last| AddressRange { first, last };
@@ -201,7 +57,7 @@ impl Fixture {
             NetConfig { listen, relay_port: Some(relay_address.port()), ..NetConfig::default() };
         let listeners = Listeners::bind(&config).expect("a free port");
         let server = listeners.addresses()[0];
-        let cluster = Cluster::new(Ipv4Addr::LOCALHOST);
+        let cluster = Cluster::new(settings(Ipv4Addr::LOCALHOST));
         let offers = Arc::new(OfferTable::new(OfferLimits::default()));
         let me =
             MemberFacts { id: MemberId(1), server_identifier: *server.ip(), addresses: Vec::new() };
@@ -538,8 +394,7 @@ fn an_address_that_cannot_be_bound_is_refused() {
 fn a_reply_that_finds_a_full_socket_during_the_stop_is_sent() {
     let Fixture { service, relay, .. } = &Fixture::new();
     let at = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
-    let config = NetConfig { listen: vec![at(0)], ..NetConfig::default() };
-    let sockets = Listeners::bind(&config).expect("a free port").sockets;
+    let sockets = Sockets::<Dhcp4>::bind(&[at(0)], None, Vec::new()).expect("a free port");
     let mut outbox = Outbox::default();
     let to = ReplyRoute::Ip(at(relay.local_addr().expect("bound").port()));
     outbox.put(to, Some(MessageType::Ack), |buffer| buffer.push(7));

@@ -1,60 +1,67 @@
 //! The datagrams of a batch: those that were received, and the replies that wait to be sent.
 
-use crate::v4::sockets::ReplyRoute;
+use crate::packets::family::Family;
+use crate::packets::sockets::ReplyRoute;
 use server_link::EthernetAddress;
-use server_wire::MessageType;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::time::Duration;
 
 /// A received datagram.
-pub(crate) struct Datagram<'b> {
+pub(crate) struct Datagram<'b, F: Family> {
     pub(crate) octets: &'b [u8],
-    pub(crate) source: SocketAddrV4,
-    /// The address to which it was sent, if its socket has all addresses.
+    pub(crate) source: F::Address,
+    /// The IPv4 address to which it was sent, if its socket has all addresses.
     pub(crate) local: Option<Ipv4Addr>,
-    /// The number of addresses that were probed for it. It is processed again after each probe.
-    pub(crate) probes: u8,
+    /// The sender of its frame, on a direct link.
+    pub(crate) hardware: Option<EthernetAddress>,
+    /// How often it was processed before. That happens after each probe, and after a refusal.
+    pub(crate) passes: u8,
 }
 
 /// Encoded replies with their addresses. It is used again for every batch.
-#[derive(Default)]
-pub(crate) struct Outbox {
+pub(crate) struct Outbox<F: Family> {
     pub(crate) octets: Vec<u8>,
     /// Replies that are sent by UDP sockets.
-    pub(crate) replies: Vec<OutgoingReply<SocketAddrV4>>,
+    pub(crate) replies: Vec<OutgoingReply<F, F::Address>>,
     /// Replies that are sent as frames, with the positions of their direct links.
-    pub(crate) frames: Vec<(usize, OutgoingReply<Recipient>)>,
+    pub(crate) frames: Vec<(usize, OutgoingReply<F, Recipient<F>>)>,
     /// The value of [`OutgoingReply::received_later`] for the next replies.
     pub(crate) received_later: Duration,
 }
 
 /// An encoded reply.
-pub(crate) struct OutgoingReply<T> {
+pub(crate) struct OutgoingReply<F: Family, T> {
     /// Its position in [`Outbox::octets`].
     pub(crate) octets: Range<usize>,
     pub(crate) to: T,
-    /// `None` for a BOOTREPLY.
-    pub(crate) message_type: Option<MessageType>,
+    pub(crate) message_type: F::MessageType,
     /// The time between the oldest request of the outbox and the request for this reply.
     pub(crate) received_later: Duration,
 }
 
 /// The recipient of a frame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Recipient {
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Recipient<F: Family> {
     /// The IP address and the UDP port.
-    pub(crate) to: SocketAddrV4,
+    pub(crate) to: F::Address,
     /// The hardware address. `None` for a broadcast.
     pub(crate) hardware: Option<EthernetAddress>,
 }
 
-impl Outbox {
+impl<F: Family> Default for Outbox<F> {
+    fn default() -> Self {
+        let (octets, replies, frames, received_later) = Default::default();
+        Outbox { octets, replies, frames, received_later }
+    }
+}
+
+impl<F: Family> Outbox<F> {
     /// Adds the reply that `encode` writes.
     pub(crate) fn put(
         &mut self,
-        route: ReplyRoute,
-        message_type: Option<MessageType>,
+        route: ReplyRoute<F>,
+        message_type: F::MessageType,
         encode: impl FnOnce(&mut Vec<u8>),
     ) {
         let start = self.octets.len();
@@ -63,7 +70,12 @@ impl Outbox {
     }
 
     /// Adds a reply of another outbox.
-    pub(crate) fn copy<T>(&mut self, from: &Outbox, reply: &OutgoingReply<T>, route: ReplyRoute) {
+    pub(crate) fn copy<T>(
+        &mut self,
+        from: &Outbox<F>,
+        reply: &OutgoingReply<F, T>,
+        route: ReplyRoute<F>,
+    ) {
         self.received_later = reply.received_later;
         let octets = &from.octets[reply.octets.clone()];
         self.put(route, reply.message_type, |buffer| buffer.extend_from_slice(octets));
@@ -73,8 +85,8 @@ impl Outbox {
     pub(crate) fn post(
         &mut self,
         start: usize,
-        route: ReplyRoute,
-        message_type: Option<MessageType>,
+        route: ReplyRoute<F>,
+        message_type: F::MessageType,
     ) {
         let (octets, received_later) = (start..self.octets.len(), self.received_later);
         match route {

@@ -1,15 +1,15 @@
 //! Decides which messages are dropped when a thread gets more than it can serve.
 //!
 //! A full socket drops messages at random, so most exchanges lose one of their two, and the work for
-//! the other is wasted. Dropping DHCPDISCOVERs early costs less, and leaves room for the messages of
-//! clients that have a lease or an offer.
+//! the other is wasted. Dropping DHCPDISCOVERs and Solicits early costs less, and leaves room for
+//! the messages of clients that have a lease or an offer.
 
 use crate::limits::{
     BACKLOG_AFTER, BURST_DURATION, DISCOVER_AGE_MAX, MESSAGE_AGE_MAX, PROMISES_BACKLOG,
 };
+use crate::packets::origin::Purpose;
 use server_link::Queue;
 use server_rules::DropReason;
-use server_wire::MessageType;
 use std::time::{Duration, Instant};
 
 /// The backlog of one receiving thread.
@@ -40,14 +40,14 @@ impl Overload {
     /// # Errors
     /// The message must be dropped. Clients do not repeat a DHCPRELEASE or a DHCPDECLINE, so these
     /// never are.
-    pub(crate) fn admit(&self, message_type: MessageType) -> Result<(), DropReason> {
-        match message_type {
-            MessageType::Discover | MessageType::Request | MessageType::Inform
+    pub(crate) fn admit(&self, purpose: impl Into<Purpose>) -> Result<(), DropReason> {
+        match purpose.into() {
+            Purpose::Search | Purpose::Lease | Purpose::Information
                 if self.age > MESSAGE_AGE_MAX =>
             {
                 Err(DropReason::TooOld)
             }
-            MessageType::Discover if self.has_backlog => Err(DropReason::Backlog),
+            Purpose::Search if self.has_backlog => Err(DropReason::Backlog),
             _ => Ok(()),
         }
     }
@@ -56,6 +56,7 @@ impl Overload {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use server_wire::MessageType;
 
     #[test]
     fn begun_exchanges_come_first_and_nothing_is_answered_after_its_repetition() {

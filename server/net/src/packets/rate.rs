@@ -10,7 +10,8 @@
 //! | a circuit | giaddr, circuit-id and remote-id |
 //! | a client | its identifier or hardware address, and its circuit |
 //!
-//! So messages in the name of a client from another circuit do not count for that client.
+//! So messages in the name of a client from another circuit do not count for that client. DHCPv6
+//! has the link-address, the Interface-Id and the DUID in these places.
 //!
 //! Two kinds of messages have other rules. DHCPDECLINEs have a second bucket per circuit, because
 //! each of them blocks an address for a day. A client beyond its rate may still request the address
@@ -28,11 +29,12 @@ use crate::limits::{
     CIRCUIT_BUCKETS, CLIENT_BUCKETS, DECLINE_BURST, DECLINE_EVERY, LEASE_BUCKETS, RATE_BURST,
     RATE_EVENT_EVERY, RELAY_BUCKETS, REPEATS_PER_BATCH_MAX, WRITES_BEYOND_RATE_MAX,
 };
+use crate::packets::origin::{Origin, Purpose};
 use crate::targets;
 use replication_ledger::{MessageRates, VpnAddress};
-use server_rules::{DropReason, ParsedMessage, hash_identifiers};
-use server_wire::MessageType;
+use server_rules::{DropReason, hash_identifiers};
 use std::hash::{BuildHasher, RandomState};
+use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 /// Messages that one sender may send per second, on average. 0 means no limit.
@@ -117,9 +119,8 @@ impl RateGuard {
 
     /// True if a message that [`RateGuard::admit`] has refused may be answered with the lease that
     /// its client has. That is possible for [`REPEATS_PER_BATCH_MAX`] messages of each batch.
-    pub(crate) fn may_repeat(&mut self, message_type: Option<MessageType>) -> bool {
-        let may =
-            message_type == Some(MessageType::Request) && self.repeats < REPEATS_PER_BATCH_MAX;
+    pub(crate) fn may_repeat(&mut self, purpose: impl Into<Purpose>) -> bool {
+        let may = purpose.into() == Purpose::Lease && self.repeats < REPEATS_PER_BATCH_MAX;
         self.repeats += u32::from(may);
         may
     }
@@ -131,64 +132,65 @@ impl RateGuard {
         self.leases.take(key, rate, self.now) == BucketResult::Taken
     }
 
-    /// Takes the tokens for a message. `rates` are those of its subnet. `message_type` is `None`
-    /// for BOOTP and for unknown types.
+    /// Takes the tokens for a message. `rates` are those of its subnet.
     ///
     /// # Errors
     /// Its client, its circuit or its relay agent has no token left.
-    pub(crate) fn admit(
+    pub(crate) fn admit<'m>(
         &mut self,
-        parsed: &ParsedMessage<'_>,
-        message_type: Option<MessageType>,
+        origin: impl Into<Origin<'m>>,
+        purpose: impl Into<Purpose>,
         rates: Rates,
     ) -> Result<(), DropReason> {
-        use MessageType::{Decline, DraftLeaseQuery, LeaseQuery};
-        if matches!(message_type, Some(LeaseQuery | DraftLeaseQuery)) {
+        let (origin, purpose) = (&origin.into(), purpose.into());
+        if purpose == Purpose::Leasequery {
             return Ok(());
         }
-        let giaddr = parsed.message.header.giaddr;
         let Rates { client, circuit, relay } = rates;
         if client > 0 {
             self.take(
                 BucketKind::Client,
-                self.client_key(parsed),
+                self.client_key(origin),
                 Rate::per_second(client),
-                parsed,
+                origin,
             )?;
         }
-        let declines = message_type == Some(Decline);
+        let declines = purpose == Purpose::Decline;
         if (circuit > 0 || declines)
-            && let Some(key) = self.circuit_key(parsed)
+            && let Some(key) = self.circuit_key(origin)
         {
             if circuit > 0 {
-                self.take(BucketKind::Circuit, key, Rate::per_second(circuit), parsed)?;
+                self.take(BucketKind::Circuit, key, Rate::per_second(circuit), origin)?;
             }
             if declines {
-                self.take(BucketKind::Declines, key, Rate::DECLINES, parsed)?;
+                self.take(BucketKind::Declines, key, Rate::DECLINES, origin)?;
             }
         }
-        if relay > 0 && !giaddr.is_unspecified() {
-            let key = self.keys.hash_one(giaddr);
-            self.take(BucketKind::Relay, key, Rate::per_second(relay), parsed)?;
+        if relay > 0 && !origin.relay.is_unspecified() {
+            let key = self.keys.hash_one(origin.relay);
+            self.take(BucketKind::Relay, key, Rate::per_second(relay), origin)?;
         }
         Ok(())
     }
 
-    fn client_key(&self, parsed: &ParsedMessage<'_>) -> u64 {
-        let [a, b, c, d] = parsed.message.header.giaddr.octets();
-        let fixed = [a, b, c, d, u8::from(parsed.client_id.is_some())];
-        let client = parsed.client_id.or(Some(parsed.hardware.octets()));
-        hash_identifiers(
-            &self.keys,
-            [Some(&fixed), client, parsed.circuit_id(), parsed.remote_id()],
-        )
+    fn client_key(&self, origin: &Origin<'_>) -> u64 {
+        let client = origin.client_id.unwrap_or(origin.hardware.octets());
+        self.key_on_line(origin, origin.client_id.is_some(), Some(client))
     }
 
     /// Returns `None` if the relay agent names no circuit.
-    fn circuit_key(&self, parsed: &ParsedMessage<'_>) -> Option<u64> {
-        let (circuit, remote) = (parsed.circuit_id(), parsed.remote_id());
-        let giaddr = parsed.message.header.giaddr.octets();
-        circuit.or(remote).map(|_| hash_identifiers(&self.keys, [Some(&giaddr), circuit, remote]))
+    fn circuit_key(&self, origin: &Origin<'_>) -> Option<u64> {
+        origin.circuit_id.or(origin.remote_id).map(|_| self.key_on_line(origin, false, None))
+    }
+
+    fn key_on_line(&self, origin: &Origin<'_>, is_identifier: bool, client: Option<&[u8]>) -> u64 {
+        let relay: &[u8] = match origin.relay {
+            IpAddr::V4(giaddr) => &giaddr.octets(),
+            IpAddr::V6(link_address) => &link_address.octets(),
+        };
+        let line = [Some(relay), client, origin.circuit_id, origin.remote_id];
+        // An identifier may have the octets of a hardware address.
+        hash_identifiers(&self.keys, line) ^ u64::from(is_identifier)
     }
 
     fn take(
@@ -196,7 +198,7 @@ impl RateGuard {
         kind: BucketKind,
         key: u64,
         rate: Rate,
-        parsed: &ParsedMessage<'_>,
+        origin: &Origin<'_>,
     ) -> Result<(), DropReason> {
         let (buckets, reason) = match kind {
             BucketKind::Client => (&mut self.clients, DropReason::ClientRate),
@@ -207,23 +209,24 @@ impl RateGuard {
         match buckets.take(key, rate, self.now) {
             BucketResult::Taken => return Ok(()),
             BucketResult::Refused => {}
-            BucketResult::FirstRefusal => self.report(parsed, reason),
+            BucketResult::FirstRefusal => self.report(origin, reason),
         }
         Err(reason)
     }
 
     /// Logs that a sender exceeds its rate, at most once per [`RATE_EVENT_EVERY`].
-    fn report(&mut self, parsed: &ParsedMessage<'_>, reason: DropReason) {
+    fn report(&mut self, origin: &Origin<'_>, reason: DropReason) {
         if self.reported_at.is_some_and(|at| self.now < at + RATE_EVENT_EVERY) {
             return;
         }
         self.reported_at = Some(self.now);
-        let (giaddr, mac) = (parsed.message.header.giaddr, parsed.hardware);
+        let ([giaddr, link_address], mac) = (origin.relay_fields(), origin.hardware);
         tracing::warn!(
             target: targets::RATE,
             event = "sender_rate_exceeded",
             reason = reason.as_str(),
-            %giaddr,
+            giaddr,
+            link_address,
             %mac
         );
     }
@@ -267,7 +270,9 @@ const BUCKETS_PER_SET: usize = 4;
 /// A table with a fixed number of token buckets.
 #[derive(Debug)]
 struct BucketTable {
-    /// The number of sets is a power of two. The key selects the set.
+    /// A power of two. The key selects the set.
+    sets_len: usize,
+    /// Empty until the first message, because most limits are off.
     sets: Box<[BucketSet]>,
 }
 
@@ -290,11 +295,14 @@ struct TokenBucket {
 impl BucketTable {
     /// Makes a table for this number of keys, a power of two.
     fn new(keys: usize) -> BucketTable {
-        BucketTable { sets: vec![BucketSet::default(); keys / BUCKETS_PER_SET].into_boxed_slice() }
+        BucketTable { sets_len: keys / BUCKETS_PER_SET, sets: Box::default() }
     }
 
     fn take(&mut self, key: u64, rate: Rate, now: Duration) -> BucketResult {
-        let position = key as usize & (self.sets.len() - 1);
+        if self.sets.is_empty() {
+            self.sets = vec![BucketSet::default(); self.sets_len].into();
+        }
+        let position = key as usize & (self.sets_len - 1);
         let (BucketSet(set), key) = (&mut self.sets[position], (key >> 32) as u32);
         // 64 bits are enough for 584 years.
         let [now, per_token, to_fill] =

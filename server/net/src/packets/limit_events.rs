@@ -4,9 +4,10 @@
 //! the operator can tell whether the refusal is right. The first refusal of each line is logged.
 
 use crate::limits::{LIMIT_EVENT_AGAIN, RATE_EVENT_EVERY};
+use crate::packets::origin::Origin;
 use crate::targets;
 use replication_ledger::Octets;
-use server_rules::{DefaultLimit, ParsedMessage, hash_identifiers};
+use server_rules::{DefaultLimit, hash_identifiers};
 use std::collections::HashMap;
 use std::hash::RandomState;
 use std::time::Instant;
@@ -22,18 +23,11 @@ pub(crate) struct LimitEvents {
 
 impl LimitEvents {
     /// Notes that this limit has refused the client of a message.
-    pub(crate) fn refused(
-        &mut self,
-        limit: DefaultLimit,
-        parsed: &ParsedMessage<'_>,
-        now: Instant,
-    ) {
-        let (giaddr, mac) = (parsed.message.header.giaddr, parsed.hardware);
+    pub(crate) fn refused(&mut self, limit: DefaultLimit, origin: Origin<'_>, now: Instant) {
+        let ([giaddr, link_address], mac) = (origin.relay_fields(), origin.hardware);
         let subject = match limit {
             DefaultLimit::Hardware => [Some(mac.octets()), None, None],
-            DefaultLimit::Circuit | DefaultLimit::RemoteId => {
-                [None, parsed.circuit_id(), parsed.remote_id()]
-            }
+            _ => [None, origin.circuit_id, origin.remote_id],
         };
         if self.is_due(hash_identifiers(&self.keys, subject), now) {
             let shown = |octets: &[u8]| Octets::from(octets).to_string();
@@ -41,9 +35,10 @@ impl LimitEvents {
                 target: targets::RATE,
                 event = "default_limit_reached",
                 key = limit.key(),
-                %giaddr,
-                circuit_id = parsed.circuit_id().map(shown),
-                remote_id = parsed.remote_id().map(shown),
+                giaddr,
+                link_address,
+                circuit_id = origin.circuit_id.map(shown),
+                remote_id = origin.remote_id.map(shown),
                 %mac
             );
         }

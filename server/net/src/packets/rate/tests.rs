@@ -1,7 +1,8 @@
 //! The tests set the time themselves.
 
 use super::*;
-use server_wire::{Header, Message, MessageWriter, Op, OptionCode};
+use server_rules::ParsedMessage;
+use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
@@ -152,9 +153,9 @@ fn leasequeries_are_not_counted() {
 #[test]
 fn invented_clients_neither_enlarge_the_tables_nor_reset_a_bucket() {
     let mut fixture = Fixture::new(Rates { client: 10, circuit: 0, relay: 0 });
-    let size = fixture.guard.clients.sets.len();
     let flood = vec![message(DISCOVER, u32::MAX, None); 100];
     fixture.pass(0, &flood);
+    let size = fixture.guard.clients.sets.len();
     for wave in 0..4 {
         let invented: Vec<_> = (0..2 * CLIENT_BUCKETS as u32)
             .map(|number| message(DISCOVER, wave << 24 | number, None))

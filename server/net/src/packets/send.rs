@@ -8,15 +8,15 @@
 use crate::health::RefusedReply;
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
+use crate::packets::family::Family;
+use crate::packets::outbox::{Outbox, OutgoingReply};
+use crate::packets::send_buffer::SendBuffer;
+use crate::packets::sockets::ReplyRoute;
 use crate::targets;
-use crate::v4::outbox::{Outbox, OutgoingReply};
-use crate::v4::send_buffer::SendBuffer;
-use crate::v4::sockets::ReplyRoute;
-use crate::v4::udp::headers;
 use nix::errno::Errno;
-use nix::sys::socket::{ControlMessage, MsgFlags, SockaddrIn, sendmmsg, sendmsg};
+use nix::sys::socket::{ControlMessage, MsgFlags, MultiHeaders, sendmmsg, sendmsg};
 use std::io::{ErrorKind, IoSlice};
-use std::net::{SocketAddrV4, UdpSocket};
+use std::net::UdpSocket;
 use std::os::fd::{AsFd, AsRawFd};
 use std::time::Instant;
 
@@ -28,34 +28,35 @@ const JOINED_MAX: usize = 64;
 /// The longest payload of a UDP datagram.
 const PAYLOAD_LEN_MAX: usize = 65_507;
 
-type Reply = OutgoingReply<SocketAddrV4>;
+type Reply<F> = OutgoingReply<F, <F as Family>::Address>;
 
 /// Sends the replies in the outbox. If the system refuses one, it is dropped and counted. Unless
 /// `may_join` is true, only those that stay on this machine are joined.
-pub(crate) fn send(
+pub(crate) fn send<F: Family>(
     (socket, buffer): (&UdpSocket, &SendBuffer),
-    outbox: &Outbox,
+    outbox: &Outbox<F>,
     may_join: bool,
     received_at: Instant,
-    counters: &mut ThreadCounters,
-    unsent: Option<&mut Outbox>,
+    counters: &mut ThreadCounters<F>,
+    unsent: Option<&mut Outbox<F>>,
 ) {
-    let mut replies: Vec<&Reply> = outbox.replies.iter().collect();
-    if let Some(neighbours) = buffer.admit(socket.as_fd(), replies.len()) {
-        for reply in replies.extract_if(.., |reply| neighbours.is_unresolved(*reply.to.ip())) {
-            let (to, error) = (*reply.to.ip(), ErrorKind::HostUnreachable);
+    let mut replies: Vec<&Reply<F>> = outbox.replies.iter().collect();
+    if let Some(neighbours) = buffer.admit::<F>(socket.as_fd(), replies.len()) {
+        for reply in replies.extract_if(.., |reply| neighbours.is_unresolved(reply.to.into().ip()))
+        {
+            let (to, error) = (reply.to.into().ip(), ErrorKind::HostUnreachable);
             counters.not_sent(RefusedReply { at: received_at, to, error });
         }
     }
     if replies.len() >= JOINED_MIN {
         replies.sort_by_key(|reply| (reply.to, reply.octets.len()));
-        let is_equal = |one: &&Reply, other: &&Reply| {
+        let is_equal = |one: &&Reply<F>, other: &&Reply<F>| {
             (one.to, one.octets.len()) == (other.to, other.octets.len())
         };
         let mut others = Vec::new();
         for equal in replies.chunk_by(is_equal) {
             let joined_max = JOINED_MAX.min(PAYLOAD_LEN_MAX / equal[0].octets.len().max(1));
-            let may_join = may_join || equal[0].to.ip().is_loopback();
+            let may_join = may_join || equal[0].to.into().ip().is_loopback();
             for part in equal.chunks(joined_max.max(1)) {
                 match may_join && part.len() >= JOINED_MIN && send_joined(socket, outbox, part) {
                     true => count_sent(part, received_at, counters),
@@ -70,31 +71,31 @@ pub(crate) fn send(
 
 /// Sends replies of one length to one recipient. Returns false if the system cannot do that, for
 /// example because a reply is longer than the MTU. Then none was sent.
-fn send_joined(socket: &UdpSocket, outbox: &Outbox, replies: &[&Reply]) -> bool {
+fn send_joined<F: Family>(socket: &UdpSocket, outbox: &Outbox<F>, replies: &[&Reply<F>]) -> bool {
     let slices: Vec<IoSlice<'_>> =
         replies.iter().map(|reply| IoSlice::new(&outbox.octets[reply.octets.clone()])).collect();
     let Ok(reply_len) = u16::try_from(replies[0].octets.len()) else { return false };
     let divided = [ControlMessage::UdpGsoSegments(&reply_len)];
-    let to = SockaddrIn::from(replies[0].to);
+    let to = F::Sockaddr::from(replies[0].to);
     sendmsg(socket.as_raw_fd(), &slices, &divided, MsgFlags::MSG_DONTWAIT, Some(&to)).is_ok()
 }
 
-fn send_each(
+fn send_each<F: Family>(
     socket: &UdpSocket,
-    outbox: &Outbox,
-    mut left: &[&Reply],
+    outbox: &Outbox<F>,
+    mut left: &[&Reply<F>],
     received_at: Instant,
-    counters: &mut ThreadCounters,
-    unsent: Option<&mut Outbox>,
+    counters: &mut ThreadCounters<F>,
+    unsent: Option<&mut Outbox<F>>,
 ) {
     while !left.is_empty() {
         let part = &left[..left.len().min(BATCH_LEN_MAX)];
         let slices: Vec<[IoSlice<'_>; 1]> =
             part.iter().map(|reply| [IoSlice::new(&outbox.octets[reply.octets.clone()])]).collect();
-        let addresses: Vec<Option<SockaddrIn>> =
-            part.iter().map(|reply| Some(SockaddrIn::from(reply.to))).collect();
+        let addresses: Vec<Option<F::Sockaddr>> =
+            part.iter().map(|reply| Some(F::Sockaddr::from(reply.to))).collect();
         let none: [ControlMessage<'_>; 0] = [];
-        let mut headers = headers(part.len());
+        let mut headers = MultiHeaders::preallocate(part.len(), None);
         let flags = if unsent.is_some() { MsgFlags::MSG_DONTWAIT } else { MsgFlags::empty() };
         match sendmmsg(socket.as_raw_fd(), &mut headers, &slices, addresses, none, flags) {
             Ok(results) => {
@@ -111,7 +112,7 @@ fn send_each(
                     %error,
                     "dhcp.send_failed"
                 );
-                let (to, error) = (*part[0].to.ip(), std::io::Error::from(error).kind());
+                let (to, error) = (part[0].to.into().ip(), std::io::Error::from(error).kind());
                 counters.not_sent(RefusedReply { at: received_at, to, error });
                 left = &left[1..];
             }
@@ -122,7 +123,11 @@ fn send_each(
     }
 }
 
-fn count_sent(replies: &[&Reply], received_at: Instant, counters: &mut ThreadCounters) {
+fn count_sent<F: Family>(
+    replies: &[&Reply<F>],
+    received_at: Instant,
+    counters: &mut ThreadCounters<F>,
+) {
     let after = received_at.elapsed();
     for reply in replies {
         counters.sent(reply.message_type, after.saturating_sub(reply.received_later));
@@ -146,7 +151,7 @@ mod tests {
         // Recipient, length and number of replies. The first need two datagrams, the last are too
         // long to be joined.
         let groups = [(0, 300, 70), (1, 300, 5), (0, 301, 5), (0, 302, 2), (1, 17_000, 4)];
-        let mut outbox = Outbox::default();
+        let mut outbox = Outbox::<crate::v4::Dhcp4>::default();
         let mut expected = [Vec::new(), Vec::new()];
         for number in 0..70u8 {
             for (to, len, _) in groups.into_iter().filter(|(.., count)| number < *count) {

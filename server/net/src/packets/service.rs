@@ -3,13 +3,16 @@
 use crate::backend::LeaseBackend;
 use crate::health::SocketHealth;
 use crate::limits::PROMISES_IN_FLIGHT_MAX;
+use crate::packets::rate::Rates;
 use crate::recent::RecentClientTable;
 use crate::v4::prober::Prober;
-use crate::v4::rate::Rates;
+use crate::v6::second_decision::SecondDecisions;
 use parking_lot::{Mutex, MutexGuard, RwLock};
-use replication_ledger::{LedgerView, Settings, Timestamp, VpnAddress, VpnRange};
+use replication_ledger::{Command, LedgerView, Settings, Timestamp, VpnAddress, VpnRange};
+use replication_member::RepeatFacts;
 use server_rules::leasequery::ReplayGuard;
-use server_rules::{MemberFacts, NetworkIndex, OfferLimits, Offers};
+use server_rules::{DecisionContext, MemberFacts, NetworkIndex, OfferLimits, Offers, V6};
+use std::cell::Cell;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -59,6 +62,9 @@ pub struct Service<P> {
     pending_gauge: metrics::Gauge,
     pub(crate) rates: Rates,
     pub(crate) recent: Arc<RecentClientTable>,
+    pub(crate) rates6: Rates,
+    pub(crate) recent6: Arc<RecentClientTable<V6>>,
+    pub(crate) second_decisions: SecondDecisions,
     pub(crate) health: Arc<SocketHealth>,
     pub(crate) dhcpd_log: Option<LineSink>,
 }
@@ -82,6 +88,9 @@ impl<P: LeaseBackend> Service<P> {
             pending_gauge: metrics::gauge!("leasehold_dhcp_acks_pending"),
             rates: Rates::default(),
             recent: Arc::default(),
+            rates6: Rates::default(),
+            recent6: Arc::default(),
+            second_decisions: SecondDecisions::default(),
             health: Arc::default(),
             dhcpd_log: None,
         }
@@ -90,6 +99,16 @@ impl<P: LeaseBackend> Service<P> {
     /// Returns the table of recent clients.
     pub fn recent_clients(&self) -> Arc<RecentClientTable> {
         Arc::clone(&self.recent)
+    }
+
+    /// Returns the table of recent DHCPv6 clients.
+    pub fn recent_clients6(&self) -> Arc<RecentClientTable<V6>> {
+        Arc::clone(&self.recent6)
+    }
+
+    /// Sets the limits for the DHCPv6 messages of one sender.
+    pub fn with_rates6(self, rates6: Rates) -> Service<P> {
+        Service { rates6, ..self }
     }
 
     /// Returns the state of the sockets, which continues to change.
@@ -107,9 +126,9 @@ impl<P: LeaseBackend> Service<P> {
         Service { dhcpd_log, ..self }
     }
 
-    pub(crate) fn log(&self, line: Option<String>) {
-        if let (Some(log), Some(line)) = (&self.dhcpd_log, line) {
-            log(line);
+    pub(crate) fn log(&self, lines: impl IntoIterator<Item = String>) {
+        if let Some(log) = &self.dhcpd_log {
+            lines.into_iter().for_each(log);
         }
     }
 
@@ -147,7 +166,49 @@ impl<P: LeaseBackend> Service<P> {
     }
 }
 
+/// Calls `body` with the context for decisions, under one lock of the ledger. Also returns the
+/// number of the standing: the decisions are valid only under it.
+pub(crate) fn with_context<P: LeaseBackend, R>(
+    service: &Service<P>,
+    body: impl FnOnce(&DecisionContext<'_, P::View<'_>>, &mut Offers) -> R,
+) -> (u64, R) {
+    let ((standing, mode), now) = (service.backend.standing(), service.backend.now());
+    let (serving, is_unconfirmed) = (service.backend.serving(), service.backend.is_unconfirmed());
+    let result = service.backend.with_view(|view| {
+        let now = now.max(view.globals().log_time.at);
+        let index = service.network_index(&view.globals().settings);
+        let (me, serving) = (&service.me, &serving[..]);
+        let findings = Cell::default();
+        let context = DecisionContext {
+            view,
+            index: &index,
+            me,
+            mode,
+            is_unconfirmed,
+            now,
+            serving,
+            findings,
+        };
+        body(&context, &mut service.offers.lock())
+    });
+    (standing, result)
+}
+
+/// Returns the facts for a repeat. The member does not know the `collected` commands of this batch
+/// yet.
+pub(crate) fn repeat_facts<P: LeaseBackend>(
+    service: &Service<P>,
+    collected: &[Command],
+    address: VpnAddress,
+) -> RepeatFacts {
+    let mut facts = service.backend.repeat_facts(address);
+    facts.is_end_pending |= collected.iter().any(|one| one.ended_address() == Some(address));
+    facts
+}
+
 fn new_index(backend: &impl LeaseBackend, settings: &Settings) -> NetworkIndex {
     let secrets = backend.decrypt(&settings.leasequery.secrets);
-    NetworkIndex::new(settings).with_leasequery_secrets(secrets)
+    NetworkIndex::new(settings)
+        .with_leasequery_secrets(secrets)
+        .with_reconfigure_secret(backend.reconfigure_secret())
 }

@@ -2,10 +2,10 @@
 
 use crate::backend::LeaseBackend;
 use crate::limits::INTERFACES_CHECK_EVERY;
+use crate::packets::direct_link::DirectLink;
+use crate::packets::service::Service;
+use crate::packets::threads::AllSockets;
 use crate::targets;
-use crate::v4::direct_link::DirectLink;
-use crate::v4::service::Service;
-use crate::v4::sockets::Sockets;
 use replication_member::Observation;
 use server_link::{InterfaceChanges, interfaces};
 use std::io;
@@ -16,32 +16,36 @@ use std::time::Instant;
 ///
 /// # Errors
 /// The interfaces cannot be read.
-pub(crate) fn update_links(links: &[DirectLink]) -> io::Result<()> {
-    if links.is_empty() {
-        return Ok(());
-    }
+pub(crate) fn update_links(sockets: &AllSockets) -> io::Result<()> {
     let all = interfaces()?;
-    for link in links {
+    for link in &sockets.v4.links {
+        link.update(all.get(link.name()));
+    }
+    for link in &sockets.v6.links {
         link.update(all.get(link.name()));
     }
     Ok(())
 }
 
 /// Updates the links after each change that the kernel reports, and every
-/// [`INTERFACES_CHECK_EVERY`], until the member stops. It tells the member when all links are lost.
+/// [`INTERFACES_CHECK_EVERY`], until the member stops. It tells the member when all links of a family
+/// are lost.
 pub(crate) fn watch(
     service: &Service<impl LeaseBackend>,
-    sockets: &Sockets,
+    sockets: &AllSockets,
     interface_changes: &InterfaceChanges,
     stop: &AtomicBool,
 ) {
     let mut updated_at = Instant::now();
     let mut was_deaf = false;
     while !stop.load(Ordering::Acquire) {
-        let unserved: Vec<_> = sockets.links.iter().filter_map(DirectLink::fault).collect();
+        let (links, links6) = (&sockets.v4.links, &sockets.v6.links);
+        let unserved: Vec<_> = links.iter().filter_map(DirectLink::fault).collect();
+        let unserved6: Vec<_> = links6.iter().filter_map(DirectLink::fault).collect();
         // [AV-Q7]
-        let is_deaf = unserved.len() == sockets.links.len();
-        service.health.set_unserved_links(unserved);
+        let counts = [(unserved.len(), links.len()), (unserved6.len(), links6.len())];
+        let is_deaf = counts.iter().any(|(lost, all)| *lost > 0 && lost == all);
+        service.health.set_unserved_links(unserved, unserved6);
         if std::mem::replace(&mut was_deaf, is_deaf) != is_deaf {
             service.backend.observe(Observation::Deaf(is_deaf));
         }
@@ -49,7 +53,7 @@ pub(crate) fn watch(
             continue;
         }
         updated_at = Instant::now();
-        if let Err(error) = update_links(&sockets.links) {
+        if let Err(error) = update_links(sockets) {
             tracing::warn!(target: targets::LINK_WATCH, event = "interfaces_unknown", %error);
         }
     }

@@ -2,24 +2,24 @@
 
 use crate::backend::LeaseBackend;
 use crate::limits::{PAIR_QUERY_EVERY, STOP_CHECK_EVERY};
+use crate::packets::service::{Service, with_context};
+use crate::packets::threads::AllSockets;
+use crate::packets::udp::join_vrf;
 use crate::targets;
-use crate::v4::dispatch::with_context;
-use crate::v4::service::Service;
-use crate::v4::udp::join_vrf;
 use replication_member::{Observation, Sign};
-use server_rules::ask_partner;
-use server_wire::{PairQuery, PairWord};
+use server_rules::{Partner, ask_partner};
+use server_wire::{BOOTP_PORT_SERVER, PairQuery, PairWord, v6};
 use socket2::{Domain, Socket, Type};
 use std::hash::{BuildHasher, RandomState};
 use std::io;
-use std::net::{SocketAddrV4, UdpSocket};
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
-/// Asks while the member is unconfirmed, until it stops. The partner listens on the same `port`.
+/// Asks while the member is unconfirmed, until it stops. The partner listens on the same port.
 pub(crate) fn watch<P: LeaseBackend>(
     service: &Service<P>,
-    (port, vrf): (u16, Option<&str>),
+    sockets: &AllSockets,
     stop: &AtomicBool,
 ) {
     let mut due = Instant::now();
@@ -32,7 +32,8 @@ pub(crate) fn watch<P: LeaseBackend>(
         let nonce = RandomState::new().hash_one(());
         let (_, question) = with_context(service, |context, _| ask_partner(nonce, context));
         let Some((query, partner)) = question else { continue };
-        match ask(query, SocketAddrV4::new(partner, port), vrf) {
+        let Some((address, vrf)) = place_of(partner, service, sockets) else { continue };
+        match ask(query, address, vrf) {
             Ok(Some(PairWord::Paired)) => service.backend.observe(Observation::Paired),
             Ok(Some(PairWord::WentOn)) => {
                 service.backend.observe(Observation::Sign(Sign::DhcpAddress));
@@ -43,9 +44,30 @@ pub(crate) fn watch<P: LeaseBackend>(
     }
 }
 
+/// Returns the address to ask, and its VRF.
+fn place_of<'s, P: LeaseBackend>(
+    partner: Partner,
+    service: &Service<P>,
+    sockets: &'s AllSockets,
+) -> Option<(SocketAddr, Option<&'s str>)> {
+    match partner {
+        Partner::Ipv4(ip) => {
+            let port = sockets.v4.udp.first().map_or(BOOTP_PORT_SERVER, |it| it.local.port());
+            Some(((ip, port).into(), sockets.v4.vrf.as_deref()))
+        }
+        // The ledger has no DHCPv6 addresses, so that of the peer port must do.
+        Partner::Ipv6(id) => {
+            let peers = service.backend.peer_addresses6();
+            let ip = peers.get(&id).filter(|ip| peers.get(&service.me.id) != Some(ip))?;
+            let port = sockets.v6.udp.first().map_or(v6::PORT_SERVER, |it| it.local.port());
+            Some(((*ip, port).into(), sockets.v6.vrf.as_deref()))
+        }
+    }
+}
+
 /// Returns `None` for a datagram that does not answer the question.
-fn ask(query: PairQuery, partner: SocketAddrV4, vrf: Option<&str>) -> io::Result<Option<PairWord>> {
-    let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
+fn ask(query: PairQuery, partner: SocketAddr, vrf: Option<&str>) -> io::Result<Option<PairWord>> {
+    let socket = Socket::new(Domain::for_address(partner), Type::DGRAM, None)?;
     join_vrf(&socket, vrf)?;
     let socket = UdpSocket::from(socket);
     socket.connect(partner)?;

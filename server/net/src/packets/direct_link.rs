@@ -3,6 +3,7 @@
 //! A client without an address broadcasts its requests, and is answered at its hardware address
 //! (RFC 2131 section 4.1). For that, each configured interface has a packet socket. It receives
 //! broadcasts to port 67 only: the UDP sockets receive unicasts. So no datagram is received twice.
+//! For DHCPv6 it receives multicasts to port 547, with the hardware address of their sender.
 //!
 //! Interfaces appear, go down and get other addresses while the member runs.
 //! [`DirectLink::update`] opens and closes the packet socket accordingly. An interface that was
@@ -14,38 +15,36 @@
 use crate::health::RefusedReply;
 use crate::limits::{SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, show_interface};
+use crate::packets::family::Family;
+use crate::packets::outbox::{Outbox, OutgoingReply, Recipient};
+use crate::packets::receive::{Buffer, ReceivedDatagram};
 use crate::targets;
-use crate::v4::outbox::{Outbox, OutgoingReply, Recipient};
-use crate::v4::receive::{Buffer, ReceivedDatagram};
 use nix::errno::Errno;
 use parking_lot::{Mutex, RwLock};
-use server_link::frame;
-use server_link::{Interface, LinkAddress};
-use server_link::{PacketSocket, Queue, Wanted};
+use server_link::{Interface, PacketSocket, Queue, Wanted};
 use server_rules::DropReason;
-use server_wire::{BOOTP_PORT_SERVER, DecodeReason};
+use server_wire::DecodeReason;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 use std::thread;
 use std::time::Instant;
 
 /// A configured interface.
 #[derive(Debug)]
-pub(crate) struct DirectLink {
+pub(crate) struct DirectLink<F: Family> {
     name: String,
     pub(crate) trusts_option_82: bool,
-    open: RwLock<Option<Arc<OpenLink>>>,
+    open: RwLock<Option<Arc<OpenLink<F>>>>,
     /// The last logged state.
     state: Mutex<LinkState>,
 }
 
 /// The socket and the addresses of an interface whose clients are served.
 #[derive(Debug)]
-struct OpenLink {
+struct OpenLink<F: Family> {
     socket: Arc<PacketSocket>,
     /// Never empty.
-    addresses: Arc<[LinkAddress]>,
+    addresses: Arc<[F::LinkAddress]>,
 }
 
 /// States whether the clients of an interface are served, or why not.
@@ -63,19 +62,19 @@ pub(crate) enum LinkState {
     NoCarrier,
     /// The interface is not Ethernet.
     NotEthernet,
-    /// The interface has no IPv4 address, so the subnet is unknown.
+    /// The interface has no address of this family, so the subnet is unknown.
     NoAddress,
     /// The system refused to open a packet socket.
     Refused(io::ErrorKind),
 }
 
 impl LinkState {
-    fn from_interface(found: Option<&Interface>) -> LinkState {
+    fn from_interface<F: Family>(found: Option<&Interface>) -> LinkState {
         match found {
             None => LinkState::Absent,
             Some(interface) if !interface.is_ethernet => LinkState::NotEthernet,
             Some(interface) if !interface.is_up => LinkState::Down,
-            Some(interface) if interface.addresses.is_empty() => LinkState::NoAddress,
+            Some(interface) if F::addresses_of(interface).is_empty() => LinkState::NoAddress,
             Some(interface) if interface.lacks_carrier => LinkState::NoCarrier,
             Some(_) => LinkState::Serving,
         }
@@ -96,9 +95,9 @@ impl LinkState {
     }
 }
 
-impl DirectLink {
+impl<F: Family> DirectLink<F> {
     /// The clients are served after the first [`DirectLink::update`].
-    pub(crate) fn new(name: String, trusts_option_82: bool) -> DirectLink {
+    pub(crate) fn new(name: String, trusts_option_82: bool) -> DirectLink<F> {
         let state = Mutex::new(LinkState::Unknown);
         DirectLink { name, trusts_option_82, open: RwLock::new(None), state }
     }
@@ -108,7 +107,7 @@ impl DirectLink {
     }
 
     /// Returns the addresses of the interface. `None` if its clients are not served.
-    pub(crate) fn addresses(&self) -> Option<Arc<[LinkAddress]>> {
+    pub(crate) fn addresses(&self) -> Option<Arc<[F::LinkAddress]>> {
         Some(Arc::clone(&self.open.read().as_ref()?.addresses))
     }
 
@@ -122,16 +121,10 @@ impl DirectLink {
         (state != LinkState::Serving).then(|| (self.name.clone(), state.as_str()))
     }
 
-    /// True if the address belongs to a subnet of this link.
-    pub(crate) fn has_beside(&self, address: Ipv4Addr) -> bool {
-        let open = self.open.read();
-        open.as_ref().is_some_and(|open| open.addresses.iter().any(|a| a.has_beside(address)))
-    }
-
     /// Opens or closes the socket and updates the addresses, according to the kernel's data about
     /// the interface. Returns the new state.
     pub(crate) fn update(&self, found: Option<&Interface>) -> LinkState {
-        let mut state = LinkState::from_interface(found);
+        let mut state = LinkState::from_interface::<F>(found);
         match found {
             Some(interface) if matches!(state, LinkState::Serving | LinkState::NoCarrier) => {
                 if let Err(error) = self.open_or_update(interface) {
@@ -146,10 +139,10 @@ impl DirectLink {
     }
 
     fn open_or_update(&self, interface: &Interface) -> io::Result<()> {
-        let known = self.open.read().clone();
+        let (known, addresses) = (self.open.read().clone(), F::addresses_of(interface).into());
         let socket = match known {
             Some(open) if open.socket.serves(interface.index) => {
-                if open.addresses[..] == interface.addresses[..] {
+                if open.addresses == addresses {
                     return Ok(());
                 }
                 tracing::info!(
@@ -161,12 +154,11 @@ impl DirectLink {
             }
             _ => Arc::new(PacketSocket::open(
                 interface.index,
-                Wanted::Broadcasts,
+                F::WANTED,
                 SOCKET_BUFFER_LEN,
                 STOP_CHECK_EVERY,
             )?),
         };
-        let addresses = interface.addresses.clone().into();
         *self.open.write() = Some(Arc::new(OpenLink { socket, addresses }));
         Ok(())
     }
@@ -176,14 +168,14 @@ impl DirectLink {
         if before == state {
             return;
         }
-        show_interface(&self.name, state == LinkState::Serving);
+        show_interface::<F>(&self.name, state == LinkState::Serving);
         match (state, found) {
             (LinkState::Serving, Some(interface)) => tracing::info!(
                 target: targets::DIRECT_LINK,
                 event = "interface_serving",
                 interface = self.name,
                 index = interface.index,
-                address = %interface.addresses[0].address,
+                address = %F::ip_of(F::addresses_of(interface)[0]),
             ),
             _ => {
                 let cause = match state {
@@ -195,6 +187,7 @@ impl DirectLink {
                     target: targets::DIRECT_LINK,
                     event = "interface_not_serving",
                     interface = self.name,
+                    family = (F::WANTED == Wanted::Multicasts6).then_some("ipv6"),
                     reason,
                     cause
                 );
@@ -202,12 +195,12 @@ impl DirectLink {
         }
     }
 
-    /// Waits for a broadcast, at most [`STOP_CHECK_EVERY`]. Then receives all that have arrived.
+    /// Waits for a frame, at most [`STOP_CHECK_EVERY`]. Then receives all that have arrived.
     pub(crate) fn receive(
         &self,
         buffers: &mut [Buffer],
-        received: &mut Vec<ReceivedDatagram>,
-        counters: &mut ThreadCounters,
+        received: &mut Vec<ReceivedDatagram<F>>,
+        counters: &mut ThreadCounters<F>,
     ) {
         received.clear();
         let open = self.open.read().clone();
@@ -216,11 +209,11 @@ impl DirectLink {
             return;
         };
         for (number, buffer) in buffers.iter_mut().enumerate() {
-            match open.socket.receive(buffer, number == 0) {
-                Ok(len) if len > buffer.len() => {
+            match open.socket.receive_frame(buffer, number == 0) {
+                Ok((len, _)) if len > buffer.len() => {
                     counters.dropped(DropReason::Undecodable(DecodeReason::TooLong));
                 }
-                Ok(len) => match frame::read_broadcast(&buffer[..len]) {
+                Ok((len, sender)) => match F::read_frame(&buffer[..len]) {
                     Some(datagram) => {
                         let start = datagram.octets.as_ptr().addr() - buffer.as_ptr().addr();
                         let octets = start..start + datagram.octets.len();
@@ -230,6 +223,7 @@ impl DirectLink {
                             octets,
                             source,
                             local: None,
+                            hardware: Some(sender),
                         });
                     }
                     None => counters.dropped(DropReason::DamagedFrame),
@@ -254,10 +248,10 @@ impl DirectLink {
     /// Sends a reply on this link. Returns false if the socket is full and `may_wait` is false.
     pub(crate) fn send(
         &self,
-        outbox: &Outbox,
-        reply: &OutgoingReply<Recipient>,
+        outbox: &Outbox<F>,
+        reply: &OutgoingReply<F, Recipient<F>>,
         received_at: Instant,
-        counters: &mut ThreadCounters,
+        counters: &mut ThreadCounters<F>,
         may_wait: bool,
     ) -> bool {
         let open = self.open.read().clone();
@@ -266,9 +260,9 @@ impl DirectLink {
             return true;
         };
         let Recipient { to, hardware } = reply.to;
-        let from = SocketAddrV4::new(open.address_beside(*to.ip()), BOOTP_PORT_SERVER);
         let mut packet = Vec::new();
-        let written = frame::write(&mut packet, from, to, &outbox.octets[reply.octets.clone()]);
+        let written =
+            F::write_frame(&mut packet, &open.addresses, to, &outbox.octets[reply.octets.clone()]);
         let sent = match written {
             true => open.socket.send(&packet, hardware, may_wait),
             false => Err(io::ErrorKind::InvalidInput.into()),
@@ -288,7 +282,7 @@ impl DirectLink {
                 );
                 counters.not_sent(RefusedReply {
                     at: received_at,
-                    to: *to.ip(),
+                    to: to.into().ip(),
                     error: error.kind(),
                 });
             }
@@ -297,17 +291,12 @@ impl DirectLink {
     }
 }
 
-impl OpenLink {
-    /// Returns our address in the same subnet as `other`, or our first one.
-    fn address_beside(&self, other: Ipv4Addr) -> Ipv4Addr {
-        let beside = self.addresses.iter().find(|address| address.has_beside(other));
-        beside.unwrap_or(&self.addresses[0]).address
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::v4::Dhcp4;
+    use server_link::LinkAddress;
+    use std::net::Ipv4Addr;
 
     #[test]
     fn an_interface_is_served_if_it_is_up_and_has_an_address() {
@@ -321,19 +310,19 @@ mod tests {
                 ..Interface::default()
             };
             change(&mut interface);
-            assert_eq!(LinkState::from_interface(Some(&interface)), expected);
+            assert_eq!(LinkState::from_interface::<Dhcp4>(Some(&interface)), expected);
         };
         check(|_| {}, LinkState::Serving);
         check(|interface| interface.is_up = false, LinkState::Down);
         check(|interface| interface.lacks_carrier = true, LinkState::NoCarrier);
         check(|interface| interface.is_ethernet = false, LinkState::NotEthernet);
         check(|interface| interface.addresses.clear(), LinkState::NoAddress);
-        assert_eq!(LinkState::from_interface(None), LinkState::Absent);
+        assert_eq!(LinkState::from_interface::<Dhcp4>(None), LinkState::Absent);
     }
 
     #[test]
     fn a_link_that_is_not_served_has_no_addresses_and_sends_nothing() {
-        let link = DirectLink::new("nowhere0".to_owned(), false);
+        let link = DirectLink::<Dhcp4>::new("nowhere0".to_owned(), false);
         assert_eq!(link.update(None), LinkState::Absent);
         assert!(link.addresses().is_none() && !link.has_beside(Ipv4Addr::LOCALHOST));
     }

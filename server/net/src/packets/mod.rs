@@ -1,0 +1,21 @@
+//! The packet path that both families share: sockets, batches, limits and threads.
+
+pub(crate) mod direct_link;
+pub(crate) mod family;
+pub(crate) mod limit_events;
+mod link_watch;
+pub(crate) mod observations;
+mod offload_watch;
+pub(crate) mod origin;
+pub(crate) mod outbox;
+pub(crate) mod overload;
+mod partner_watch;
+pub(crate) mod rate;
+pub(crate) mod receive;
+mod send;
+mod send_buffer;
+pub(crate) mod service;
+pub(crate) mod sockets;
+pub(crate) mod threads;
+pub(crate) mod transmit;
+pub(crate) mod udp;

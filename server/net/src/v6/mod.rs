@@ -1,0 +1,14 @@
+//! The parts of the packet path that are specific to DHCPv6.
+
+mod dhcpd_line;
+mod dispatch;
+mod family;
+pub(crate) mod member_watch;
+mod outcomes;
+pub(crate) mod reconfigure;
+mod routes;
+pub(crate) mod second_decision;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use family::Dhcp6;

@@ -1,0 +1,105 @@
+//! Sends Reconfigure messages, and repeats them until their clients renew.
+
+use crate::backend::LeaseBackend;
+use crate::limits::{RECONFIGURES_PER_ROUND, STOP_CHECK_EVERY};
+use crate::metrics::ThreadCounters;
+use crate::packets::outbox::{Datagram, Outbox};
+use crate::packets::receive::Dispatcher;
+use crate::packets::service::with_context;
+use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
+use crate::v6::Dhcp6;
+use replication_ledger::LeaseKey;
+use server_rules::v6::{NoReconfigure, Reconfigure};
+use server_wire::v6::{MessageType, Packet};
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+/// The access of the admin API to the packet path.
+#[derive(Clone)]
+pub struct Reconfigurer(Arc<dyn Fn(LeaseKey) -> Result<(), NoReconfigure> + Send + Sync>);
+
+impl Reconfigurer {
+    pub(crate) fn new<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P, Dhcp6>>) -> Reconfigurer {
+        // The sockets must close when the packet path stops.
+        let dispatcher = Arc::downgrade(dispatcher);
+        Reconfigurer(Arc::new(move |key| {
+            let dispatcher = dispatcher.upgrade().ok_or(NoReconfigure::NoPath)?;
+            let (_, started) = with_context(&dispatcher.service, |context, offers| {
+                let message = Reconfigure::new(key, context)?;
+                route(&dispatcher.sockets, &message, 0).ok_or(NoReconfigure::NoPath)?;
+                offers.reconfigures.start(key, context)
+            });
+            started
+        }))
+    }
+
+    /// Begins to tell the client of this lease to renew.
+    ///
+    /// # Errors
+    /// The reason why this member cannot.
+    pub fn start(&self, key: LeaseKey) -> Result<(), NoReconfigure> {
+        self.0(key)
+    }
+}
+
+/// That of a member without DHCPv6.
+impl Default for Reconfigurer {
+    fn default() -> Self {
+        Reconfigurer(Arc::new(|_| Err(NoReconfigure::NoPath)))
+    }
+}
+
+impl fmt::Debug for Reconfigurer {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Reconfigurer")
+    }
+}
+
+/// Sends the messages that are due, until the packet path stops.
+pub(crate) fn run<P: LeaseBackend>(dispatcher: &Dispatcher<P, Dhcp6>, stop: &AtomicBool) {
+    let Dispatcher { service, sockets, .. } = dispatcher;
+    let (mut outbox, mut counters) = (Outbox::default(), ThreadCounters::default());
+    while !stop.load(Ordering::Acquire) {
+        std::thread::sleep(STOP_CHECK_EVERY);
+        if service.offers.lock().reconfigures.is_empty() {
+            continue;
+        }
+        let (_, due) = with_context(service, |context, offers| {
+            offers.reconfigures.due(RECONFIGURES_PER_ROUND, context)
+        });
+        for (message, attempt) in due {
+            let Some((socket_id, route)) = route(sockets, &message, attempt) else { continue };
+            outbox.put(route, MessageType::RECONFIGURE.as_str(), |buffer| {
+                buffer.extend(&message.octets)
+            });
+            sockets.send(socket_id, &outbox, Instant::now(), &mut counters, None);
+            outbox.clear();
+        }
+        counters.flush();
+    }
+}
+
+/// Returns the way that a reply to the client's last message would take.
+fn route(
+    sockets: &Sockets<Dhcp6>,
+    message: &Reconfigure,
+    attempt: u32,
+) -> Option<(SocketId, ReplyRoute<Dhcp6>)> {
+    let Reconfigure { octets, sender, hardware, link } = message;
+    let packet = Packet::decode(octets).ok()?;
+    let is_direct = packet.layers.is_empty();
+    let socket_id = if is_direct || sender.ip().is_unicast_link_local() {
+        SocketId::Link(sockets.links.iter().position(|own| {
+            let addresses = own.addresses().unwrap_or_default();
+            addresses.iter().any(|address| link.iter().any(|subnet| subnet.contains(*address)))
+        })?)
+    } else {
+        // The lease does not say which of our addresses the relay agent accepts, so each has its turn.
+        SocketId::Udp((attempt as usize).checked_rem(sockets.udp.len())?)
+    };
+    let hardware = hardware.octets().try_into().ok().filter(|_| is_direct);
+    let last = Datagram { octets, source: *sender, local: None, hardware, passes: 0 };
+    Some((socket_id, sockets.received_on(socket_id).route(&last, &packet)))
+}
