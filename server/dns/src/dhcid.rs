@@ -1,6 +1,6 @@
 //! The DHCID record, which identifies the client of a name (RFC 4701).
 
-use replication_ledger::ClientKey;
+use replication_ledger::{ClientDnsNames, ClientKey};
 use sha2::{Digest, Sha256};
 
 /// The length of its data in octets: type of identifier, type of digest, digest.
@@ -33,6 +33,15 @@ pub fn dhcid(client: &ClientKey, name: &[u8]) -> [u8; DHCID_LEN] {
     data[2] = SHA_256;
     data[3..].copy_from_slice(&digest.finalize());
     data
+}
+
+/// Returns a key for each DHCID that these records may have, first their own. That of a DUID is the
+/// client identifier of RFC 4361, which has the same DHCID (RFC 4701 section 3.3).
+pub(crate) fn owners(names: &ClientDnsNames) -> Vec<ClientKey> {
+    let Some(own) = &names.ipv6 else { return vec![names.client.clone()] };
+    let of_duid =
+        ClientKey::from_identifier(&[&[NODE_SPECIFIC, 0, 0, 0, 0], &own.duid[..]].concat());
+    [of_duid].into_iter().chain(own.ipv4_clients.iter().rev().cloned()).collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::backend::DnsBackend;
 use crate::exchange::Fence;
 use crate::limits;
 use crate::metrics;
-use crate::rivals::{Rivals, heirs};
+use crate::rivals::{Rivals, heirs, waiting_twins};
 use crate::silent_servers::SilentServers;
 use crate::work::{WorkResult, ZoneKey, key_of, work, zones};
 use replication_ledger::{
@@ -78,9 +78,10 @@ impl<R: DnsBackend> Executor<R> {
         let Finished { entry, rivals, settings, work_result } = finished;
         let affected = self.backend.with_view(|view| match work_result {
             _ if view.globals().version == Version::FIRST => Vec::new(),
-            WorkResult::Concluded(DnsResult::Done | DnsResult::Conflict, _) => {
+            WorkResult::Concluded(result @ (DnsResult::Done | DnsResult::Conflict), _) => {
                 let evicted = rivals.evicted.iter().map(|(address, _)| *address);
-                evicted.chain(heirs(&entry, view)).collect()
+                let twins = (result == DnsResult::Done).then(|| waiting_twins(&entry, view));
+                evicted.chain(heirs(&entry, view)).chain(twins.into_iter().flatten()).collect()
             }
             _ => Vec::new(),
         });
@@ -113,7 +114,10 @@ impl<R: DnsBackend> Executor<R> {
     }
 
     fn report_pending(&self) {
-        metrics::set_pending(self.backend.with_view(|view| view.names().waiting_len()));
+        let counts = self
+            .backend
+            .with_view(|view| [false, true].map(|is_ipv6| view.names().counts(is_ipv6)));
+        metrics::set_pending(counts.map(|counts| counts.waiting));
     }
 }
 
@@ -228,11 +232,11 @@ impl LeaderState {
             }
             WorkResult::Away(zone) => {
                 self.busy.remove(&address);
-                metrics::count_update(metrics::AWAY);
+                metrics::count_update(entry, metrics::AWAY);
                 self.zone_is_away(zone);
             }
             WorkResult::Concluded(result, reason) => {
-                metrics::count_update(result.as_str());
+                metrics::count_update(entry, result.as_str());
                 for zone in zones(entry, settings) {
                     let key = key_of(zone);
                     if self.away.remove(&key).is_some() {
@@ -277,6 +281,7 @@ impl LeaderState {
         }
         let names = entry.to_add().or_else(|| entry.to_remove().next());
         let name = names.map(|names| text_of(&names.records.name)).unwrap_or_default();
+        let address = entry.ipv6().map_or_else(|| address.to_string(), |it| it.address.to_string());
         match result {
             DnsResult::Conflict => {
                 tracing::warn!(event = "dns_conflict", %address, name, reason);
@@ -289,7 +294,7 @@ impl LeaderState {
 /// Returns the names whose address records an update of this entry may change.
 fn names_of(entry: &NameEntry) -> impl Iterator<Item = (VpnNumber, &[u8])> {
     let forward = entry.maybe_in_dns.iter().filter(|names| names.records.forward);
-    forward.map(|names| (entry.address.vpn, &names.records.name[..]))
+    forward.map(|names| (entry.vpn(), &names.records.name[..]))
 }
 
 /// Returns the seconds until the next attempt.

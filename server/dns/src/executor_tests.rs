@@ -12,7 +12,8 @@ fn zone(vpn: VpnNumber, name: &[u8]) -> DnsZone {
 
 fn entry(address: u8, name: &[u8], serial: u64) -> NameEntry {
     let records = DnsNames { name: name.into(), ttl_seconds: 600, forward: true, reverse: false };
-    let names = ClientDnsNames { client: ClientKey::from_identifier(&[address]), records };
+    let names =
+        ClientDnsNames { client: ClientKey::from_identifier(&[address]), records, ipv6: None };
     NameEntry {
         address: VpnAddress::global(Ipv4Addr::new(10, 0, 0, address)),
         requested: Some(names.clone()),

@@ -1,7 +1,7 @@
 //! Every metric of this crate.
 
 use metrics::{counter, describe_counter, describe_gauge, gauge};
-use replication_ledger::DnsResult;
+use replication_ledger::{DnsResult, NameEntry};
 
 /// The result if no server of the zone answers. The update is not concluded then.
 pub(crate) const AWAY: &str = "away";
@@ -16,16 +16,26 @@ pub fn describe() {
         "leasehold_dns_pending_addresses",
         "Addresses whose names in DNS are not as they should be yet, as this member knows"
     );
+    describe_counter!(
+        "leasehold_dns6_updates_total",
+        "Attempts of this member to update the DNS records of an IPv6 address, by result"
+    );
+    describe_gauge!("leasehold_dns6_pending_addresses", "IPv6 addresses with pending DNS updates");
     // Prometheus does not see the first increment of a counter that it has not read before.
     for result in DnsResult::ALL.map(DnsResult::as_str).into_iter().chain([AWAY]) {
         counter!("leasehold_dns_updates_total", "result" => result).absolute(0);
+        counter!("leasehold_dns6_updates_total", "result" => result).absolute(0);
     }
 }
 
-pub(crate) fn count_update(result: &'static str) {
-    counter!("leasehold_dns_updates_total", "result" => result).increment(1);
+pub(crate) fn count_update(entry: &NameEntry, result: &'static str) {
+    match entry.ipv6() {
+        None => counter!("leasehold_dns_updates_total", "result" => result).increment(1),
+        Some(_) => counter!("leasehold_dns6_updates_total", "result" => result).increment(1),
+    }
 }
 
-pub(crate) fn set_pending(len: usize) {
-    gauge!("leasehold_dns_pending_addresses").set(len as f64);
+pub(crate) fn set_pending([ipv4, ipv6]: [usize; 2]) {
+    gauge!("leasehold_dns_pending_addresses").set(ipv4 as f64);
+    gauge!("leasehold_dns6_pending_addresses").set(ipv6 as f64);
 }

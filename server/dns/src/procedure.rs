@@ -7,8 +7,19 @@
 use crate::dhcid::dhcid;
 use crate::update::{Prerequisite, RecordType, Update, ZoneChange};
 use domain::base::iana::Rcode;
-use replication_ledger::{ClientDnsNames, ClientKey, DnsZone};
-use std::net::Ipv4Addr;
+use replication_ledger::{ClientKey, DnsNames, DnsZone, ip6_arpa_name};
+use std::net::IpAddr;
+
+/// The records that a request is about.
+#[derive(Clone, Copy)]
+pub(crate) struct Subject<'a> {
+    pub(crate) records: &'a DnsNames,
+    pub(crate) address: IpAddr,
+    /// The client whose DHCID they have.
+    pub(crate) client: &'a ClientKey,
+    /// Addresses of other clients in the other family. They go if the name is replaced.
+    pub(crate) displaced: &'a [IpAddr],
+}
 
 /// One UPDATE request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +36,8 @@ pub(crate) enum UpdateRequest<'a> {
     SetPointer,
     /// Section 5.5: delete the pointer, if it leads to this name.
     RemovePointer,
+    /// Add the first A record to the name that this machine has by IPv6, and replace that DHCID.
+    Join(&'a ClientKey),
     /// Replace the name, if it belongs to this other client.
     TakeFrom(&'a ClientKey),
     /// Replace the name, if it has no DHCID, and delete this TXT record.
@@ -53,9 +66,10 @@ impl UpdateRequest<'_> {
     // [O-69] Any other answer ends the attempt. No other request is tried.
     pub(crate) fn next(self, answer: Rcode) -> NextStep {
         use UpdateRequest::{Claim, RemoveAddress, RemoveName, RemovePointer, Renew, SetPointer};
-        use UpdateRequest::{TakeAny, TakeFrom, TakeMarked, TakeUnowned};
+        use UpdateRequest::{Join, TakeAny, TakeFrom, TakeMarked, TakeUnowned};
         match (self, answer) {
-            (TakeFrom(_) | TakeMarked(_) | TakeUnowned | TakeAny, answer) => match answer {
+            (Join(_) | TakeFrom(_) | TakeMarked(_) | TakeUnowned | TakeAny, answer) => match answer
+            {
                 Rcode::NOERROR => NextStep::Done,
                 Rcode::NXRRSET | Rcode::YXRRSET => NextStep::Taken,
                 _ => NextStep::Denied,
@@ -76,15 +90,10 @@ impl UpdateRequest<'_> {
     }
 
     /// Returns the request about these names of an address, for a server of this zone.
-    pub(crate) fn update(
-        self,
-        zone: &DnsZone,
-        names: &ClientDnsNames,
-        address: Ipv4Addr,
-    ) -> Update {
-        let ClientDnsNames { client, records } = names;
+    pub(crate) fn update(self, zone: &DnsZone, subject: Subject<'_>) -> Update {
+        let Subject { records, address, client, displaced } = subject;
         let (name, ttl) = (&records.name[..], records.ttl_seconds);
-        let a = || (RecordType::A, address.octets().to_vec());
+        let a = || address_record(address);
         let owned = || (RecordType::Dhcid, dhcid(client, name).to_vec());
         let pointer = || (RecordType::Ptr, name.to_vec());
         let reverse = reverse_name(address, zone);
@@ -93,12 +102,19 @@ impl UpdateRequest<'_> {
             // An alias or a delegation is no name of a client.
             let others = [RecordType::Cname, RecordType::Ns].map(Prerequisite::HasNo);
             others.into_iter().chain(prerequisite).for_each(|it| update.requires(name, it));
-            update.changes(name, ZoneChange::RemoveAll(RecordType::A));
+            update.changes(name, ZoneChange::RemoveAll(a().0));
+            for other in displaced {
+                update.changes(name, ZoneChange::Remove(address_record(*other)));
+            }
             update.changes(name, ZoneChange::RemoveAll(RecordType::Dhcid));
             update.changes(name, ZoneChange::Add(ttl, a()));
             update.changes(name, ZoneChange::Add(ttl, owned()));
         };
         match self {
+            UpdateRequest::Join(twin) => {
+                replace(Some(Prerequisite::Has((RecordType::Dhcid, dhcid(twin, name).to_vec()))));
+                update.requires(name, Prerequisite::HasNo(RecordType::A));
+            }
             UpdateRequest::TakeFrom(holder) => {
                 replace(Some(Prerequisite::Has((RecordType::Dhcid, dhcid(holder, name).to_vec()))));
             }
@@ -116,11 +132,11 @@ impl UpdateRequest<'_> {
                 update.changes(name, ZoneChange::Add(ttl, owned()));
             }
             // [O-64] The prerequisite is that the name exists and belongs to this client. Its
-            // address replaces all others.
+            // address replaces all others of its family.
             UpdateRequest::Renew => {
                 update.requires(name, Prerequisite::InUse);
                 update.requires(name, Prerequisite::Has(owned()));
-                update.changes(name, ZoneChange::RemoveAll(RecordType::A));
+                update.changes(name, ZoneChange::RemoveAll(a().0));
                 update.changes(name, ZoneChange::Add(ttl, a()));
             }
             UpdateRequest::RemoveAddress => {
@@ -148,15 +164,26 @@ impl UpdateRequest<'_> {
     }
 }
 
+fn address_record(address: IpAddr) -> (RecordType, Vec<u8>) {
+    match address {
+        IpAddr::V4(address) => (RecordType::A, address.octets().to_vec()),
+        IpAddr::V6(address) => (RecordType::Aaaa, address.octets().to_vec()),
+    }
+}
+
 /// True for the data of a TXT record with which ISC dhcpd marks a name in its interim style: the
 /// kind of the client's identifier and an MD5 hash, as 34 hexadecimal digits.
 pub(crate) fn is_mark_of_dhcpd(data: &[u8]) -> bool {
     matches!(data, [34, digits @ ..] if digits.len() == 34 && digits.iter().all(u8::is_ascii_hexdigit))
 }
 
-/// Returns the name of an address in wire format: in in-addr.arpa (RFC 1035 section 3.5), or in a
-/// zone of RFC 2317.
-pub(crate) fn reverse_name(address: Ipv4Addr, zone: &DnsZone) -> Vec<u8> {
+/// Returns the name of an address in wire format: in in-addr.arpa (RFC 1035 section 3.5), in a zone
+/// of RFC 2317, or in ip6.arpa.
+pub(crate) fn reverse_name(address: IpAddr, zone: &DnsZone) -> Vec<u8> {
+    let address = match address {
+        IpAddr::V4(address) => address,
+        IpAddr::V6(address) => return ip6_arpa_name(address).to_vec(),
+    };
     let (octets_len, above) = match zone.is_classless {
         true => (1, &zone.name[..]),
         false => (4, &b"\x07in-addr\x04arpa\0"[..]),

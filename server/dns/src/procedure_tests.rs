@@ -1,5 +1,5 @@
 use super::*;
-use replication_ledger::{ClientKey, DnsNames, VpnNumber};
+use replication_ledger::{ClientDnsNames, ClientKey, DnsNames, VpnNumber};
 
 const REQUESTS: [UpdateRequest; 6] = [
     UpdateRequest::Claim,
@@ -13,7 +13,7 @@ const REQUESTS: [UpdateRequest; 6] = [
 fn names() -> ClientDnsNames {
     let name = b"\x01h\x01z\0".as_slice().into();
     let records = DnsNames { name, ttl_seconds: 600, forward: true, reverse: true };
-    ClientDnsNames { client: ClientKey::from_identifier(&[7]), records }
+    ClientDnsNames { client: ClientKey::from_identifier(&[7]), records, ipv6: None }
 }
 
 // proves [O-63] [O-64] [O-65] [O-67] [O-69]
@@ -56,8 +56,8 @@ fn every_answer_to_every_request_means_this() {
 // proves [O-63] [O-64] [O-66] [O-67] [O-68]
 #[test]
 fn every_request_asks_for_this_under_these_conditions() {
-    let ClientDnsNames { client, records: DnsNames { name, .. } } = &names();
-    let address = Ipv4Addr::new(192, 0, 2, 7);
+    let ClientDnsNames { client, records: records @ DnsNames { name, .. }, .. } = &names();
+    let address = IpAddr::from([192, 0, 2, 7]);
     let zone = DnsZone::new(VpnNumber::GLOBAL, b"\x01z\0".as_slice().into());
     let reverse = b"\x017\x012\x010\x03192\x07in-addr\x04arpa\0";
     let a = || (RecordType::A, vec![192, 0, 2, 7]);
@@ -70,7 +70,8 @@ fn every_request_asks_for_this_under_these_conditions() {
         let mut expected = Update::new(b"\x01z\0");
         required.into_iter().for_each(|prerequisite| expected.requires(owner, prerequisite));
         changed.into_iter().for_each(|change| expected.changes(owner, change));
-        assert_eq!(request.update(&zone, &names(), address), expected, "{request:?}");
+        let subject = Subject { records, address, client, displaced: &[] };
+        assert_eq!(request.update(&zone, subject), expected, "{request:?}");
     };
     check(
         UpdateRequest::Claim,

@@ -3,11 +3,13 @@
 //! DNS tells only whose DHCID a name has. The ledger also knows who else wants the name, which of a
 //! client's addresses it got last, and to whom the operator has given the name.
 
+use crate::dhcid::{dhcid, owners};
 use crate::limits::RIVALS_LEN_MAX;
 use replication_ledger::{
-    Binding, ClientDnsNames, DnsResult, LedgerView, NameEntry, Reserved, Timestamp, VpnAddress,
-    label_hash,
+    Binding, ClientDnsNames, ClientKey, DnsResult, LeaseKey, LedgerView, NameEntry, Reserved,
+    Timestamp, label_hash,
 };
+use std::net::IpAddr;
 use std::sync::Arc;
 
 /// The place of an entry among those that request its name.
@@ -16,7 +18,11 @@ pub(crate) struct Rivals {
     /// The client has the name at another address, which it has used since.
     pub(crate) has_roamed: bool,
     /// Other clients that may have the name, and must give it up.
-    pub(crate) evicted: Vec<(VpnAddress, ClientDnsNames)>,
+    pub(crate) evicted: Vec<(LeaseKey, ClientDnsNames)>,
+    /// For an IPv4 address, the keys under whose DHCID its machine may have the name by IPv6.
+    pub(crate) ipv6_owners: Vec<ClientKey>,
+    /// The addresses that other machines may have at the name in the other family.
+    pub(crate) displaced: Vec<IpAddr>,
 }
 
 impl Rivals {
@@ -25,28 +31,66 @@ impl Rivals {
             return Rivals::default();
         };
         let own_rank = rank(entry, view);
-        let has_roamed = of_same_client(entry.address, own, view)
+        let has_roamed = of_same_client(entry, own, view)
             .any(|other| last_transaction(other, view) > last_transaction(entry, view));
-        let holders = view.names().requesting(entry.address.vpn, &own.records.name, false);
-        let evicted = holders
-            .take(if own_rank.0 { RIVALS_LEN_MAX } else { 0 })
-            .filter(|other| other.result.is_some() && rank(other, view) < own_rank)
-            .filter_map(|other| Some((other.address, other.requested.clone()?)))
-            .filter(|(_, names)| names.client != own.client);
-        Rivals { has_roamed, evicted: evicted.collect() }
+        let mut rivals = Rivals { has_roamed, ..Rivals::default() };
+        for other in requesting(entry, own, false, view) {
+            let Some(names) = other.requested.as_ref().filter(|_| other.address != entry.address)
+            else {
+                continue;
+            };
+            let is_of_other_family = names.ipv6.is_some() != own.ipv6.is_some();
+            if is_of_other_family && own.ipv6.is_none() && is_one_machine(own, names) {
+                rivals.ipv6_owners.extend(owners(names));
+            } else if names.client != own.client && !is_one_machine(own, names) {
+                rivals.displaced.extend(is_of_other_family.then(|| names.ip(other.address)));
+                if own_rank.0 && other.result.is_some() && rank(other, view) < own_rank {
+                    rivals.evicted.push((other.address, names.clone()));
+                }
+            }
+        }
+        rivals
     }
+}
+
+/// Returns some entries of each family that request this name in the VPN of `entry`.
+fn requesting<'v, V: LedgerView>(
+    entry: &NameEntry,
+    names: &'v ClientDnsNames,
+    is_conflict: bool,
+    view: &'v V,
+) -> impl Iterator<Item = &'v Arc<NameEntry>> + use<'v, V> {
+    [false, true].map(|is_ipv6| (entry.vpn(), is_ipv6)).into_iter().flat_map(move |family| {
+        view.names().requesting(family, &names.records.name, is_conflict).take(RIVALS_LEN_MAX)
+    })
+}
+
+/// True if at least one of them is for IPv6, and both can have one DHCID.
+fn is_one_machine(one: &ClientDnsNames, other: &ClientDnsNames) -> bool {
+    let dhcids = |names| owners(names).into_iter().map(|key| dhcid(&key, &one.records.name));
+    (one.ipv6.is_some() || other.ipv6.is_some())
+        && dhcids(one).any(|own| dhcids(other).any(|it| it == own))
+}
+
+/// Returns the addresses of the same machine in the other family that still wait for the name that
+/// an entry has got.
+pub(crate) fn waiting_twins(entry: &NameEntry, view: &impl LedgerView) -> Vec<LeaseKey> {
+    let Some(own) = entry.to_add().filter(|own| own.records.forward) else { return Vec::new() };
+    let is_twin = |names: &ClientDnsNames| {
+        names.ipv6.is_some() != own.ipv6.is_some() && is_one_machine(own, names)
+    };
+    let twins = requesting(entry, own, true, view).filter(|it| it.requested.iter().any(is_twin));
+    twins.map(|twin| twin.address).collect()
 }
 
 /// Returns the addresses that may get the names that an entry has removed: for each name the one
 /// that its client has used last, or else one of those that wait for it.
-pub(crate) fn heirs(entry: &NameEntry, view: &impl LedgerView) -> Vec<VpnAddress> {
+pub(crate) fn heirs(entry: &NameEntry, view: &impl LedgerView) -> Vec<LeaseKey> {
     let removed = entry.to_remove().filter(|old| old.records.forward);
     let heirs = removed.filter_map(|old| {
-        let own = of_same_client(entry.address, old, view);
-        own.max_by_key(|other| last_transaction(other, view)).or_else(|| {
-            let waiting = view.names().requesting(entry.address.vpn, &old.records.name, true);
-            waiting.take(RIVALS_LEN_MAX).max_by_key(|other| rank(other, view))
-        })
+        let own = of_same_client(entry, old, view);
+        own.max_by_key(|other| last_transaction(other, view))
+            .or_else(|| requesting(entry, old, true, view).max_by_key(|other| rank(other, view)))
     });
     // The removal of a name that was refused has freed nothing.
     let was_refused = entry.result == Some(DnsResult::Conflict);
@@ -55,12 +99,14 @@ pub(crate) fn heirs(entry: &NameEntry, view: &impl LedgerView) -> Vec<VpnAddress
 
 /// Returns the other addresses of a client at which it requests the same name.
 fn of_same_client<'v>(
-    address: VpnAddress,
+    entry: &'v NameEntry,
     names: &'v ClientDnsNames,
     view: &'v impl LedgerView,
 ) -> impl Iterator<Item = &'v Arc<NameEntry>> {
-    let bindings = view.bindings_of_client(&names.client).take(RIVALS_LEN_MAX);
-    let others = bindings.filter(move |it| it.address.vpn == address.vpn && it.address != address);
+    let of_duid = names.ipv6.iter().flat_map(|own| view.bindings_of_duid(&own.duid));
+    let of_key = names.ipv6.is_none().then(|| view.bindings_of_client(&names.client));
+    let bindings = of_key.into_iter().flatten().chain(of_duid).take(RIVALS_LEN_MAX);
+    let others = bindings.filter(|it| it.vpn() == entry.vpn() && it.address != entry.address);
     others.filter_map(|binding| view.names().get(binding.address)).filter(|other| {
         other.requested.as_ref().is_some_and(|requested| {
             requested.records.forward && requested.records.name == names.records.name
@@ -84,10 +130,15 @@ fn is_given(names: &ClientDnsNames, binding: &Binding, view: &impl LedgerView) -
     let label = names.records.name.split_first();
     let label = label.and_then(|(len, rest)| rest.get(..usize::from(*len)));
     let hash = label_hash(label.unwrap_or_default());
-    let reserved = view.globals().settings.reservation_of(binding.address);
-    let reserved_name = reserved.and_then(|reservation| reservation.host_name.as_deref());
+    let reserved_name = match Reserved::of(view, binding.address) {
+        Some(Reserved::Reservation(own)) => own.host_name.as_deref(),
+        Some(Reserved::Reservation6(own)) => own.host_name.as_deref(),
+        Some(Reserved::Host(_)) | None => None,
+    };
     reserved_name.is_some_and(|name| label_hash(name.as_bytes()) == hash)
-        || view.hosts().with_label(hash).take(RIVALS_LEN_MAX).any(|host| {
-            host.vpn == binding.address.vpn && Reserved::Host(host).fits_holder(binding)
-        })
+        || view
+            .hosts()
+            .with_label(hash)
+            .take(RIVALS_LEN_MAX)
+            .any(|host| host.vpn == binding.vpn() && Reserved::Host(host).fits_holder(binding))
 }

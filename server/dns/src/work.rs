@@ -1,15 +1,16 @@
 //! Does the DNS updates for one entry of the ledger.
 
+use crate::dhcid::owners;
 use crate::exchange::{ExchangeError, Fence, Response, exchange};
 use crate::limits;
-use crate::procedure::{NextStep, UpdateRequest, is_mark_of_dhcpd};
+use crate::procedure::{NextStep, Subject, UpdateRequest, is_mark_of_dhcpd};
 use crate::rivals::Rivals;
 use crate::silent_servers::SilentServers;
 use crate::update::Update;
 use domain::base::iana::Rcode;
 use replication_ledger::{
-    ClientDnsNames, DnsResult, DnsSettings, DnsZone, NameEntry, Octets, TakeOver, VpnAddress,
-    VpnNumber,
+    ClientDnsNames, ClientKey, DnsResult, DnsSettings, DnsZone, LeaseKey, NameEntry, Octets,
+    TakeOver, VpnNumber,
 };
 
 /// The VPN and the name of a zone. Two VPNs may have zones of the same name.
@@ -48,7 +49,7 @@ pub(crate) async fn work(
     fence: &impl Fence,
     silent: &SilentServers,
 ) -> WorkResult {
-    let doing = Doing { address: entry.address, settings, fence, silent };
+    let doing = Doing { key: entry.address, vpn: entry.vpn(), settings, fence, silent };
     let mut denied = None;
     for old in entry.to_remove() {
         match doing.remove(old).await {
@@ -85,16 +86,17 @@ pub(crate) fn zones<'s>(entry: &NameEntry, settings: &'s DnsSettings) -> Vec<&'s
     let all = entry.to_remove().chain(entry.to_add());
     let needed = all.flat_map(|names| {
         let records = &names.records;
-        let forward =
-            settings.forward_zone(entry.address.vpn, &records.name).filter(|_| records.forward);
-        let reverse = settings.reverse_zone(entry.address).filter(|_| records.reverse);
+        let forward = settings.forward_zone(entry.vpn(), &records.name).filter(|_| records.forward);
+        let reverse =
+            settings.pointer_zone(entry.vpn(), names.ip(entry.address)).filter(|_| records.reverse);
         [forward, reverse]
     });
     needed.flatten().collect()
 }
 
 struct Doing<'a, F> {
-    address: VpnAddress,
+    key: LeaseKey,
+    vpn: VpnNumber,
     settings: &'a DnsSettings,
     fence: &'a F,
     silent: &'a SilentServers,
@@ -104,32 +106,41 @@ impl<F: Fence> Doing<'_, F> {
     /// Deletes records. Those outside all configured zones stay in DNS, because no server is
     /// configured that could delete them.
     async fn remove(&self, old: &ClientDnsNames) -> Result<(), Trouble> {
+        let owners = owners(old);
+        let names = self.subject(old, &owners[0]);
         if old.records.forward
-            && let Some(zone) = self.settings.forward_zone(self.address.vpn, &old.records.name)
+            && let Some(zone) = self.settings.forward_zone(self.vpn, &old.records.name)
         {
-            self.run(UpdateRequest::RemoveAddress, zone, old).await?;
+            for client in &owners {
+                self.run(UpdateRequest::RemoveAddress, zone, Subject { client, ..names }).await?;
+            }
         }
         if old.records.reverse
-            && let Some(zone) = self.settings.reverse_zone(self.address)
+            && let Some(zone) = self.settings.pointer_zone(self.vpn, names.address)
         {
-            self.run(UpdateRequest::RemovePointer, zone, old).await?;
+            self.run(UpdateRequest::RemovePointer, zone, names).await?;
         }
         Ok(())
     }
 
+    fn subject<'n>(&self, names: &'n ClientDnsNames, client: &'n ClientKey) -> Subject<'n> {
+        Subject { records: &names.records, address: names.ip(self.key), client, displaced: &[] }
+    }
+
     /// Adds records. Returns false if a zone is missing.
     async fn add(&self, requested: &ClientDnsNames, rivals: &Rivals) -> Result<bool, Trouble> {
-        let mut complete = true;
+        let (mut complete, owners) = (true, owners(requested));
+        let names = Subject { displaced: &rivals.displaced, ..self.subject(requested, &owners[0]) };
         if requested.records.forward && !rivals.has_roamed {
-            match self.settings.forward_zone(self.address.vpn, &requested.records.name) {
-                Some(zone) => self.claim(zone, requested, rivals).await?,
+            match self.settings.forward_zone(self.vpn, &requested.records.name) {
+                Some(zone) => self.claim(zone, names, &owners[1..], rivals).await?,
                 None => complete = false,
             }
         }
         // This comes last, because an address must not lead to a name of another client.
         if requested.records.reverse {
-            match self.settings.reverse_zone(self.address) {
-                Some(zone) => self.run(UpdateRequest::SetPointer, zone, requested).await?,
+            match self.settings.pointer_zone(self.vpn, names.address) {
+                Some(zone) => self.run(UpdateRequest::SetPointer, zone, names).await?,
                 None => complete = false,
             }
         }
@@ -137,17 +148,25 @@ impl<F: Fence> Doing<'_, F> {
     }
 
     /// Adds the address record. If the name is taken, it is replaced as far as that is permitted.
+    /// An IPv6 address may also have it under the DHCID of one of `ipv4_clients`.
     async fn claim(
         &self,
         zone: &DnsZone,
-        names: &ClientDnsNames,
+        names: Subject<'_>,
+        ipv4_clients: &[ClientKey],
         rivals: &Rivals,
     ) -> Result<(), Trouble> {
-        use UpdateRequest::{Claim, RemovePointer, TakeAny, TakeFrom, TakeMarked, TakeUnowned};
+        use UpdateRequest::{Claim, Join, RemovePointer, Renew};
+        use UpdateRequest::{TakeAny, TakeFrom, TakeMarked, TakeUnowned};
+        let holders = Vec::from_iter(rivals.evicted.iter().flat_map(|(_, holder)| owners(holder)));
+        let mut attempts =
+            Vec::from_iter(ipv4_clients.iter().map(|client| (Renew, Subject { client, ..names })));
+        attempts.extend(rivals.ipv6_owners.iter().map(|twin| (Join(twin), names)));
+        attempts.extend(holders.iter().map(|holder| (TakeFrom(holder), names)));
         let mut claimed = self.run(Claim, zone, names).await;
-        for (_, holder) in &rivals.evicted {
+        for (request, subject) in attempts {
             if matches!(claimed, Err(Trouble::Taken)) {
-                claimed = self.run(TakeFrom(&holder.client), zone, names).await;
+                claimed = self.run(request, zone, subject).await;
             }
         }
         if matches!(claimed, Err(Trouble::Taken)) {
@@ -167,7 +186,7 @@ impl<F: Fence> Doing<'_, F> {
         }
         // The client may have had the name before.
         if matches!(claimed, Err(Trouble::Taken))
-            && let Some(reverse) = self.settings.reverse_zone(self.address)
+            && let Some(reverse) = self.settings.pointer_zone(self.vpn, names.address)
         {
             self.run(RemovePointer, reverse, names).await?;
         }
@@ -187,11 +206,11 @@ impl<F: Fence> Doing<'_, F> {
         &self,
         first: UpdateRequest<'_>,
         zone: &DnsZone,
-        names: &ClientDnsNames,
+        names: Subject<'_>,
     ) -> Result<(), Trouble> {
         let mut request = first;
         for _ in 0..limits::MESSAGES_MAX {
-            let answer = self.ask(zone, &request.update(zone, names, self.address.ip)).await?.rcode;
+            let answer = self.ask(zone, &request.update(zone, names)).await?.rcode;
             match request.next(answer) {
                 NextStep::Ask(next) => request = next,
                 NextStep::Done => return Ok(()),
