@@ -1,5 +1,6 @@
 //! Active leasequery to one server (RFC 7724 sections 7.1 to 7.4.1): reports every change, also
 //! those that happen while the connection is lost. The rules are.
+//! DHCPv6 works in the same way (RFC 7653 section 8, Y-30 and Y-31).
 //!
 //! [`Resume`] remembers the latest base-time up to which all changes have arrived. A new connection
 //! requests the changes since then. The server sends these (catch-up) mixed with new ones. The
@@ -17,7 +18,8 @@ use super::bulk::{Task, bulk};
 use super::connection::ServerConnection;
 use super::error::RequestorError;
 use super::event::{BATCH_LEN, ConnectionNotice};
-use super::query::{Query, QueryKey, QueryMode};
+use super::protocol::Protocol;
+use super::query::QueryMode;
 use super::transactions::{ProtocolError, QueryOutcome};
 use server_wire::MessageType;
 use std::time::Duration;
@@ -34,9 +36,9 @@ pub struct Resume {
 
 /// The meaning of a message in an active leasequery.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ActiveStep {
+pub enum ActiveStep<R = Record> {
     /// A binding as it is now.
-    Record(Record),
+    Record(R),
     /// The server has no news, but it is alive.
     Alive,
     /// Catch-up is complete.
@@ -69,50 +71,69 @@ impl Resume {
         self.latest
     }
 
-    /// Handles a message of the server.
+    /// Handles a DHCPv4 message of the server.
     ///
     /// # Errors
     /// The message does not belong into an active leasequery.
     pub fn receive(&mut self, reply: Reply) -> Result<ActiveStep, ProtocolError> {
         let message_type = reply.message_type;
-        let step = match (message_type, reply.status.status) {
-            (MessageType::LeaseActive | MessageType::LeaseUnassigned, _) => {
+        match message_type {
+            MessageType::LeaseActive | MessageType::LeaseUnassigned => {
                 // There is at least one message for each changed binding, with its present
                 // state.
-                ActiveStep::Record(reply.record.ok_or(ProtocolError::Unexpected(message_type))?)
+                let record = reply.record.ok_or(ProtocolError::Unexpected(message_type))?;
+                self.advance(reply.base_time);
+                Ok(ActiveStep::Record(record))
             }
-            (
-                MessageType::LeaseQueryStatus,
-                QueryStatus::ConnectionActive | QueryStatus::Success,
-            ) => ActiveStep::Alive,
-            (MessageType::LeaseQueryStatus, QueryStatus::CatchUpComplete) => {
+            MessageType::LeaseQueryStatus | MessageType::LeaseQueryDone => {
+                let is_done = message_type == MessageType::LeaseQueryDone;
+                Ok(self.receive_status(reply.status, is_done, reply.base_time))
+            }
+            _ => Err(ProtocolError::Unexpected(message_type)),
+        }
+    }
+
+    /// Handles the status of a message. `is_done` if its type ends the query.
+    pub(super) fn receive_status<R>(
+        &mut self,
+        status: StatusReport,
+        is_done: bool,
+        base_time: Option<u32>,
+    ) -> ActiveStep<R> {
+        let step = match status.status {
+            _ if is_done => ActiveStep::Ended(status),
+            QueryStatus::ConnectionActive | QueryStatus::Success => ActiveStep::Alive,
+            QueryStatus::CatchUpComplete => {
                 self.catching_up_from = None;
                 ActiveStep::CaughtUp
             }
-            (MessageType::LeaseQueryStatus, QueryStatus::DataMissing) => {
-                match self.catching_up_from.take() {
-                    // The bulk query has the same start time, and the end time that the
-                    // server names.
-                    Some(start_time) => ActiveStep::Gap { start_time, end_time: reply.base_time },
-                    None => ActiveStep::Alive,
-                }
-            }
-            (MessageType::LeaseQueryStatus | MessageType::LeaseQueryDone, _) => {
-                ActiveStep::Ended(reply.status)
-            }
-            _ => return Err(ProtocolError::Unexpected(message_type)),
+            QueryStatus::DataMissing => match self.catching_up_from.take() {
+                // [A-31] [Y-31] The bulk query has the same start time, and the end time that the
+                // server names.
+                Some(start_time) => ActiveStep::Gap { start_time, end_time: base_time },
+                None => ActiveStep::Alive,
+            },
+            _ => ActiveStep::Ended(status),
         };
-        // The base-time counts only after the catch-up.
+        self.advance(base_time);
+        step
+    }
+
+    // [A-30] [Y-30] The base-time counts only after the catch-up.
+    fn advance(&mut self, base_time: Option<u32>) {
         if self.catching_up_from.is_none() {
-            self.latest = self.latest.max(reply.base_time);
+            self.latest = self.latest.max(base_time);
         }
-        Ok(step)
     }
 }
 
 /// Follows one server until the run ends. Returns only after an error that a retry cannot help.
-pub(super) async fn follow(mut task: Task, query: Query, everything_first: bool) -> RequestorError {
-    let mut resume = Resume::from(query.start_time);
+pub(super) async fn follow<F: Protocol>(
+    mut task: Task<F>,
+    query: F::Query,
+    everything_first: bool,
+) -> RequestorError {
+    let mut resume = Resume::from(F::start_time(&query));
     let mut gaps = JoinSet::new();
     let mut everything_first = everything_first;
     loop {
@@ -134,15 +155,15 @@ fn may_follow_again(error: &RequestorError) -> bool {
     error.may_pass()
 }
 
-struct Following<'a> {
+struct Following<'a, F: Protocol> {
     resume: &'a mut Resume,
     gaps: &'a mut JoinSet<()>,
-    query: &'a Query,
+    query: &'a F::Query,
 }
 
-impl Following<'_> {
+impl<F: Protocol> Following<'_, F> {
     /// Opens one connection and returns the reason why it ended.
-    async fn attempt(&mut self, task: &mut Task, everything_first: &mut bool) -> RequestorError {
+    async fn attempt(&mut self, task: &mut Task<F>, everything_first: &mut bool) -> RequestorError {
         let mut records = Vec::with_capacity(BATCH_LEN);
         let ended = self.receive_changes(task, everything_first, &mut records).await;
         task.hand_on(&mut records).await;
@@ -154,38 +175,42 @@ impl Following<'_> {
 
     async fn receive_changes(
         &mut self,
-        task: &mut Task,
+        task: &mut Task<F>,
         everything_first: &mut bool,
-        records: &mut Vec<Record>,
+        records: &mut Vec<F::Record>,
     ) -> Result<StatusReport, RequestorError> {
-        let xid = task.draw.xid();
+        let xid = task.draw.xid() & F::XID_MASK;
         let mut connection =
             ServerConnection::open(task.server, &task.format, &task.settings, xid).await?;
         task.notice(ConnectionNotice::Connected { secure: task.settings.tls.is_some() }).await;
         // One active query on the connection, and nothing beside it.
-        let query = Query { start_time: self.resume.begin(), ..self.query.clone() };
-        let mut frame = Vec::new();
-        query.write(QueryMode::Active, &task.format, xid, &mut frame)?;
-        connection.send(&frame, task.settings.data_timeout(task.format.dialect)).await?;
+        let query = F::over_tcp(self.query, self.resume.begin(), None);
+        let frame = task.format.encode(&query, QueryMode::Active, xid)?;
+        connection.send(&frame, task.settings.data_timeout(task.format.dialect())).await?;
         if std::mem::take(everything_first) {
             self.fill(task, None, None).await;
         }
         let limit: Duration = task.settings.active_receive_timeout;
+        let mut steps = Vec::new();
         loop {
             connection.receive(limit).await?;
             let received = (task.clock)();
             while let Some(reply) = connection.next_reply(received, task.index)? {
-                if reply.xid != xid {
-                    return Err(task.protocol_error(ProtocolError::ForeignXid(reply.xid)));
+                if F::xid(&reply) != xid {
+                    return Err(task.protocol_error(ProtocolError::ForeignXid(F::xid(&reply))));
                 }
-                match self.resume.receive(reply).map_err(|error| task.protocol_error(error))? {
-                    ActiveStep::Record(record) => records.push(record),
-                    ActiveStep::Alive => {}
-                    ActiveStep::CaughtUp => task.notice(ConnectionNotice::CaughtUp).await,
-                    ActiveStep::Gap { start_time, end_time } => {
-                        self.fill(task, Some(start_time), end_time).await;
+                F::receive_active(self.resume, reply, &mut steps)
+                    .map_err(|error| task.protocol_error(error))?;
+                for step in steps.drain(..) {
+                    match step {
+                        ActiveStep::Record(record) => records.push(record),
+                        ActiveStep::Alive => {}
+                        ActiveStep::CaughtUp => task.notice(ConnectionNotice::CaughtUp).await,
+                        ActiveStep::Gap { start_time, end_time } => {
+                            self.fill(task, Some(start_time), end_time).await;
+                        }
+                        ActiveStep::Ended(status) => return Ok(status),
                     }
-                    ActiveStep::Ended(status) => return Ok(status),
                 }
                 if records.len() >= BATCH_LEN {
                     task.hand_on(records).await;
@@ -196,10 +221,9 @@ impl Following<'_> {
     }
 
     /// Requests the missing changes on a second connection, while this one continues.
-    async fn fill(&mut self, task: &mut Task, start_time: Option<u32>, end_time: Option<u32>) {
+    async fn fill(&mut self, task: &mut Task<F>, start_time: Option<u32>, end_time: Option<u32>) {
         task.notice(ConnectionNotice::Gap { start_time, end_time }).await;
-        let key = QueryKey::Everything;
-        let query = Query { key, start_time, end_time, ..self.query.clone() };
+        let query = F::over_tcp(self.query, start_time, end_time);
         let apart = Task { draw: task.draw.split(), ..task.clone() };
         self.gaps.spawn(async move {
             let report = bulk(apart.clone(), &[query]).await;

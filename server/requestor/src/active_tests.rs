@@ -1,4 +1,5 @@
 use super::*;
+use crate::QueryKey;
 use crate::answer::{ServerClock, ServerIndex, read};
 use crate::event::QueryEvent;
 use crate::query::{Dialect, QueryFormat};

@@ -140,7 +140,7 @@ impl Record {
 }
 
 /// True if the times may be the same. A time that only one server reports is no difference.
-fn near(one: Option<UnixSeconds>, other: Option<UnixSeconds>) -> bool {
+pub(super) fn near(one: Option<UnixSeconds>, other: Option<UnixSeconds>) -> bool {
     let apart = one.zip(other).map_or(0, |(one, other)| one.seconds_since(other));
     apart.abs() <= SKEW_IGNORED_SECONDS
 }
@@ -168,6 +168,10 @@ pub enum QueryStatus {
     CatchUpComplete,
     /// The server does not use TLS (RFC 7724).
     TlsConnectionRefused,
+    /// The address or link is not in the server's configuration (RFC 5007).
+    NotConfigured,
+    /// The server has no active leasequery (RFC 7653).
+    NotSupported,
     /// A number that no document defines.
     Unassigned(u16),
 }
@@ -182,7 +186,12 @@ pub struct StatusReport {
 }
 
 impl StatusReport {
-    fn success() -> StatusReport {
+    pub(super) fn new(status: QueryStatus, text: &str) -> StatusReport {
+        // The text is printed on a terminal.
+        StatusReport { status, text: text.chars().filter(|c| !c.is_control()).collect() }
+    }
+
+    pub(super) fn success() -> StatusReport {
         StatusReport { status: QueryStatus::Success, text: "".into() }
     }
 
@@ -203,11 +212,7 @@ impl StatusReport {
                 .and_then(|value| DraftStatus::decode(value).ok())
                 .map(|status| (draft_status(status.code), status.message)),
         };
-        read.map_or_else(StatusReport::success, |(status, text)| StatusReport {
-            status,
-            // The text is printed on a terminal.
-            text: text.chars().filter(|c| !c.is_control()).collect::<String>().into(),
-        })
+        read.map_or_else(StatusReport::success, |(status, text)| StatusReport::new(status, text))
     }
 }
 
@@ -284,7 +289,7 @@ const SKEW_IGNORED_SECONDS: i64 = 2;
 impl ServerClock {
     /// Returns a time of the server's clock by the requestor's clock.
     // RFC 6926 section 7.6 requires the conversion before any comparison.
-    fn own(&mut self, server_seconds: u32, received: UnixSeconds) -> UnixSeconds {
+    pub(super) fn own(&mut self, server_seconds: u32, received: UnixSeconds) -> UnixSeconds {
         let theirs = i64::from(server_seconds);
         let ahead = *self.ahead_seconds.get_or_insert_with(|| {
             let ahead = theirs - i64::from(received.unix());

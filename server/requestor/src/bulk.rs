@@ -9,41 +9,40 @@
 //! receives them a second time, and the collector replaces them. Servers read few queries at a
 //! time, so at most `queries_at_once` are outstanding.
 
-use super::answer::{Record, ServerIndex};
+use super::answer::ServerIndex;
 use super::connection::{ServerConnection, TcpSettings};
 use super::draw::Draw;
 use super::error::RequestorError;
 use super::event::{BATCH_LEN, ConnectionNotice, QueryEvent, ServerReport, Sink};
-use super::query::{Query, QueryFormat, QueryMode};
-use super::subject::is_about;
+use super::protocol::Protocol;
+use super::query::QueryMode;
 use super::transactions::{AnswerPart, ProtocolError, QueryOutcome, Transactions};
 use super::unix_seconds::UnixSeconds;
 use std::collections::VecDeque;
-use std::net::SocketAddrV4;
-use std::time::Duration;
+use std::net::SocketAddr;
 
 /// The settings and the state for one server.
 #[derive(Clone)]
-pub(super) struct Task {
-    pub(super) server: SocketAddrV4,
+pub(super) struct Task<F: Protocol> {
+    pub(super) server: SocketAddr,
     pub(super) index: ServerIndex,
-    pub(super) format: QueryFormat,
+    pub(super) format: F,
     pub(super) settings: TcpSettings,
     pub(super) clock: fn() -> UnixSeconds,
     pub(super) draw: Draw,
-    pub(super) sink: Sink,
+    pub(super) sink: Sink<F::Record>,
     /// If true, a server that refuses a connection gets the queries over UDP, and no second
     /// attempt.
     pub(super) can_use_udp: bool,
 }
 
-impl Task {
+impl<F: Protocol> Task<F> {
     pub(super) async fn notice(&self, notice: ConnectionNotice) {
         // If nobody receives events any more, the run is over.
         let _ = self.sink.send(QueryEvent::Notice(self.index, notice)).await;
     }
 
-    pub(super) async fn hand_on(&self, records: &mut Vec<Record>) {
+    pub(super) async fn hand_on(&self, records: &mut Vec<F::Record>) {
         if !records.is_empty() {
             let batch = std::mem::replace(records, Vec::with_capacity(BATCH_LEN));
             let _ = self.sink.send(QueryEvent::Records(batch)).await;
@@ -62,7 +61,7 @@ impl Task {
 }
 
 /// Sends the queries to one server, with the permitted number of attempts.
-pub(super) async fn bulk(mut task: Task, queries: &[Query]) -> ServerReport {
+pub(super) async fn bulk<F: Protocol>(mut task: Task<F>, queries: &[F::Query]) -> ServerReport {
     let report = ServerReport::new(task.server, QueryMode::Bulk, queries.len());
     let mut answers = Answers { report, waiting: (0..queries.len()).collect() };
     let mut failed = 0;
@@ -89,12 +88,12 @@ struct Answers {
 }
 
 /// Runs one connection.
-async fn attempt(
-    task: &mut Task,
-    queries: &[Query],
+async fn attempt<F: Protocol>(
+    task: &mut Task<F>,
+    queries: &[F::Query],
     answers: &mut Answers,
 ) -> Result<(), RequestorError> {
-    let mut transactions = Transactions::new(task.format.dialect);
+    let mut transactions = Transactions::new(task.format.dialect());
     let mut records = Vec::with_capacity(BATCH_LEN);
     let done = ask_and_receive(task, queries, answers, &mut transactions, &mut records).await;
     // Complete records count, even if the connection fails later.
@@ -103,17 +102,18 @@ async fn attempt(
     done
 }
 
-async fn ask_and_receive(
-    task: &mut Task,
-    queries: &[Query],
+async fn ask_and_receive<F: Protocol>(
+    task: &mut Task<F>,
+    queries: &[F::Query],
     answers: &mut Answers,
     transactions: &mut Transactions,
-    records: &mut Vec<Record>,
+    records: &mut Vec<F::Record>,
 ) -> Result<(), RequestorError> {
-    let limit = task.settings.data_timeout(task.format.dialect);
+    let limit = task.settings.data_timeout(task.format.dialect());
     // [D-50] [B-06] The identifiers are consecutive, so all of them are new to the connection.
     // Nobody can predict the first one.
-    let mut xid = task.draw.xid();
+    let mut xid = task.draw.xid() & F::XID_MASK;
+    let mut parts = Vec::new();
     let mut connection =
         ServerConnection::open(task.server, &task.format, &task.settings, xid).await?;
     task.notice(ConnectionNotice::Connected { secure: task.settings.tls.is_some() }).await;
@@ -121,9 +121,10 @@ async fn ask_and_receive(
         while transactions.outstanding_len() < task.settings.queries_at_once.max(1)
             && let Some(query) = answers.waiting.pop_front()
         {
-            xid = xid.wrapping_add(1);
+            xid = xid.wrapping_add(1) & F::XID_MASK;
             transactions.ask(query, xid);
-            send(task, &mut connection, &queries[query], xid, limit).await?;
+            let frame = task.format.encode(&queries[query], QueryMode::Bulk, xid)?;
+            connection.send(&frame, limit).await?;
             // Servers of RFC 6926 end an answer early when the requestor closes its side.
             if answers.waiting.is_empty() && task.may_half_close() {
                 connection.close_our_end().await;
@@ -137,12 +138,20 @@ async fn ask_and_receive(
         connection.receive(limit).await?;
         let received = (task.clock)();
         while let Some(reply) = connection.next_reply(received, task.index)? {
-            match transactions.receive(reply).map_err(|error| task.protocol_error(error))? {
-                AnswerPart::Record { query, record } if is_about(&record, &queries[query].key) => {
-                    records.push(record);
+            F::receive_bulk(transactions, reply, &mut parts)
+                .map_err(|error| task.protocol_error(error))?;
+            for part in parts.drain(..) {
+                match part {
+                    AnswerPart::Record { query, record }
+                        if F::is_about(&record, &queries[query]) =>
+                    {
+                        records.push(record);
+                    }
+                    AnswerPart::Record { .. } => answers.report.ignored_count += 1,
+                    AnswerPart::Complete { query, outcome } => {
+                        settle(task, answers, query, outcome)?
+                    }
                 }
-                AnswerPart::Record { .. } => answers.report.ignored_count += 1,
-                AnswerPart::Complete { query, outcome } => settle(task, answers, query, outcome)?,
             }
             if records.len() >= BATCH_LEN {
                 task.hand_on(records).await;
@@ -152,28 +161,16 @@ async fn ask_and_receive(
     }
 }
 
-impl Task {
+impl<F: Protocol> Task<F> {
     fn may_half_close(&self) -> bool {
-        self.settings.half_close && self.format.dialect == super::query::Dialect::Draft
+        self.settings.half_close && self.format.dialect() == super::query::Dialect::Draft
     }
-}
-
-async fn send(
-    task: &Task,
-    connection: &mut ServerConnection,
-    query: &Query,
-    xid: u32,
-    limit: Duration,
-) -> Result<(), RequestorError> {
-    let mut frame = Vec::new();
-    query.write(QueryMode::Bulk, &task.format, xid, &mut frame)?;
-    connection.send(&frame, limit).await
 }
 
 /// Handles the end of an answer. If the server ended it early, the query is sent again, whatever
 /// the reason was.
-fn settle(
-    task: &Task,
+fn settle<F: Protocol>(
+    task: &Task<F>,
     answers: &mut Answers,
     query: usize,
     outcome: QueryOutcome,

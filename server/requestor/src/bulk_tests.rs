@@ -3,6 +3,7 @@ use crate::answer::QueryStatus;
 use crate::query::{Dialect, QueryKey};
 use crate::scripted::{Peer, ServerMessage, accept, listener, plan};
 use crate::{Collected, Plan, collect};
+use std::time::Duration;
 use tokio::time::Instant;
 
 const ACTIVE: u8 = 13;

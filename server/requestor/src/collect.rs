@@ -3,12 +3,13 @@
 //! A run over UDP repeats a query over TCP if its answer may lack addresses. A run over TCP uses
 //! UDP if a server refuses connections.
 
-use super::answer::ServerIndex;
+use super::answer::{Record, ServerIndex};
 use super::bulk::{self, Task};
 use super::draw::Draw;
 use super::error::RequestorError;
-use super::event::{QueryEvent, ServerReport};
-use super::query::{Query, QueryMode};
+use super::event::{QueryEvent, ServerReport, Sink};
+use super::protocol::{Protocol, Reconcile};
+use super::query::QueryMode;
 use super::reconcile::Reconciler;
 use super::transactions::QueryOutcome;
 use super::udp::{self, UdpTask};
@@ -20,9 +21,9 @@ use tokio::task::JoinSet;
 
 /// The result of a run.
 #[derive(Debug)]
-pub struct Collected {
+pub struct Collected<R: Reconcile = Record> {
     /// The newest record of each address.
-    pub known: Reconciler,
+    pub known: Reconciler<R>,
     /// One report for each server, in the order of the plan.
     pub reports: Vec<ServerReport>,
 }
@@ -35,10 +36,10 @@ pub struct Collected {
 /// # Errors
 /// No server could get a query, because the dialect has no such query or there is no socket. Errors
 /// of single servers are in their reports.
-pub async fn collect(
-    plan: &Plan,
-    mut watch: impl FnMut(&QueryEvent),
-) -> Result<Collected, RequestorError> {
+pub async fn collect<F: Protocol>(
+    plan: &Plan<F>,
+    mut watch: impl FnMut(&QueryEvent<F::Record>),
+) -> Result<Collected<F::Record>, RequestorError> {
     plan.check()?;
     let (sink, mut events) = mpsc::channel(EVENTS_MAX);
     let mut known = Reconciler::new(plan.keep_losers);
@@ -56,19 +57,19 @@ pub async fn collect(
     Ok(Collected { known, reports: asked? })
 }
 
-impl Plan {
+impl<F: Protocol> Plan<F> {
     fn udp_task<'a>(
         &'a self,
         servers: &[usize],
-        queries: &'a [Query],
+        queries: &'a [F::Query],
         draw: &mut Draw,
-        sink: mpsc::Sender<QueryEvent>,
-    ) -> UdpTask<'a> {
+        sink: Sink<F::Record>,
+    ) -> UdpTask<'a, F> {
         let place = |index: &usize| (ServerIndex(*index as u16), self.servers[*index]);
         UdpTask {
             servers: servers.iter().map(place).collect(),
             queries,
-            format: self.format,
+            format: self.format.clone(),
             settings: &self.udp,
             clock: self.clock,
             draw: draw.split(),
@@ -77,9 +78,9 @@ impl Plan {
     }
 }
 
-async fn ask(
-    plan: &Plan,
-    sink: mpsc::Sender<QueryEvent>,
+async fn ask<F: Protocol>(
+    plan: &Plan<F>,
+    sink: Sink<F::Record>,
 ) -> Result<Vec<ServerReport>, RequestorError> {
     let mut draw = plan.draw.clone();
     match plan.mode {
@@ -90,10 +91,10 @@ async fn ask(
 
 /// Sends the queries over UDP. Queries about clients with more addresses than a datagram has room
 /// for are repeated over TCP.
-async fn ask_over_udp(
-    plan: &Plan,
+async fn ask_over_udp<F: Protocol>(
+    plan: &Plan<F>,
     draw: &mut Draw,
-    sink: mpsc::Sender<QueryEvent>,
+    sink: Sink<F::Record>,
 ) -> Result<Vec<ServerReport>, RequestorError> {
     let servers: Vec<usize> = (0..plan.servers.len()).collect();
     let mut reports = udp::ask(plan.udp_task(&servers, &plan.queries, draw, sink.clone())).await?;
@@ -107,7 +108,7 @@ async fn ask_over_udp(
                 task.settings.attempts = 1;
                 let deadline = Some(plan.udp.deadline);
                 tasks.spawn(async move {
-                    let (numbers, queries): (Vec<usize>, Vec<Query>) =
+                    let (numbers, queries): (Vec<usize>, Vec<F::Query>) =
                         shortened.into_iter().unzip();
                     (index, numbers, bulk_within(task, &queries, deadline).await)
                 });
@@ -120,10 +121,10 @@ async fn ask_over_udp(
     Ok(reports)
 }
 
-async fn ask_over_tcp(
-    plan: &Plan,
+async fn ask_over_tcp<F: Protocol>(
+    plan: &Plan<F>,
     draw: &mut Draw,
-    sink: mpsc::Sender<QueryEvent>,
+    sink: Sink<F::Record>,
 ) -> Vec<ServerReport> {
     // All runs over UDP use the same port, so they run one after the other.
     let port = Arc::new(Mutex::new(()));
@@ -152,7 +153,11 @@ async fn ask_over_tcp(
     reports.into_iter().map(|(_, report)| report).collect()
 }
 
-async fn bulk_within(task: Task, queries: &[Query], deadline: Option<Duration>) -> ServerReport {
+async fn bulk_within<F: Protocol>(
+    task: Task<F>,
+    queries: &[F::Query],
+    deadline: Option<Duration>,
+) -> ServerReport {
     let server = task.server;
     let Some(deadline) = deadline else { return bulk::bulk(task, queries).await };
     let asked = tokio::time::timeout(deadline, bulk::bulk(task, queries)).await;
@@ -165,15 +170,12 @@ async fn bulk_within(task: Task, queries: &[Query], deadline: Option<Duration>) 
 impl ServerReport {
     /// Returns the queries whose answers over UDP may lack addresses, with their positions, for
     /// TCP. Queries that do not exist over TCP are left out.
-    fn shortened(&self, plan: &Plan) -> Vec<(usize, Query)> {
+    fn shortened<F: Protocol>(&self, plan: &Plan<F>) -> Vec<(usize, F::Query)> {
         let outcomes = self.outcomes.iter().enumerate();
         let shortened = outcomes.filter(|(_, found)| **found == Some(QueryOutcome::Shortened));
         shortened
-            .map(|(number, _)| {
-                let query = plan.queries[number].clone();
-                (number, Query { reservations: false, ..query })
-            })
-            .filter(|(_, query)| query.check(QueryMode::Bulk, &plan.format).is_ok())
+            .map(|(number, _)| (number, F::over_tcp(&plan.queries[number], None, None)))
+            .filter(|(_, query)| plan.format.check(query, QueryMode::Bulk).is_ok())
             .collect()
     }
 

@@ -1,16 +1,14 @@
 //! One connection to a server, with or without TLS. It reads and writes framed messages.
 
-use super::answer::{self, QueryStatus, Reply, ServerClock, ServerIndex};
+use super::answer::{QueryStatus, ServerClock, ServerIndex};
 use super::error::RequestorError;
-use super::query::{Dialect, QueryFormat};
+use super::protocol::Protocol;
+use super::query::Dialect;
 use super::tls::{TlsSettings, TlsStart};
 use super::unix_seconds::UnixSeconds;
-use server_wire::{
-    CodePoints, Framer, Framing, Header, MESSAGE_LEN_MAX, Message, MessageType, MessageWriter, Op,
-    OptionCode,
-};
+use server_wire::{Framer, MESSAGE_LEN_MAX};
 use std::io;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -74,25 +72,25 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 /// The most octets that one call reads.
 const READ_LEN: usize = 128 << 10;
 
-pub(super) struct ServerConnection {
-    server: SocketAddrV4,
+pub(super) struct ServerConnection<F> {
+    server: SocketAddr,
     stream: Box<dyn Stream>,
     framer: Framer,
     buffer: Box<[u8]>,
-    format: QueryFormat,
+    format: F,
     clock: ServerClock,
 }
 
-impl ServerConnection {
+impl<F: Protocol> ServerConnection<F> {
     /// Opens a connection, with TLS if that is configured.
     // [D-01] [D-03] The connection goes directly to the given address and port. No relay agent
     // forwards it.
     pub(super) async fn open(
-        server: SocketAddrV4,
-        format: &QueryFormat,
+        server: SocketAddr,
+        format: &F,
         settings: &TcpSettings,
         xid: u32,
-    ) -> Result<ServerConnection, RequestorError> {
+    ) -> Result<Self, RequestorError> {
         // [D-41] The attempt ends after the connect timeout.
         let connected = timeout(settings.connect_timeout, TcpStream::connect(server)).await;
         let seconds = settings.connect_timeout.as_secs();
@@ -104,7 +102,8 @@ impl ServerConnection {
         let stream: Box<dyn Stream> = match &settings.tls {
             None => Box::new(stream),
             Some(tls) => {
-                let secured = timeout(settings.connect_timeout, secure(server, stream, tls, xid));
+                let secured =
+                    timeout(settings.connect_timeout, secure::<F>(server, stream, tls, xid));
                 secured.await.map_err(|_| RequestorError::Stalled { server, seconds })??
             }
         };
@@ -113,13 +112,13 @@ impl ServerConnection {
             stream,
             framer: Framer::new(format.framing(), MESSAGE_LEN_MAX),
             buffer: vec![0; READ_LEN].into(),
-            format: *format,
+            format: format.clone(),
             clock: ServerClock::default(),
         })
     }
 
     /// Sends one framed message.
-    // [D-43] [B-45] The timeout also counts while the server does not read.
+    // [D-43] [B-45] [Y-19] The timeout also counts while the server does not read.
     pub(super) async fn send(
         &mut self,
         frame: &[u8],
@@ -156,18 +155,14 @@ impl ServerConnection {
         &mut self,
         received: UnixSeconds,
         index: ServerIndex,
-    ) -> Result<Option<Reply>, RequestorError> {
+    ) -> Result<Option<F::Reply>, RequestorError> {
         let server = self.server;
         let frame = self
             .framer
             .next_frame()
             .map_err(|source| RequestorError::Unframed { server, source })?;
         let Some(frame) = frame else { return Ok(None) };
-        let message = Message::decode(frame)
-            .map_err(|source| RequestorError::Malformed { server, source })?;
-        answer::read(&message, &self.format, &mut self.clock, received, index)
-            .map(Some)
-            .map_err(|_| RequestorError::NoAnswer { server })
+        self.format.decode(frame, &mut self.clock, received, (index, server)).map(Some)
     }
 
     /// Closes the sending side.
@@ -180,25 +175,25 @@ impl ServerConnection {
 }
 
 /// Starts TLS on a new connection.
-// The connection is closed if the server does not answer, refuses TLS, or the handshake
-// fails.
-async fn secure(
-    server: SocketAddrV4,
+// [A-10] [Y-24] The connection is closed if the server does not answer, refuses TLS, or the
+// handshake fails.
+async fn secure<F: Protocol>(
+    server: SocketAddr,
     mut stream: TcpStream,
     tls: &TlsSettings,
     xid: u32,
 ) -> Result<Box<dyn Stream>, RequestorError> {
     if tls.start == TlsStart::Upgrade {
-        upgrade(server, &mut stream, xid).await?;
+        upgrade::<F>(server, &mut stream, xid).await?;
     }
     let connector = tokio_rustls::TlsConnector::from(tls.config.clone());
-    let secured = connector.connect(tls.name_of(*server.ip()), stream).await;
+    let secured = connector.connect(tls.name_of(server.ip()), stream).await;
     Ok(Box::new(secured.map_err(|source| RequestorError::Tls { server, source })?))
 }
 
-/// Sends a DHCPTLS and waits for that of the server. TLS starts only after both.
-async fn upgrade(
-    server: SocketAddrV4,
+/// Sends DHCPTLS or STARTTLS and waits for the answer. TLS starts only after both.
+async fn upgrade<F: Protocol>(
+    server: SocketAddr,
     stream: &mut TcpStream,
     xid: u32,
 ) -> Result<(), RequestorError> {
@@ -206,39 +201,15 @@ async fn upgrade(
         io::ErrorKind::UnexpectedEof => RequestorError::TlsRefused { server },
         _ => RequestorError::Broken { server, source },
     };
-    stream.write_all(&dhcptls(xid)).await.map_err(broken)?;
+    stream.write_all(&F::tls_request(xid)).await.map_err(broken)?;
     let mut size = [0; 2];
     stream.read_exact(&mut size).await.map_err(broken)?;
     let mut octets = vec![0; usize::from(u16::from_be_bytes(size))];
     stream.read_exact(&mut octets).await.map_err(broken)?;
-    let message =
-        Message::decode(&octets).map_err(|source| RequestorError::Malformed { server, source })?;
-    let format = QueryFormat { numbers: CodePoints::default(), ..QueryFormat::default() };
-    let mut clock = ServerClock::default();
-    let reply = answer::read(&message, &format, &mut clock, UnixSeconds::NEVER, ServerIndex(0))
-        .map_err(|_| RequestorError::NoAnswer { server })?;
-    match (reply.message_type, reply.status.status) {
-        (MessageType::Tls, QueryStatus::Success) => Ok(()),
-        (MessageType::Tls, QueryStatus::TlsConnectionRefused) => {
-            Err(RequestorError::TlsRefused { server })
-        }
-        (MessageType::Tls, _) => Err(RequestorError::Refused { server, status: reply.status }),
-        (message_type, _) => Err(RequestorError::Unexpected { server, message_type }),
+    let status = F::tls_status(server, &octets)?;
+    match status.status {
+        QueryStatus::Success => Ok(()),
+        QueryStatus::TlsConnectionRefused => Err(RequestorError::TlsRefused { server }),
+        _ => Err(RequestorError::Refused { server, status }),
     }
-}
-
-/// Returns a framed DHCPTLS, whose only option is its type.
-fn dhcptls(xid: u32) -> Vec<u8> {
-    let mut frame = Vec::new();
-    let framed = Framing::TwoOctet.frame(&mut frame, |out| {
-        let mut writer = MessageWriter::new(out, MESSAGE_LEN_MAX).without_padding();
-        writer.header(&Header { xid, ..Header::new(Op::BootRequest) });
-        let number = CodePoints::default().number(MessageType::Tls);
-        let written = writer.option_u8(OptionCode::DHCP_MESSAGE_TYPE, number);
-        writer.finish();
-        written
-    });
-    // A header and one option always fit into a frame.
-    debug_assert_eq!(framed, Ok(Ok(())));
-    frame
 }

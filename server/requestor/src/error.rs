@@ -1,11 +1,12 @@
 //! The errors of queries and servers. Each text names the server and the next step.
 
 use server_wire::{DecodeError, FrameError, MessageType};
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use thiserror::Error;
 
 use super::answer::StatusReport;
+use super::v6::ReplyFault;
 
 /// A query that does not exist in this dialect, over UDP or over TCP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
@@ -64,6 +65,15 @@ pub enum Unaskable {
     /// RFC 6926 section 9.
     #[error("secrets authenticate datagrams only; over TCP use --tls")]
     AuthenticatedOverTcp,
+    /// RFC 5460 section 4.
+    #[error("over UDP, DHCPv6 has queries by address and by DUID only; ask over TCP")]
+    OverUdp6,
+    /// RFC 9915 section 11.1.
+    #[error("a DUID has 3 to 130 octets")]
+    DuidLen,
+    /// RFC 3118 is for DHCPv4.
+    #[error("secrets authenticate DHCPv4 only; ask over TCP with --tls")]
+    Authenticated6,
     /// The limit of a `UdpQuerier`.
     #[error("too many queries wait for an answer; ask again later")]
     TooManyOpen,
@@ -83,7 +93,7 @@ pub enum RequestorError {
     #[error("cannot receive answers on {address}; {advice}")]
     Listen {
         /// The local address.
-        address: SocketAddrV4,
+        address: SocketAddr,
         /// The next step.
         advice: &'static str,
         /// The error of the system.
@@ -94,7 +104,7 @@ pub enum RequestorError {
     #[error("cannot send to {server}; check the route to it")]
     Send {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The error of the system.
         #[source]
         source: std::io::Error,
@@ -105,7 +115,7 @@ pub enum RequestorError {
     )]
     Silent {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The time that the requestor waited.
         seconds: u64,
     },
@@ -115,20 +125,20 @@ pub enum RequestorError {
     )]
     Unproven {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
     },
     /// No answer was about the VPN of the query. The server may not support VPNs, or not have this
     /// one.
     #[error("{server} answers without naming the VPN; check --vpn, and that it knows this one")]
     OtherVpn {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
     },
     /// No answer was about the address or client of the query.
     #[error("{server} answers about another address or client than it was asked about")]
     OtherSubject {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
     },
     /// The server refused the connection, or there is no route to it.
     #[error(
@@ -136,7 +146,7 @@ pub enum RequestorError {
     )]
     Connect {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The error of the system.
         #[source]
         source: std::io::Error,
@@ -148,7 +158,7 @@ pub enum RequestorError {
     )]
     ConnectTimeout {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// BULK_LQ_CONN_TIMEOUT.
         seconds: u64,
     },
@@ -156,7 +166,7 @@ pub enum RequestorError {
     #[error("{server} has sent nothing for {seconds} s in the middle of an answer")]
     Stalled {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// BULK_LQ_DATA_TIMEOUT or ACTIVE_LQ_RCV_TIMEOUT.
         seconds: u64,
     },
@@ -166,13 +176,13 @@ pub enum RequestorError {
     )]
     Closed {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
     },
     /// The connection failed.
     #[error("the connection to {server} broke")]
     Broken {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The error of the system.
         #[source]
         source: std::io::Error,
@@ -183,7 +193,7 @@ pub enum RequestorError {
     )]
     Deadline {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The timeout.
         seconds: u64,
     },
@@ -191,7 +201,7 @@ pub enum RequestorError {
     #[error("{server} answered to {xid:#010x}, which was not sent; the connection is closed")]
     ForeignXid {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The transaction identifier in the answer.
         xid: u32,
     },
@@ -199,7 +209,7 @@ pub enum RequestorError {
     #[error("{server} sent a {message_type}, which is no answer to this query; check --dialect")]
     Unexpected {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The type of the message.
         message_type: MessageType,
     },
@@ -210,22 +220,30 @@ pub enum RequestorError {
     )]
     NoAnswer {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
     },
     /// The server sent a malformed message.
     #[error("{server} sent a malformed message; check the address and --dialect")]
     Malformed {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The problem.
         #[source]
         source: DecodeError,
+    },
+    /// The server sent a DHCPv6 message that is malformed, or no answer to this requestor.
+    #[error("{server} sent a message that {fault}; check the address and the port")]
+    Unusable {
+        /// The server.
+        server: SocketAddr,
+        /// The problem.
+        fault: ReplyFault,
     },
     /// The server sent octets that are no framed messages.
     #[error("{server} sent octets that are no DHCP messages; check the address and --dialect")]
     Unframed {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The problem.
         #[source]
         source: FrameError,
@@ -234,7 +252,7 @@ pub enum RequestorError {
     #[error("{server} says {status}{}", advice(status))]
     Refused {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The status in its answer.
         status: StatusReport,
     },
@@ -242,13 +260,13 @@ pub enum RequestorError {
     #[error("{server} refuses TLS; check `leasequery.tls` of its configuration")]
     TlsRefused {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
     },
     /// The TLS handshake failed.
     #[error("no TLS with {server}; check --ca, --certificate and --key")]
     Tls {
         /// The server.
-        server: SocketAddrV4,
+        server: SocketAddr,
         /// The error of TLS.
         #[source]
         source: std::io::Error,

@@ -4,15 +4,15 @@ use super::answer::{Record, ServerIndex};
 use super::error::RequestorError;
 use super::query::QueryMode;
 use super::transactions::QueryOutcome;
-use std::net::SocketAddrV4;
+use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// An event of a run.
 #[derive(Debug)]
-pub enum QueryEvent {
+pub enum QueryEvent<R = Record> {
     /// Records, in the order of their arrival.
-    Records(Vec<Record>),
+    Records(Vec<R>),
     /// A change of a connection.
     Notice(ServerIndex, ConnectionNotice),
 }
@@ -55,7 +55,7 @@ pub enum ConnectionNotice {
 #[derive(Debug)]
 pub struct ServerReport {
     /// The server.
-    pub server: SocketAddrV4,
+    pub server: SocketAddr,
     /// The way in which it was queried. In a bulk run, [`QueryMode::Udp`] means that the server
     /// refused connections and got [`Plan::single_queries`](crate::Plan::single_queries).
     pub mode: QueryMode,
@@ -69,7 +69,7 @@ pub struct ServerReport {
 
 impl ServerReport {
     /// Returns the report before the first answer.
-    pub(super) fn new(server: SocketAddrV4, mode: QueryMode, queries_len: usize) -> ServerReport {
+    pub(super) fn new(server: SocketAddr, mode: QueryMode, queries_len: usize) -> ServerReport {
         let outcomes = vec![None; queries_len];
         ServerReport { server, mode, outcomes, ignored_count: 0, error: None }
     }
@@ -84,7 +84,7 @@ impl ServerReport {
 }
 
 /// The channel for events. While it is full, the requestor reads nothing more from the server.
-pub(super) type Sink = mpsc::Sender<QueryEvent>;
+pub(super) type Sink<R> = mpsc::Sender<QueryEvent<R>>;
 
 /// The most records in one event. An event for each record would cost more than reading it.
 pub(super) const BATCH_LEN: usize = 256;

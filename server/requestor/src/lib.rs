@@ -8,6 +8,9 @@
 //! time and puts the answers into a [`Reconciler`]. [`follow`] returns changes as they happen.
 //! [`UdpQuerier`] sends single queries for as long as the caller runs; the caller has the socket.
 //!
+//! All three serve both families through [`Protocol`]. A [`Plan6`] asks DHCPv6 servers (RFC 5007,
+//! 5460 and 7653), whose messages are in `v6/`.
+//!
 //! These modules are pure:
 //! - `query`: the messages that are sent.
 //! - `answer`: the messages that are received.
@@ -17,7 +20,7 @@
 //! - `active`, with [`Resume`]: from when on changes are missing.
 //!
 //! `udp`, `connection`, `bulk` and `active` use sockets. The rules are those of role C in the
-//! groups D, L, Q, M, B and A of `docs/reference/rules.md`.
+//! groups D, L, Q, M, B, A and Y of `docs/reference/rules.md`.
 //!
 //! A server may send wrong messages or fail in the middle of an answer. Its connection is then
 //! closed, the complete records count, and its [`ServerReport`] has the error. An address is
@@ -48,6 +51,7 @@ mod draw;
 mod error;
 mod event;
 mod print;
+mod protocol;
 mod querier;
 mod query;
 mod reconcile;
@@ -59,6 +63,8 @@ mod tls;
 mod transactions;
 mod udp;
 mod unix_seconds;
+mod v4;
+mod v6;
 
 pub use active::{ActiveStep, Resume};
 pub use answer::{
@@ -70,7 +76,8 @@ pub use connection::TcpSettings;
 pub use draw::Draw;
 pub use error::{RequestorError, Unaskable};
 pub use event::{ConnectionNotice, QueryEvent, ServerReport};
-pub use print::PrintedRecord;
+pub use print::{Print, PrintedRecord};
+pub use protocol::{Findings, Protocol, Reconcile};
 pub use querier::{
     IgnoredReply, OPEN_QUERIES_MAX, QuerierOutput, QuerierSettings, QueryId, ReceivedReply,
     ServerAnswer, UdpQuerier, UdpServer,
@@ -79,12 +86,18 @@ pub use query::{
     ANSWER_DATAGRAM_LEN_MAX, Dialect, Hardware, Query, QueryFormat, QueryKey, QueryMode, QueryVpn,
 };
 pub use reconcile::{BestRecord, Loser, Reason, Reconciler, RecordEffect, SERVERS_MAX, better};
+pub use server_queue::Pauses;
 pub use tls::{TlsSettings, TlsStart, client_config};
 pub use transactions::{AnswerPart, ProtocolError, QueryOutcome, Transactions};
 pub use udp::UdpSettings;
 pub use unix_seconds::UnixSeconds;
+pub use v6::{
+    Plan6, PrintedRecord6, Query6, QueryFormat6, QueryKey6, Record6, Reply6, ReplyFault,
+    ServerAnswer6, UdpQuerier6,
+};
 
 use bulk::Task;
+use event::Sink;
 use std::net::SocketAddrV4;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::sync::mpsc;
@@ -92,20 +105,20 @@ use tokio::task::JoinSet;
 
 /// The servers, the queries and all settings of one run.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct Plan<F: Protocol = QueryFormat> {
     /// UDP, bulk or active leasequery.
     pub mode: QueryMode,
     /// The servers. At most [`SERVERS_MAX`].
-    pub servers: Vec<SocketAddrV4>,
+    pub servers: Vec<F::Server>,
     /// The queries that each server gets.
-    pub queries: Vec<Query>,
+    pub queries: Vec<F::Query>,
     /// Bulk leasequery: a server that refuses connections gets these queries over UDP instead, such
     /// as one for each address. A program that needs port 67 for itself leaves this empty. It asks
     /// servers whose error [refuses connections](RequestorError::refuses_connections) by a
     /// [`UdpQuerier`].
-    pub single_queries: Vec<Query>,
+    pub single_queries: Vec<F::Query>,
     /// The dialect and the common fields of the messages.
-    pub format: QueryFormat,
+    pub format: F,
     /// The settings for UDP.
     pub udp: UdpSettings,
     /// The settings for TCP.
@@ -130,14 +143,26 @@ pub fn time_of_day() -> UnixSeconds {
 }
 
 impl Plan {
-    /// Returns a plan with the defaults of the documents.
+    /// Returns a plan for DHCPv4 with the defaults of the documents.
     pub fn new(mode: QueryMode, servers: &[SocketAddrV4], queries: Vec<Query>) -> Plan {
+        Plan::with_format(mode, servers, queries, QueryFormat::default())
+    }
+}
+
+impl<F: Protocol> Plan<F> {
+    /// Returns a plan for either family with the defaults of the documents.
+    pub fn with_format(
+        mode: QueryMode,
+        servers: &[F::Server],
+        queries: Vec<F::Query>,
+        format: F,
+    ) -> Plan<F> {
         Plan {
             mode,
             servers: servers.to_vec(),
             queries,
             single_queries: Vec::new(),
-            format: QueryFormat::default(),
+            format,
             udp: UdpSettings::default(),
             tcp: TcpSettings::default(),
             deadline: None,
@@ -148,11 +173,11 @@ impl Plan {
         }
     }
 
-    fn task(&self, index: usize, draw: &mut Draw, sink: mpsc::Sender<QueryEvent>) -> Task {
+    fn task(&self, index: usize, draw: &mut Draw, sink: Sink<F::Record>) -> Task<F> {
         Task {
-            server: self.servers[index],
+            server: self.servers[index].into(),
             index: ServerIndex(index as u16),
-            format: self.format,
+            format: self.format.clone(),
             settings: self.tcp.clone(),
             clock: self.clock,
             draw: draw.split(),
@@ -167,38 +192,38 @@ impl Plan {
             return Err(Unaskable::AuthenticatedOverTcp);
         }
         let single = self.single_queries.iter();
-        single.clone().try_for_each(|query| query.check(QueryMode::Udp, &self.format))?;
-        self.queries.iter().try_for_each(|query| query.check(self.mode, &self.format))
+        single.clone().try_for_each(|query| self.format.check(query, QueryMode::Udp))?;
+        self.queries.iter().try_for_each(|query| self.format.check(query, self.mode))
     }
 }
 
 /// The most events that wait for the collector.
 const EVENTS_MAX: usize = 64;
 
-/// Follows the changes on all servers (RFC 7724). `take` gets every event. Servers repeat bindings,
-/// and several servers report the same one, so the caller must reconcile them. It ends when every
-/// server has failed permanently.
+/// Follows the changes on all servers (RFC 7724, 7653). `take` gets every event. Servers repeat
+/// bindings, and several servers report the same one, so the caller must reconcile them. It ends
+/// when every server has failed permanently.
 ///
 /// Cancel safety: dropping the future closes all connections.
 ///
 /// # Errors
 /// An active leasequery with this key or these times does not exist. The reports have the error of
 /// each server.
-pub async fn follow(
-    plan: &Plan,
-    mut take: impl FnMut(QueryEvent),
+pub async fn follow<F: Protocol>(
+    plan: &Plan<F>,
+    mut take: impl FnMut(QueryEvent<F::Record>),
 ) -> Result<Vec<ServerReport>, RequestorError> {
     plan.check()?;
     let (sink, mut events) = mpsc::channel(EVENTS_MAX);
     let mut draw = plan.draw.clone();
     let mut tasks = JoinSet::new();
-    let query = plan.queries.first().cloned().unwrap_or_else(|| Query::from(QueryKey::Everything));
+    let query = plan.queries.first().cloned().unwrap_or_else(F::everything);
     for (index, server) in plan.servers.iter().copied().enumerate() {
         let task = plan.task(index, &mut draw, sink.clone());
         let (query, everything_first) = (query.clone(), plan.everything_first);
         tasks.spawn(async move {
             let error = active::follow(task, query, everything_first).await;
-            let report = ServerReport::new(server, QueryMode::Active, 1);
+            let report = ServerReport::new(server.into(), QueryMode::Active, 1);
             (index, ServerReport { error: Some(error), ..report })
         });
     }

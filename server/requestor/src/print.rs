@@ -1,12 +1,43 @@
 //! The columns in which a record is printed.
 
 use super::answer::Record;
+use super::protocol::Reconcile;
 use super::reconcile::{BestRecord, Loser};
 use super::unix_seconds::UnixSeconds;
 use serde::Serialize;
 use server_wire::{OptionCode, Vss};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
+
+/// The line for a record of either family.
+pub trait Print: Sized {
+    /// The record.
+    type Record: Reconcile;
+    /// The address of a server.
+    type Server;
+
+    /// Returns the line of any record.
+    fn new(record: &Self::Record, servers: &[Self::Server], verdict: String) -> Self;
+
+    /// Returns the line of the newest record.
+    fn from_best(known: &BestRecord<Self::Record>, servers: &[Self::Server]) -> Self {
+        let agreeing = known.agreeing_len();
+        let verdict = match known.reason {
+            Some(reason) => format!("newest: {}", reason.as_str()),
+            None if agreeing > 1 => format!("agreed by {agreeing}"),
+            None => "only answer".to_owned(),
+        };
+        Self::new(&known.best, servers, verdict)
+    }
+
+    /// Returns the line of an older record.
+    fn from_loser(loser: &Loser<Self::Record>, servers: &[Self::Server]) -> Self {
+        let verdict = loser
+            .reason
+            .map_or("agrees".to_owned(), |reason| format!("older: other has {}", reason.as_str()));
+        Self::new(&loser.record, servers, verdict)
+    }
+}
 
 /// One record: the newest of its address, or an older one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -77,64 +108,6 @@ impl PrintedRecord {
         "verdict",
     ];
 
-    /// Returns the line of the newest record.
-    pub fn from_best(known: &BestRecord, servers: &[SocketAddrV4]) -> PrintedRecord {
-        let agreeing = known.agreeing_len();
-        let verdict = match known.reason {
-            Some(reason) => format!("newest: {}", reason.as_str()),
-            None if agreeing > 1 => format!("agreed by {agreeing}"),
-            None => "only answer".to_owned(),
-        };
-        PrintedRecord::new(&known.best, servers, verdict)
-    }
-
-    /// Returns the line of an older record.
-    pub fn from_loser(loser: &Loser, servers: &[SocketAddrV4]) -> PrintedRecord {
-        let verdict = loser
-            .reason
-            .map_or("agrees".to_owned(), |reason| format!("older: other has {}", reason.as_str()));
-        PrintedRecord::new(&loser.record, servers, verdict)
-    }
-
-    /// Returns the line of any record.
-    pub fn new(record: &Record, servers: &[SocketAddrV4], verdict: String) -> PrintedRecord {
-        let relay = record.relay_agent_information();
-        let host_name = record.option(OptionCode::HOST_NAME);
-        let mac = record.hardware().map(|hardware| {
-            let pairs: Vec<String> =
-                hardware.octets.iter().map(|octet| format!("{octet:02x}")).collect();
-            match hardware.htype {
-                HTYPE_ETHERNET => pairs.join(":"),
-                htype => format!("{htype}/{}", pairs.join(":")),
-            }
-        });
-        let server = servers.get(usize::from(record.server.0)).copied();
-        PrintedRecord {
-            ip: record.address,
-            state: record.state.as_str(),
-            mac,
-            client_id: record.client_identifier().map(hex),
-            expires: record.expires,
-            last_transaction: record.last_transaction,
-            state_since: record.start_of_state,
-            hostname: host_name.map(readable),
-            circuit_id: relay.and_then(|relay| relay.circuit_id()).map(readable),
-            remote_id: relay.and_then(|relay| relay.remote_id()).map(readable),
-            relay_id: relay.and_then(|relay| relay.relay_id()).map(readable),
-            vpn: record.option(OptionCode::VSS).map(vpn),
-            source: if record.remote { "remote" } else { "local" },
-            reservation: record.reservation,
-            server: server.unwrap_or(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0)),
-            server_id: record.server_identifier,
-            verdict,
-            options: record
-                .options()
-                .filter(|(code, _)| !SHOWN.contains(code))
-                .map(|(code, value)| (code.to_string(), hex(value)))
-                .collect(),
-        }
-    }
-
     /// Returns one text for each column. A missing value is an empty text.
     pub fn cells(&self) -> Vec<String> {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
@@ -163,15 +136,58 @@ impl PrintedRecord {
     }
 }
 
-const HTYPE_ETHERNET: u8 = 1;
+impl Print for PrintedRecord {
+    type Record = Record;
+    type Server = SocketAddrV4;
 
-fn hex(octets: &[u8]) -> String {
+    fn new(record: &Record, servers: &[SocketAddrV4], verdict: String) -> PrintedRecord {
+        let relay = record.relay_agent_information();
+        let host_name = record.option(OptionCode::HOST_NAME);
+        let server = servers.get(usize::from(record.server.0)).copied();
+        PrintedRecord {
+            ip: record.address,
+            state: record.state.as_str(),
+            mac: record.hardware().map(|hardware| mac(hardware.htype.into(), &hardware.octets)),
+            client_id: record.client_identifier().map(hex),
+            expires: record.expires,
+            last_transaction: record.last_transaction,
+            state_since: record.start_of_state,
+            hostname: host_name.map(readable),
+            circuit_id: relay.and_then(|relay| relay.circuit_id()).map(readable),
+            remote_id: relay.and_then(|relay| relay.remote_id()).map(readable),
+            relay_id: relay.and_then(|relay| relay.relay_id()).map(readable),
+            vpn: record.option(OptionCode::VSS).map(vpn),
+            source: if record.remote { "remote" } else { "local" },
+            reservation: record.reservation,
+            server: server.unwrap_or(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 0)),
+            server_id: record.server_identifier,
+            verdict,
+            options: record
+                .options()
+                .filter(|(code, _)| !SHOWN.contains(code))
+                .map(|(code, value)| (code.to_string(), hex(value)))
+                .collect(),
+        }
+    }
+}
+
+const HTYPE_ETHERNET: u16 = 1;
+
+pub(super) fn mac(htype: u16, octets: &[u8]) -> String {
+    let pairs: Vec<String> = octets.iter().map(|octet| format!("{octet:02x}")).collect();
+    match htype {
+        HTYPE_ETHERNET => pairs.join(":"),
+        htype => format!("{htype}/{}", pairs.join(":")),
+    }
+}
+
+pub(super) fn hex(octets: &[u8]) -> String {
     octets.iter().map(|octet| format!("{octet:02x}")).collect()
 }
 
 /// Returns the text if all of it is printable, and hexadecimal otherwise. Clients and relay agents
 /// could otherwise control the terminal.
-fn readable(octets: &[u8]) -> String {
+pub(super) fn readable(octets: &[u8]) -> String {
     let plain = octets.iter().all(u8::is_ascii_graphic) && !octets.starts_with(b"0x");
     match std::str::from_utf8(octets) {
         Ok(text) if plain && !text.is_empty() => text.to_owned(),
@@ -179,7 +195,7 @@ fn readable(octets: &[u8]) -> String {
     }
 }
 
-fn vpn(value: &[u8]) -> String {
+pub(super) fn vpn(value: &[u8]) -> String {
     match Vss::decode(value) {
         Ok(Vss::Name(name)) => readable(name),
         Ok(Vss::VpnId(id)) => format!("0x{}", hex(id)),

@@ -19,6 +19,8 @@
 //! | answered before | one datagram at a time, with pauses from 1 s up to 60 s |
 //! | never answered a leasequery | one datagram at a time, with pauses from 10 s up to 60 s |
 //!
+//! For DHCPv6, all pauses grow from 1 s up to 10 s (RFC 5007 section 4.1.4).
+//!
 //! Each query ends: a server without an answer after 16 s counts as silent for it. Queries that
 //! wait only because of these limits are not counted as silent while the server answers others.
 
@@ -26,13 +28,14 @@ use super::answer::{self, Record, Reply, ServerClock, ServerIndex};
 use super::authentication::Authenticator;
 use super::draw::Draw;
 use super::error::Unaskable;
+use super::protocol::Protocol;
 use super::query::{ANSWER_DATAGRAM_LEN_MAX, Query, QueryFormat, QueryKey, QueryMode};
 use super::server_queue::{Due, ServerQueue};
 use super::subject::is_about;
 use super::unix_seconds::UnixSeconds;
 use server_wire::{Message, MessageType, OptionCode};
 use std::collections::{BTreeMap, VecDeque};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
 /// Queries without all answers, at most.
@@ -40,11 +43,11 @@ pub const OPEN_QUERIES_MAX: usize = 100_000;
 
 /// A server that gets all queries.
 #[derive(Clone, Copy, Debug)]
-pub struct UdpServer {
+pub struct UdpServer<F: Protocol = QueryFormat> {
     /// Its address.
-    pub address: SocketAddrV4,
+    pub address: F::Server,
     /// Its dialect, and the address for its replies.
-    pub format: QueryFormat,
+    pub format: F,
 }
 
 /// The limits of a [`UdpQuerier`].
@@ -121,11 +124,11 @@ pub enum ReceivedReply {
 
 /// Something that the caller must do or know.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum QuerierOutput {
+pub enum QuerierOutput<F: Protocol = QueryFormat> {
     /// Send this datagram.
     Send {
         /// To this server.
-        server: SocketAddrV4,
+        server: F::Server,
         /// The message.
         datagram: Vec<u8>,
     },
@@ -136,34 +139,34 @@ pub enum QuerierOutput {
         /// The server.
         server: ServerIndex,
         /// Its answer.
-        answer: ServerAnswer,
+        answer: F::Answer,
     },
     /// All servers have answered or count as silent.
     Finished {
         /// The identifier, which is free again.
         id: QueryId,
         /// The query.
-        query: Query,
+        query: F::Query,
         /// One answer for each server.
-        answers: Vec<ServerAnswer>,
+        answers: Vec<F::Answer>,
     },
 }
 
 #[derive(Clone, Debug)]
-struct OpenQuery {
-    query: Query,
-    answers: Vec<Option<ServerAnswer>>,
+struct OpenQuery<F: Protocol> {
+    query: F::Query,
+    answers: Vec<Option<F::Answer>>,
 }
 
 #[derive(Clone, Debug)]
-struct Server {
-    server: UdpServer,
+struct Server<F: Protocol> {
+    server: UdpServer<F>,
     queue: ServerQueue,
     /// The reason why the last reply was ignored, if no answer came after it.
     ignored: Option<IgnoredReply>,
 }
 
-impl Server {
+impl<F: Protocol> Server<F> {
     fn ignore(&mut self, ignored: IgnoredReply) -> ReceivedReply {
         self.ignored = Some(ignored);
         ReceivedReply::Ignored(ignored)
@@ -197,21 +200,21 @@ impl Server {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 #[derive(Clone, Debug)]
-pub struct UdpQuerier {
+pub struct UdpQuerier<F: Protocol = QueryFormat> {
     settings: QuerierSettings,
     draw: Draw,
-    servers: Vec<Server>,
+    servers: Vec<Server<F>>,
     /// By transaction identifier.
-    open: BTreeMap<u32, OpenQuery>,
-    outputs: VecDeque<QuerierOutput>,
+    open: BTreeMap<u32, OpenQuery<F>>,
+    outputs: VecDeque<QuerierOutput<F>>,
 }
 
-impl UdpQuerier {
+impl<F: Protocol> UdpQuerier<F> {
     /// For these servers, of which nothing is known yet.
-    pub fn new(servers: &[UdpServer], settings: QuerierSettings, draw: Draw) -> UdpQuerier {
+    pub fn new(servers: &[UdpServer<F>], settings: QuerierSettings, draw: Draw) -> Self {
         let servers = servers.iter().map(|server| Server {
-            server: *server,
-            queue: ServerQueue::new(&settings),
+            server: server.clone(),
+            queue: ServerQueue::new(&settings, F::PAUSES),
             ignored: None,
         });
         UdpQuerier {
@@ -232,18 +235,18 @@ impl UdpQuerier {
     ///
     /// # Errors
     /// A server's dialect has no such query, or [`OPEN_QUERIES_MAX`] queries are open.
-    pub fn ask(&mut self, now: Duration, query: Query) -> Result<QueryId, Unaskable> {
+    pub fn ask(&mut self, now: Duration, query: F::Query) -> Result<QueryId, Unaskable> {
         for server in &self.servers {
-            query.check(QueryMode::Udp, &server.server.format)?;
+            server.server.format.check(&query, QueryMode::Udp)?;
         }
         if self.open.len() >= OPEN_QUERIES_MAX {
             return Err(Unaskable::TooManyOpen);
         }
-        let mut xid = self.draw.xid();
+        let mut xid = self.draw.xid() & F::XID_MASK;
         while self.open.contains_key(&xid) {
-            xid = self.draw.xid();
+            xid = self.draw.xid() & F::XID_MASK;
         }
-        // [Q-05] [L-12] [M-03] To every server that was named.
+        // [Q-05] [L-12] [M-03] [Y-10] To every server that was named.
         for server in &mut self.servers {
             server.queue.push(now, xid);
         }
@@ -252,46 +255,41 @@ impl UdpQuerier {
         Ok(QueryId(xid))
     }
 
-    /// Handles a message that came from `from` at `now`, which is `received` by the time of day.
-    pub fn receive(
+    /// Handles a datagram that came from `from` at `now`, which is `received` by the time of day.
+    pub fn receive_datagram(
         &mut self,
         now: Duration,
         received: UnixSeconds,
-        from: SocketAddrV4,
-        message: &Message<'_>,
+        from: SocketAddr,
+        datagram: &[u8],
     ) -> ReceivedReply {
-        let xid = message.header.xid;
-        let Some(index) = self.sender(from, xid) else { return ReceivedReply::NotForQuerier };
+        F::receive_udp(self, now, received, from, datagram)
+    }
+
+    /// Returns the format of a server.
+    pub(super) fn format(&self, index: usize) -> &F {
+        &self.servers[index].server.format
+    }
+
+    /// Handles a reply of a server. `answer` gets its query, and decides whether the reply counts.
+    pub(super) fn accept(
+        &mut self,
+        now: Duration,
+        index: usize,
+        xid: u32,
+        answer: impl FnOnce(&F::Query) -> Result<F::Answer, IgnoredReply>,
+    ) -> ReceivedReply {
         let server = &mut self.servers[index];
-        let server_index = ServerIndex(index as u16);
-        let mut clock = ServerClock::default();
-        let format = &server.server.format;
-        let reply = match answer::read(message, format, &mut clock, received, server_index) {
-            Ok(reply) if answers_leasequery(&reply) => reply,
-            _ => return ReceivedReply::NotForQuerier,
-        };
-        let authenticator = self.settings.authenticator.as_ref();
-        if authenticator.is_some_and(|authenticator| !authenticator.is_authentic(message)) {
-            return server.ignore(IgnoredReply::Unproven);
-        }
         let Some(open) = self.open.get(&xid).filter(|open| open.answers[index].is_none()) else {
             server.queue.answered(now, xid);
             return ReceivedReply::Ignored(IgnoredReply::NotOutstanding);
         };
-        if let Some(ignored) = fault(message, &reply, &open.query) {
-            return server.ignore(ignored);
-        }
+        let answer = match answer(&open.query) {
+            Ok(answer) => answer,
+            Err(ignored) => return server.ignore(ignored),
+        };
         server.ignored = None;
         server.queue.answered(now, xid);
-        // An answer about one address has no list.
-        let may_be_shortened = !matches!(open.query.key, QueryKey::Address(_))
-            && message.may_be_shortened(ANSWER_DATAGRAM_LEN_MAX);
-        let associated = reply.associated;
-        let answer = reply.record.map_or(ServerAnswer::Unknown, |record| ServerAnswer::Known {
-            record,
-            associated,
-            may_be_shortened,
-        });
         self.take(index, xid, answer);
         ReceivedReply::Answer
     }
@@ -299,16 +297,16 @@ impl UdpQuerier {
     /// Gives up all queries to one server, to which nothing can be sent.
     pub fn give_up(&mut self, server: ServerIndex) {
         let index = usize::from(server.0);
-        let is_missing = |(_, open): &(&u32, &OpenQuery)| open.answers[index].is_none();
+        let is_missing = |(_, open): &(&u32, &OpenQuery<F>)| open.answers[index].is_none();
         let missing: Vec<u32> = self.open.iter().filter(is_missing).map(|(xid, _)| *xid).collect();
         self.servers[index].queue.clear();
         for xid in missing {
-            self.take(index, xid, ServerAnswer::Missing(None));
+            self.take(index, xid, F::missing(None));
         }
     }
 
     /// Returns the next output, or nothing until [`UdpQuerier::next_poll`].
-    pub fn poll(&mut self, now: Duration) -> Option<QuerierOutput> {
+    pub fn poll(&mut self, now: Duration) -> Option<QuerierOutput<F>> {
         for index in 0..self.servers.len() {
             while self.outputs.is_empty() {
                 let server = &mut self.servers[index];
@@ -321,7 +319,7 @@ impl UdpQuerier {
                     }
                     Some(Due::Silent(xid)) => {
                         let ignored = server.ignored;
-                        self.take(index, xid, ServerAnswer::Missing(ignored));
+                        self.take(index, xid, F::missing(ignored));
                     }
                 }
             }
@@ -338,10 +336,10 @@ impl UdpQuerier {
     }
 
     /// Returns the server that sent this message. Servers on one host differ by their ports.
-    fn sender(&self, from: SocketAddrV4, xid: u32) -> Option<usize> {
-        let has_port = |server: &Server| server.server.address == from;
+    pub(super) fn sender(&self, from: SocketAddr, xid: u32) -> Option<usize> {
+        let has_port = |server: &Server<F>| server.server.address.into() == from;
         // A server may answer from another port than the one that it listens on.
-        let has_address = |server: &Server| server.server.address.ip() == from.ip();
+        let has_address = |server: &Server<F>| server.server.address.into().ip() == from.ip();
         let is_outstanding =
             |index: &usize| self.open.get(&xid).is_some_and(|open| open.answers[*index].is_none());
         self.servers.iter().position(has_port).or_else(|| {
@@ -354,9 +352,9 @@ impl UdpQuerier {
     fn datagram(&self, index: usize, xid: u32) -> Vec<u8> {
         let mut datagram = Vec::new();
         if let Some(open) = self.open.get(&xid) {
-            let format = &self.servers[index].server.format;
-            let written = open.query.write(QueryMode::Udp, format, xid, &mut datagram);
-            debug_assert_eq!(written, Ok(()), "`ask` has checked it");
+            let encoded = self.format(index).encode(&open.query, QueryMode::Udp, xid);
+            debug_assert!(encoded.is_ok(), "`ask` has checked it");
+            datagram = encoded.unwrap_or_default();
         }
         if let Some(authenticator) = &self.settings.authenticator {
             authenticator.seal(&mut datagram);
@@ -364,7 +362,7 @@ impl UdpQuerier {
         datagram
     }
 
-    fn take(&mut self, index: usize, xid: u32, answer: ServerAnswer) {
+    fn take(&mut self, index: usize, xid: u32, answer: F::Answer) {
         let Some(open) = self.open.get_mut(&xid) else { return };
         open.answers[index] = Some(answer.clone());
         let server = ServerIndex(index as u16);
@@ -383,21 +381,63 @@ impl UdpQuerier {
     }
 }
 
+impl UdpQuerier {
+    /// Handles a message that came from `from` at `now`, which is `received` by the time of day.
+    pub fn receive(
+        &mut self,
+        now: Duration,
+        received: UnixSeconds,
+        from: SocketAddrV4,
+        message: &Message<'_>,
+    ) -> ReceivedReply {
+        let xid = message.header.xid;
+        let Some(index) = self.sender(from.into(), xid) else {
+            return ReceivedReply::NotForQuerier;
+        };
+        let server = &mut self.servers[index];
+        let server_index = ServerIndex(index as u16);
+        let mut clock = ServerClock::default();
+        let format = &server.server.format;
+        let reply = match answer::read(message, format, &mut clock, received, server_index) {
+            Ok(reply) if answers_leasequery(&reply) => reply,
+            _ => return ReceivedReply::NotForQuerier,
+        };
+        let authenticator = self.settings.authenticator.as_ref();
+        if authenticator.is_some_and(|authenticator| !authenticator.is_authentic(message)) {
+            return server.ignore(IgnoredReply::Unproven);
+        }
+        self.accept(now, index, xid, |query| {
+            if let Some(ignored) = fault(message, &reply, query) {
+                return Err(ignored);
+            }
+            // An answer about one address has no list.
+            let may_be_shortened = !matches!(query.key, QueryKey::Address(_))
+                && message.may_be_shortened(ANSWER_DATAGRAM_LEN_MAX);
+            let associated = reply.associated;
+            Ok(reply.record.map_or(ServerAnswer::Unknown, |record| ServerAnswer::Known {
+                record,
+                associated,
+                may_be_shortened,
+            }))
+        })
+    }
+}
+
 /// True for an answer about an address, and for one that says that there is none.
 fn answers_leasequery(reply: &Reply) -> bool {
     let unknown = [MessageType::LeaseUnknown, MessageType::DraftUnknown];
     reply.record.is_some() || unknown.contains(&reply.message_type)
 }
 
-/// Option 221 of the default VPN (RFC 6607 section 3.5).
-const GLOBAL_VPN: &[u8] = &[255];
+/// The VSS option of the default VPN (RFC 6607 section 3.5).
+pub(super) const GLOBAL_VPN: &[u8] = &[255];
 
 /// Returns why a reply to this query does not count.
 fn fault(message: &Message<'_>, reply: &Reply, query: &Query) -> Option<IgnoredReply> {
     // RFC 6607 section 6: the same address in another VPN is another address. A server that does
     // not know the VPN need not name it.
     let vpn = message.option(OptionCode::VSS).filter(|vss| *vss != GLOBAL_VPN);
-    if reply.record.is_some() && query.vss().as_deref() != vpn {
+    if reply.record.is_some() && query.vpn.vss().as_deref() != vpn {
         return Some(IgnoredReply::OtherVpn);
     }
     let is_about_query = match (&reply.record, &query.key) {

@@ -83,6 +83,21 @@ pub enum QueryVpn {
     All,
 }
 
+impl QueryVpn {
+    /// Returns the value of the VSS option. `None` for the global VPN.
+    pub(super) fn vss(&self) -> Option<Vec<u8>> {
+        let mut value = Vec::new();
+        // [B-08] [B-11] Without option 221 the server searches the global VPN.
+        match self {
+            QueryVpn::Global => return None,
+            QueryVpn::Name(name) => Vss::Name(name).encode(&mut value),
+            QueryVpn::Id(id) => Vss::VpnId(id).encode(&mut value),
+            QueryVpn::All => Vss::All.encode(&mut value),
+        }
+        Some(value)
+    }
+}
+
 /// One query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Query {
@@ -101,7 +116,7 @@ pub struct Query {
 }
 
 /// The dialect, and the fields that all messages of a run share.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QueryFormat {
     /// The family of documents.
     pub dialect: Dialect,
@@ -279,7 +294,7 @@ impl Query {
         if let Some(seconds) = self.end_time {
             written = written.and(writer.option_u32(OptionCode::QUERY_END_TIME, seconds));
         }
-        if let Some(vss) = self.vss() {
+        if let Some(vss) = self.vpn.vss() {
             written = written.and(writer.option(OptionCode::VSS, &vss));
         }
         if mode == QueryMode::Udp {
@@ -337,19 +352,6 @@ impl Query {
         };
         debug_assert!(written.is_some());
         value
-    }
-
-    /// Returns the value of option 221. `None` for the global VPN.
-    pub(super) fn vss(&self) -> Option<Vec<u8>> {
-        let mut value = Vec::new();
-        // [B-08] [B-11] Without option 221 the server searches the global VPN.
-        match &self.vpn {
-            QueryVpn::Global => return None,
-            QueryVpn::Name(name) => Vss::Name(name).encode(&mut value),
-            QueryVpn::Id(id) => Vss::VpnId(id).encode(&mut value),
-            QueryVpn::All => Vss::All.encode(&mut value),
-        }
-        Some(value)
     }
 
     /// [Q-02] [L-06] Returns the Parameter Request List.

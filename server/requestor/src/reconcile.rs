@@ -21,13 +21,15 @@
 //! - Times without a base-time may be wrong by a second, so a difference of one second decides
 //!   nothing there. All times were converted to the requestor's clock before.
 //! - A later record of the same server replaces its earlier one, whatever times they have.
+//! - Overlapping IPv6 prefixes are all stored, and compared when they are read. So the result does
+//!   not depend on the order of arrival. `v6/reconcile.rs` has the rules for DHCPv6.
 
 use super::answer::{Record, ServerIndex};
+use super::protocol::Reconcile;
 use super::unix_seconds::UnixSeconds;
-use server_wire::{OptionCode, Vss};
+use server_wire::Vss;
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The reason why one record is better than another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,34 +74,34 @@ impl Reason {
 
 /// A record that is not the best of its address.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Loser {
+pub struct Loser<R = Record> {
     /// The record.
-    pub record: Record,
+    pub record: R,
     /// The reason why the best one is better. `None` if both report the same.
     pub reason: Option<Reason>,
 }
 
 /// The newest record of one address, and how it compares with the others.
 #[derive(Clone, Debug)]
-pub struct BestRecord {
+pub struct BestRecord<R = Record> {
     /// The newest record.
-    pub best: Record,
+    pub best: R,
     /// The reason why it is better than a different record. The strongest one if there are several.
     pub reason: Option<Reason>,
     /// One bit for each server that reports the same as the best record.
     agreeing: u64,
     /// The other records, if they are kept.
-    losers: Vec<Loser>,
+    losers: Vec<Loser<R>>,
 }
 
-impl BestRecord {
+impl<R: Reconcile> BestRecord<R> {
     /// Returns the number of servers that report the same. It is at least one.
     pub fn agreeing_len(&self) -> u32 {
         self.agreeing.count_ones().max(1)
     }
 
     /// Returns the other records, if they are kept.
-    pub fn losers(&self) -> &[Loser] {
+    pub fn losers(&self) -> &[Loser<R>] {
         &self.losers
     }
 
@@ -123,32 +125,40 @@ pub enum RecordEffect {
 }
 
 /// All received records, reduced to the newest one of each address.
-#[derive(Debug, Default)]
-pub struct Reconciler {
+#[derive(Debug)]
+pub struct Reconciler<R: Reconcile = Record> {
     keep_losers: bool,
     vpns: BTreeMap<Box<[u8]>, usize>,
-    known: BTreeMap<(usize, Ipv4Addr), BestRecord>,
+    /// The lengths of all prefixes. A network has few, so few keys can lie around another.
+    lengths: BTreeSet<u8>,
+    known: BTreeMap<(usize, R::Key), BestRecord<R>>,
 }
 
 /// The most servers in a plan.
 pub const SERVERS_MAX: usize = 64;
 
 /// Times without a base-time may differ by so much although they are the same.
-const DOUBT_SECONDS: i64 = 1;
+pub(super) const DOUBT_SECONDS: i64 = 1;
 
-impl Reconciler {
+impl<R: Reconcile> Reconciler<R> {
     /// Starts without records. With `keep_losers`, older records are kept too.
-    pub fn new(keep_losers: bool) -> Reconciler {
-        Reconciler { keep_losers, ..Reconciler::default() }
+    pub fn new(keep_losers: bool) -> Self {
+        Reconciler {
+            keep_losers,
+            vpns: BTreeMap::new(),
+            lengths: BTreeSet::new(),
+            known: BTreeMap::new(),
+        }
     }
 
     /// Adds a record.
-    // [D-48] [D-49] Records of the same address are compared. All others are added.
-    pub fn add(&mut self, record: Record) -> RecordEffect {
-        let key = (self.vpn_of(&record), record.address);
+    // [D-48] [D-49] [Y-10] Records of the same address are compared. All others are added.
+    pub fn add(&mut self, record: R) -> RecordEffect {
+        let key = (self.vpn_of(&record), record.key());
         match self.known.get_mut(&key) {
             None => {
-                let agreeing = bit(record.server);
+                self.lengths.extend(record.prefix_len());
+                let agreeing = bit(record.server());
                 let known = BestRecord { best: record, reason: None, agreeing, losers: Vec::new() };
                 self.known.insert(key, known);
                 RecordEffect::First
@@ -168,18 +178,48 @@ impl Reconciler {
     }
 
     /// Returns the newest record of each address, in the order of VPN and address.
-    pub fn iter(&self) -> impl Iterator<Item = &BestRecord> {
-        self.known.values()
+    pub fn iter(&self) -> impl Iterator<Item = &BestRecord<R>> {
+        let valid =
+            self.known.iter().filter(|((vpn, _), known)| self.rival(*vpn, &known.best).is_none());
+        valid.map(|(_, known)| known)
+    }
+
+    /// Returns the records that [`Reconciler::iter`] leaves out, because a newer lease overlaps
+    /// their prefix.
+    pub fn superseded(&self) -> impl Iterator<Item = Loser<R>> {
+        self.known.iter().filter_map(|((vpn, _), known)| {
+            let reason = self.rival(*vpn, &known.best)?;
+            Some(Loser { record: known.best.clone(), reason: Some(reason) })
+        })
+    }
+
+    /// Adds a record. Returns it if it is new or changed, and no newer lease overlaps it.
+    pub fn add_change(&mut self, record: R) -> Option<&BestRecord<R>> {
+        let (vpn, key) = (self.vpn_of(&record), record.key());
+        let is_change = matches!(self.add(record), RecordEffect::First | RecordEffect::Better(_));
+        self.valid(vpn, key).filter(|_| is_change)
+    }
+
+    fn valid(&self, vpn: usize, key: R::Key) -> Option<&BestRecord<R>> {
+        self.known.get(&(vpn, key)).filter(|known| self.rival(vpn, &known.best).is_none())
+    }
+
+    /// Returns the reason if the record of an overlapping prefix is better.
+    fn rival(&self, vpn: usize, record: &R) -> Option<Reason> {
+        record
+            .overlapping(&self.lengths)
+            .flat_map(|keys| self.known.range((vpn, *keys.start())..=(vpn, *keys.end())))
+            .find_map(|(_, other)| other.best.supersedes(record))
     }
 
     /// Returns the newest record of this address in the global VPN.
-    pub fn get(&self, address: Ipv4Addr) -> Option<&BestRecord> {
-        self.known.get(&(0, address))
+    pub fn get(&self, address: R::Key) -> Option<&BestRecord<R>> {
+        self.valid(0, address)
     }
 
     /// Returns the number of the record's VPN. 0 is the global one.
-    fn vpn_of(&mut self, record: &Record) -> usize {
-        let Some(value) = record.option(OptionCode::VSS) else { return 0 };
+    fn vpn_of(&mut self, record: &R) -> usize {
+        let Some(value) = record.vss() else { return 0 };
         if Vss::decode(value) == Ok(Vss::Global) {
             return 0;
         }
@@ -192,16 +232,16 @@ impl Reconciler {
     }
 }
 
-impl BestRecord {
-    fn merge(&mut self, record: Record, keep_losers: bool) -> RecordEffect {
-        self.losers.retain(|loser| loser.record.server != record.server);
+impl<R: Reconcile> BestRecord<R> {
+    fn merge(&mut self, record: R, keep_losers: bool) -> RecordEffect {
+        self.losers.retain(|loser| loser.record.server() != record.server());
         let agrees = self.best.agrees_with(&record);
-        let (better, reason) = match better(&self.best, &record) {
+        let (better, reason) = match self.best.compare(&record) {
             (Ordering::Less, reason) => (true, reason),
             (_, reason) => (false, reason),
         };
-        let same_server = self.best.server == record.server;
-        let server = bit(record.server);
+        let same_server = self.best.server() == record.server();
+        let server = bit(record.server());
         let (loser, merged) = match (better, agrees) {
             (true, true) => {
                 self.agreeing |= server;
@@ -221,7 +261,7 @@ impl BestRecord {
             }
             (false, false) => {
                 self.agreeing &= !server;
-                self.agreeing |= bit(self.best.server);
+                self.agreeing |= bit(self.best.server());
                 (record, RecordEffect::Worse(reason))
             }
         };

@@ -8,15 +8,18 @@ use std::time::Duration;
 
 /// The time after an answer in which the server counts as answering.
 const ANSWERING: Duration = Duration::from_secs(60);
-/// The longest pause between datagrams to a server that does not answer. RFC 4388 permits 70 s, the
-/// draft of 2001 a minute.
-const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// The shortest pause between datagrams to a server that has never answered.
-const PAUSE_MIN_UNPROVEN: Duration = Duration::from_secs(10);
-/// After so many doublings, the pause is [`PAUSE_MAX`].
+/// After so many doublings, the pause is the longest one.
 const DOUBLINGS: u32 = 7;
 /// Datagrams may be sent this much too early. So one wake-up is enough for several.
 const BURST: Duration = Duration::from_millis(50);
+
+/// The limits of the pause between datagrams to a server that does not answer.
+#[derive(Clone, Copy, Debug)]
+pub struct Pauses {
+    pub(super) max: Duration,
+    /// The shortest one for a server that has never answered, if it is longer than for others.
+    pub(super) min_unproven: Option<Duration>,
+}
 
 /// The next step for a query. The number is its transaction identifier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +51,7 @@ pub(super) struct ServerQueue {
     interval: Duration,
     outstanding_max: usize,
     timeout: Duration,
+    pauses: Pauses,
     /// The queries that are not sent yet, in the order in which they were added.
     waiting: VecDeque<Waiting>,
     /// The queries that were sent. Empty unless the server answers.
@@ -69,11 +73,12 @@ pub(super) struct ServerQueue {
 
 impl ServerQueue {
     /// Starts for a server that has never answered.
-    pub(super) fn new(settings: &QuerierSettings) -> ServerQueue {
+    pub(super) fn new(settings: &QuerierSettings, pauses: Pauses) -> ServerQueue {
         ServerQueue {
             interval: Duration::from_secs(1) / settings.rate_max.max(1),
             outstanding_max: settings.outstanding_max.max(1),
             timeout: settings.timeout,
+            pauses,
             waiting: VecDeque::new(),
             outstanding: BTreeMap::new(),
             by_time: BTreeSet::new(),
@@ -160,7 +165,7 @@ impl ServerQueue {
             self.by_time.pop_first();
             found.sent_count += 1;
             // [Q-07] [L-17] After 1, 2, 4 and 8 s.
-            let repeated = now + draw.backoff(found.sent_count, PAUSE_MAX);
+            let repeated = now + draw.backoff(found.sent_count, self.pauses.max);
             found.next = repeated.min(found.first_sent + self.timeout);
             self.by_time.insert((found.next, xid));
             return Some(Due::Send(xid));
@@ -169,7 +174,7 @@ impl ServerQueue {
             return None;
         }
         let Waiting { asked, xid } = self.waiting.pop_front()?;
-        let next = now + draw.backoff(1, PAUSE_MAX).min(self.timeout);
+        let next = now + draw.backoff(1, self.pauses.max).min(self.timeout);
         self.outstanding.insert(xid, Outstanding { asked, first_sent: now, sent_count: 1, next });
         self.by_time.insert((next, xid));
         Some(Due::Send(xid))
@@ -191,12 +196,12 @@ impl ServerQueue {
 
     /// [Q-07] [L-17] Returns the pause after a single datagram.
     fn single_pause(&self, draw: &mut Draw) -> Duration {
-        if self.has_answered {
-            return draw.backoff(self.single_count, PAUSE_MAX);
-        }
-        let pause = draw.backoff(self.single_count + 2, PAUSE_MAX);
+        let Some(pause_min) = self.pauses.min_unproven.filter(|_| !self.has_answered) else {
+            return draw.backoff(self.single_count, self.pauses.max);
+        };
+        let pause = draw.backoff(self.single_count + 2, self.pauses.max);
         let spread = Duration::from_millis(500);
-        pause.max(draw.around(PAUSE_MIN_UNPROVEN + spread, spread))
+        pause.max(draw.around(pause_min + spread, spread))
     }
 
     /// The last answer is a minute old, so all queries wait again.

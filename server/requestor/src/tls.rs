@@ -2,9 +2,9 @@
 
 use super::error::RequestorError;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, IpAddr, PrivateKeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -31,8 +31,8 @@ pub struct TlsSettings {
 
 impl TlsSettings {
     /// Returns the name that the certificate of this server must have.
-    pub(super) fn name_of(&self, server: Ipv4Addr) -> ServerName<'static> {
-        let address = || ServerName::IpAddress(IpAddr::V4(server.octets().into()));
+    pub(super) fn name_of(&self, server: IpAddr) -> ServerName<'static> {
+        let address = || ServerName::IpAddress(server.into());
         self.server_name.clone().unwrap_or_else(address)
     }
 }

@@ -31,13 +31,13 @@ pub enum QueryOutcome {
 
 /// A part of an answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AnswerPart {
+pub enum AnswerPart<R = Record> {
     /// A record of the answer.
     Record {
         /// The number given to [`Transactions::ask`].
         query: usize,
         /// The record.
-        record: Record,
+        record: R,
     },
     /// The end of the answer.
     Complete {
@@ -94,7 +94,18 @@ impl Transactions {
         self.open.len()
     }
 
-    /// Handles a message of the server.
+    /// Returns the query that a DHCPv6 message answers. After its last message, the query is no
+    /// longer outstanding.
+    // [Y-21] An unknown transaction closes the connection.
+    pub(super) fn query_of(&mut self, xid: u32, is_last: bool) -> Result<usize, ProtocolError> {
+        let query = self.open.get(&xid).ok_or(ProtocolError::ForeignXid(xid))?.query;
+        if is_last {
+            self.open.remove(&xid);
+        }
+        Ok(query)
+    }
+
+    /// Handles a DHCPv4 message of the server.
     ///
     /// # Errors
     /// The connection must be closed.

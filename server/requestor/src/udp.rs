@@ -7,17 +7,16 @@ use super::authentication::Authenticator;
 use super::draw::Draw;
 use super::error::{RequestorError, Unaskable};
 use super::event::{QueryEvent, ServerReport, Sink};
+use super::protocol::Protocol;
 use super::querier::{
     IgnoredReply, OPEN_QUERIES_MAX, QuerierOutput, QuerierSettings, QueryId, ReceivedReply,
-    ServerAnswer, UdpQuerier, UdpServer,
+    UdpQuerier, UdpServer,
 };
-use super::query::{Query, QueryFormat, QueryKey, QueryMode};
-use super::transactions::QueryOutcome;
+use super::query::QueryMode;
 use super::unix_seconds::UnixSeconds;
-use server_wire::{BOOTP_PORT_SERVER, Message};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 use tokio::net::UdpSocket;
 use tokio::time::Instant;
@@ -29,11 +28,12 @@ pub struct UdpSettings {
     /// zero, servers answer to the source of the query.
     pub giaddr: Option<Ipv4Addr>,
     /// The port from which queries are sent and on which answers arrive. By default 67, or any port
-    /// if giaddr is zero.
+    /// if giaddr is zero. For DHCPv6 it is 546, or any port if that one cannot be used.
     pub port: Option<u16>,
     /// A query without an answer is given up after this time.
     pub deadline: Duration,
     /// Also queries the other addresses of a client that an answer lists (RFC 4388 section 6.4.2).
+    /// For DHCPv6 these are the client's links (RFC 5007 section 4.3.3).
     pub follow_associated: bool,
     /// Authenticates the queries, and checks the answers (RFC 3118).
     pub authenticator: Option<Authenticator>,
@@ -52,15 +52,15 @@ impl Default for UdpSettings {
 }
 
 /// A run over UDP.
-pub(super) struct UdpTask<'a> {
+pub(super) struct UdpTask<'a, F: Protocol> {
     /// The servers, with their positions in the plan.
-    pub(super) servers: Vec<(ServerIndex, SocketAddrV4)>,
-    pub(super) queries: &'a [Query],
-    pub(super) format: QueryFormat,
+    pub(super) servers: Vec<(ServerIndex, F::Server)>,
+    pub(super) queries: &'a [F::Query],
+    pub(super) format: F,
     pub(super) settings: &'a UdpSettings,
     pub(super) clock: fn() -> UnixSeconds,
     pub(super) draw: Draw,
-    pub(super) sink: Sink,
+    pub(super) sink: Sink<F::Record>,
 }
 
 /// Sends every query to every server, and waits for the answers. Returns the reports in the order
@@ -69,15 +69,15 @@ pub(super) struct UdpTask<'a> {
 /// # Errors
 /// There is no socket, or the dialect of no server has this query. Errors of single servers are in
 /// their reports.
-pub(super) async fn ask(task: UdpTask<'_>) -> Result<Vec<ServerReport>, RequestorError> {
+pub(super) async fn ask<F: Protocol>(
+    task: UdpTask<'_, F>,
+) -> Result<Vec<ServerReport>, RequestorError> {
     let UdpTask { queries, settings, .. } = task;
-    let addresses = task.servers.iter().map(|(_, address)| *address);
-    let servers: Vec<UdpServer> = addresses
-        .map(|address| server(address, queries, task.format, settings))
-        .collect::<Result<_, _>>()?;
-    let socket = bind(&servers, settings).await?;
-    let new_report =
-        |server: &UdpServer| ServerReport::new(server.address, QueryMode::Udp, queries.len());
+    let addresses = task.servers.iter().map(|(_, address)| *address).collect();
+    let (servers, socket) = task.format.open_udp(addresses, queries, settings).await?;
+    let new_report = |server: &UdpServer<F>| {
+        ServerReport::new(server.address.into(), QueryMode::Udp, queries.len())
+    };
     let querier_settings = QuerierSettings {
         timeout: settings.deadline,
         authenticator: settings.authenticator.clone(),
@@ -89,7 +89,7 @@ pub(super) async fn ask(task: UdpTask<'_>) -> Result<Vec<ServerReport>, Requesto
         querier: UdpQuerier::new(&servers, querier_settings, task.draw.clone()),
         open: BTreeMap::new(),
         waiting: queries.iter().cloned().enumerate().map(|(index, q)| (Some(index), q)).collect(),
-        listed_addresses: BTreeSet::new(),
+        listed: F::Listed::default(),
         started: Instant::now(),
         task: &task,
     };
@@ -97,81 +97,20 @@ pub(super) async fn ask(task: UdpTask<'_>) -> Result<Vec<ServerReport>, Requesto
     Ok(run.reports)
 }
 
-fn server(
-    address: SocketAddrV4,
-    queries: &[Query],
-    format: QueryFormat,
-    settings: &UdpSettings,
-) -> Result<UdpServer, RequestorError> {
-    let giaddr = match settings.giaddr {
-        Some(giaddr) => giaddr,
-        None => local_address_toward(address)?,
-    };
-    let answer_to_source_port =
-        !giaddr.is_unspecified() && settings.port.is_some_and(|port| port != BOOTP_PORT_SERVER);
-    // RFC 6148 section 4.1 permits no sub-option for the port of the answer.
-    let by_remote_id = |query: &Query| matches!(query.key, QueryKey::RemoteId(_));
-    if settings.port == Some(0) && answer_to_source_port && queries.iter().any(by_remote_id) {
-        return Err(Unaskable::SourcePortWithRemoteId.into());
-    }
-    Ok(UdpServer { address, format: QueryFormat { giaddr, answer_to_source_port, ..format } })
-}
-
-/// Returns the source address of the route to the server, to which it can answer.
-fn local_address_toward(server: SocketAddrV4) -> Result<Ipv4Addr, RequestorError> {
-    let probe = || -> io::Result<SocketAddr> {
-        let socket = std::net::UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
-        // This sends nothing. The system only chooses the route.
-        socket.connect(server)?;
-        socket.local_addr()
-    };
-    match probe().map_err(|source| RequestorError::Send { server, source })? {
-        SocketAddr::V4(address) => Ok(*address.ip()),
-        // An IPv4 socket has an IPv4 address.
-        SocketAddr::V6(_) => Ok(Ipv4Addr::UNSPECIFIED),
-    }
-}
-
-async fn bind(servers: &[UdpServer], settings: &UdpSettings) -> Result<UdpSocket, RequestorError> {
-    let mut giaddrs = servers.iter().map(|server| server.format.giaddr);
-    let first = giaddrs.next().unwrap_or(Ipv4Addr::UNSPECIFIED);
-    let address = if giaddrs.all(|other| other == first) { first } else { Ipv4Addr::UNSPECIFIED };
-    let port = settings.port.unwrap_or(match settings.giaddr {
-        Some(Ipv4Addr::UNSPECIFIED) => 0,
-        _ => BOOTP_PORT_SERVER,
-    });
-    let address = SocketAddrV4::new(address, port);
-    UdpSocket::bind(address).await.map_err(|source| RequestorError::Listen {
-        address,
-        advice: match source.kind() {
-            io::ErrorKind::PermissionDenied => {
-                "run as root, ask over TCP, or choose a --source-port for a server that answers to it"
-            }
-            io::ErrorKind::AddrInUse => {
-                "a DHCP server or relay has it; ask over TCP, or choose a --source-port for a server \
-                 that answers to it"
-            }
-            _ => "give --giaddr an address of this host",
-        },
-        source,
-    })
-}
-
-struct Run<'a> {
-    task: &'a UdpTask<'a>,
+struct Run<'a, F: Protocol> {
+    task: &'a UdpTask<'a, F>,
     socket: UdpSocket,
-    querier: UdpQuerier,
+    querier: UdpQuerier<F>,
     reports: Vec<ServerReport>,
     /// Queries without all answers. Those without an index are about addresses that an answer
     /// listed.
-    open: BTreeMap<QueryId, (Option<usize>, Query)>,
-    waiting: VecDeque<(Option<usize>, Query)>,
-    /// The addresses that answers have listed, by VPN.
-    listed_addresses: BTreeSet<(Option<Vec<u8>>, Ipv4Addr)>,
+    open: BTreeMap<QueryId, (Option<usize>, F::Query)>,
+    waiting: VecDeque<(Option<usize>, F::Query)>,
+    listed: F::Listed,
     started: Instant,
 }
 
-impl Run<'_> {
+impl<F: Protocol> Run<'_, F> {
     async fn go(&mut self) -> Result<(), Unaskable> {
         let mut datagram = vec![0; server_wire::MESSAGE_LEN_MAX];
         loop {
@@ -194,7 +133,7 @@ impl Run<'_> {
                 received = self.socket.recv_from(&mut datagram) => {
                     // These errors are about datagrams that were sent earlier. The repetitions are
                     // enough for those.
-                    if let Ok((len, SocketAddr::V4(from))) = received {
+                    if let Ok((len, from)) = received {
                         self.receive(from, &datagram[..len]);
                     }
                 }
@@ -203,9 +142,10 @@ impl Run<'_> {
         }
     }
 
-    async fn handle(&mut self, output: QuerierOutput) {
+    async fn handle(&mut self, output: QuerierOutput<F>) {
         match output {
             QuerierOutput::Send { server, datagram } => {
+                let server: SocketAddr = server.into();
                 if let Err(source) = self.socket.send_to(&datagram, server).await {
                     self.give_up(server, source);
                 }
@@ -218,7 +158,7 @@ impl Run<'_> {
     }
 
     /// Ends all queries to a server to which no datagram can be sent.
-    fn give_up(&mut self, server: SocketAddrV4, source: io::Error) {
+    fn give_up(&mut self, server: SocketAddr, source: io::Error) {
         let Some(index) = self.reports.iter().position(|report| report.server == server) else {
             return;
         };
@@ -226,10 +166,9 @@ impl Run<'_> {
         self.querier.give_up(ServerIndex(index as u16));
     }
 
-    fn receive(&mut self, from: SocketAddrV4, datagram: &[u8]) {
-        let Ok(message) = Message::decode(datagram) else { return };
+    fn receive(&mut self, from: SocketAddr, datagram: &[u8]) {
         let received = (self.task.clock)();
-        let reply = self.querier.receive(self.started.elapsed(), received, from, &message);
+        let reply = self.querier.receive_datagram(self.started.elapsed(), received, from, datagram);
         let mut reports = self.reports.iter_mut();
         if reply == ReceivedReply::Ignored(IgnoredReply::OtherSubject)
             && let Some(report) = reports.find(|report| report.server.ip() == from.ip())
@@ -238,43 +177,22 @@ impl Run<'_> {
         }
     }
 
-    async fn take(&mut self, query: QueryId, server: ServerIndex, answer: ServerAnswer) {
+    async fn take(&mut self, query: QueryId, server: ServerIndex, answer: F::Answer) {
         let Some((index, query)) = self.open.get(&query) else { return };
         let (index, place) = (*index, usize::from(server.0));
         let settings = self.task.settings;
-        let outcome = match answer {
-            ServerAnswer::Unknown => QueryOutcome::Unknown,
-            ServerAnswer::Missing(ignored) => {
-                let seconds = settings.deadline.as_secs();
-                self.reports[place].miss(ignored, seconds);
-                return;
-            }
-            ServerAnswer::Known { mut record, associated, may_be_shortened } => {
-                let is_followed =
-                    settings.follow_associated && !matches!(query.key, QueryKey::Address(_));
-                let vss = query.vss();
-                self.listed_addresses.insert((vss.clone(), record.address));
-                // The answer has the data of one address of the client, and lists the others.
-                for address in associated.into_iter().filter(|_| is_followed) {
-                    if self.listed_addresses.insert((vss.clone(), address)) {
-                        let key = QueryKey::Address(address);
-                        let (vpn, more_options) = (query.vpn.clone(), query.more_options.clone());
-                        let more = Query { vpn, more_options, ..Query::from(key) };
-                        self.waiting.push_back((None, more));
-                    }
-                }
-                record.server = self.task.servers[place].0;
-                // If nobody receives events any more, the run is over.
-                let _ = self.task.sink.send(QueryEvent::Records(vec![record])).await;
-                if is_followed && may_be_shortened {
-                    QueryOutcome::Shortened
-                } else {
-                    QueryOutcome::Complete
-                }
-            }
+        let sender = self.task.servers[place].0;
+        let found = match F::findings(answer, query, sender, settings, &mut self.listed) {
+            Ok(found) => found,
+            Err(ignored) => return self.reports[place].miss(ignored, settings.deadline.as_secs()),
         };
+        self.waiting.extend(found.further.into_iter().map(|query| (None, query)));
+        if !found.records.is_empty() {
+            // If nobody receives events any more, the run is over.
+            let _ = self.task.sink.send(QueryEvent::Records(found.records)).await;
+        }
         if let Some(index) = index {
-            self.reports[place].outcomes[index] = Some(outcome);
+            self.reports[place].outcomes[index] = Some(found.outcome);
         }
     }
 }

@@ -3,6 +3,9 @@ use crate::query::{Dialect, Hardware};
 use crate::reconcile::Reason;
 use crate::scripted::{ReceivedQuery, ServerMessage, accept, plan};
 use crate::{Collected, Plan, collect};
+use crate::{Query, QueryKey, QueryOutcome};
+use server_wire::Message;
+use std::net::SocketAddrV4;
 use tokio::net::TcpListener;
 
 const ACTIVE: u8 = 13;
