@@ -60,6 +60,7 @@ fn guard(table: &str, interfaces: &[String]) -> Result<(), AnyError> {
             for report in refused.receive(Duration::from_secs(1)).expect(REPORTS) {
                 match report {
                     PacketReport::Refused(source) => println!("refused {}", text(&source)),
+                    PacketReport::Refused6(source) => println!("refused {}", text(&source)),
                     PacketReport::UnknownDestination(address) => println!("unknown {address}"),
                 }
             }
@@ -178,7 +179,7 @@ fn source(words: &[&str]) -> Result<PacketSource, AnyError> {
     })
 }
 
-fn text(source: &PacketSource) -> String {
+fn text(source: &PacketSource<impl std::fmt::Display>) -> String {
     let hardware = source.hardware.map(|octet| format!("{octet:02x}")).join(":");
     format!("{} {} {hardware}", source.address, source.interface)
 }

@@ -3,6 +3,8 @@
 
 use crate::netlink_message::{Acknowledgement, messages};
 use crate::refused_packet::{RefusedPacket, read_destination, write_report};
+use crate::v6::route_message;
+use std::net::IpAddr;
 
 /// A name, and a check that returns false if the octets cannot be decoded.
 pub type Target = (&'static str, fn(&[u8]) -> bool);
@@ -17,6 +19,7 @@ fn refused_packet(octets: &[u8]) -> bool {
         let _ = (
             RefusedPacket::read(&message),
             read_destination(&message),
+            route_message::read(&message),
             Acknowledgement::read(&message),
         );
     }
@@ -33,9 +36,14 @@ fn refused_packet(octets: &[u8]) -> bool {
     // The rules compare the octets at these places.
     let (address, hardware) = match type_low {
         0 => (&packet[12..16], &hardware[..]),
+        0xdd => (&packet[8..24], &hardware[..]),
         _ => (&packet[14..18], &packet[8..14]),
     };
-    assert_eq!((&read.address.octets()[..], &read.hardware[..]), (address, hardware));
+    let found = match read.address {
+        IpAddr::V4(found) => found.octets().to_vec(),
+        IpAddr::V6(found) => found.octets().to_vec(),
+    };
+    assert_eq!((&found[..], &read.hardware[..]), (address, hardware));
     true
 }
 

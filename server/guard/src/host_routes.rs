@@ -10,9 +10,11 @@ use netlink_sys::constants::NETLINK_ROUTE;
 use nix::errno::Errno;
 use nix::net::if_::{if_indextoname, if_nametoindex};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
+use std::net::Ipv4Addr;
 
 /// Each host may cause two errors, and all errors must fit into the receive buffer.
-const HOSTS_PER_DATAGRAM: usize = 200;
+pub(crate) const HOSTS_PER_DATAGRAM: usize = 200;
 
 /// The interface, and the hardware address of the subscriber. `None` if the route must be removed.
 type WantedRoute = (InterfaceName, Option<[u8; 6]>);
@@ -50,12 +52,12 @@ impl HostRoutes {
     /// See [`GuardError`].
     pub fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
         let mut routes = BTreeSet::new();
-        self.dump(&route_message::request_routes(), |message| {
+        dump(&mut self.socket, &route_message::request_routes(), |message| {
             routes.extend(route_message::read_route(message));
         })?;
         let mut neighbours = BTreeMap::new();
-        self.dump(&route_message::request_neighbours(), |message| {
-            neighbours.extend(route_message::read_neighbour(message));
+        dump(&mut self.socket, &route_message::request_neighbours(), |message| {
+            neighbours.extend(route_message::read_neighbour::<Ipv4Addr, 4>(message));
         })?;
         let hosts: BTreeSet<_> = routes.iter().chain(neighbours.keys()).copied().collect();
         let mut names = BTreeMap::new();
@@ -129,17 +131,18 @@ impl HostRoutes {
         }
         Ok(())
     }
+}
 
-    fn dump(
-        &mut self,
-        request: &[u8],
-        each: impl FnMut(&NetlinkMessage),
-    ) -> Result<(), GuardError> {
-        let (result, _) = self.socket.dump(request, each)?;
-        match result.error {
-            0 => Ok(()),
-            _ => Err(GuardError::refused("a list of routes".to_owned(), result)),
-        }
+/// Calls `each` with every route or neighbour.
+pub(crate) fn dump(
+    socket: &mut NetlinkSocket,
+    request: &[u8],
+    each: impl FnMut(&NetlinkMessage),
+) -> Result<(), GuardError> {
+    let (result, _) = socket.dump(request, each)?;
+    match result.error {
+        0 => Ok(()),
+        _ => Err(GuardError::refused("a list of routes".to_owned(), result)),
     }
 }
 
@@ -147,8 +150,8 @@ fn interface_name(index: u32) -> Option<InterfaceName> {
     InterfaceName::from_kernel(if_indextoname(index).ok()?.as_bytes())
 }
 
-fn failure(
-    address: std::net::Ipv4Addr,
+pub(crate) fn failure(
+    address: impl Display,
     interface: InterfaceName,
     answer: Acknowledgement,
 ) -> GuardError {

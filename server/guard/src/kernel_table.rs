@@ -1,17 +1,18 @@
 //! The guard's table in the kernel: loaded as a whole, then changed by sources.
 
 use crate::error::GuardError;
-use crate::netlink_message::Acknowledgement;
+use crate::netlink_message::{Acknowledgement, NetlinkMessage};
 use crate::netlink_socket::NetlinkSocket;
-use crate::passing::PassingSources;
+use crate::passing::{Difference, PassingSources};
 use crate::rules;
-use crate::ruleset::{GuardCounters, Ruleset};
+use crate::ruleset::{GuardCounters, GuardedInterface, Ruleset};
 use crate::source::{InterfaceName, PacketSource, SourceChange};
 use crate::table_changes::{Loaded, LoadedState};
 use crate::transaction::{self, Transaction, TransactionStep};
 use netlink_sys::constants::NETLINK_NETFILTER;
 use nix::errno::Errno;
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 use std::sync::{Arc, PoisonError};
 
 /// The most attempts to read the table while other programs change it.
@@ -19,10 +20,10 @@ const READ_ATTEMPTS_MAX: u32 = 10;
 
 /// The table of nftables that guards the access interfaces of one VPN. It stays in the kernel when
 /// the process ends.
-pub struct KernelTable {
+pub struct KernelTable<A = Ipv4Addr> {
     socket: NetlinkSocket,
     name: String,
-    passing: PassingSources,
+    passing: PassingSources<A>,
     learning: BTreeSet<InterfaceName>,
     loaded: LoadedState,
 }
@@ -33,6 +34,60 @@ impl KernelTable {
     /// # Errors
     /// The kernel has no netfilter.
     pub fn open(name: &str) -> Result<KernelTable, GuardError> {
+        KernelTable::connect(name)
+    }
+
+    /// Returns the sources that pass now, which an earlier process may have added. None if there is
+    /// no table.
+    ///
+    /// # Errors
+    /// See [`GuardError`].
+    pub fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
+        let request = transaction::request_elements(&self.name, rules::BOUND);
+        let sources =
+            self.dump(&request, |message, found| found.extend(transaction::read_sources(message)))?;
+        self.passing = PassingSources::new(&sources, usize::MAX).0;
+        Ok(sources)
+    }
+
+    /// Makes the table, or replaces it in one transaction: a source that may pass before and after
+    /// it loses no packet. The counters go on.
+    ///
+    /// # Errors
+    /// See [`GuardError`]. The old table stays, except after [`GuardError::Full`].
+    pub fn load(&mut self, ruleset: &Ruleset, sources: &[PacketSource]) -> Result<(), GuardError> {
+        let counters = self.count(rules::COUNTERS)?;
+        self.replace(
+            &ruleset.interfaces,
+            sources,
+            ruleset.bound_max,
+            |new, all, missing, has_egress| {
+                new.create_table(ruleset, all, counters, missing, has_egress);
+            },
+        )
+    }
+
+    /// Changes the sources that may pass, all at the same moment. Adding a source that is there, or
+    /// removing one that is not, changes nothing. Of several changes of one source the last counts.
+    ///
+    /// # Errors
+    /// See [`GuardError`].
+    pub fn change(&mut self, changes: &[SourceChange]) -> Result<(), GuardError> {
+        self.change_by(changes, |transaction, difference| transaction.change_sources(difference))
+    }
+
+    /// Returns the numbers of refused packets since the table was made. Zeros if there is none.
+    ///
+    /// # Errors
+    /// See [`GuardError`].
+    pub fn counters(&mut self) -> Result<GuardCounters, GuardError> {
+        let [spoofed, foreign, unknown, forged_dhcp, other_frames] = self.count(rules::COUNTERS)?;
+        Ok(GuardCounters { spoofed, foreign, unknown, forged_dhcp, other_frames })
+    }
+}
+
+impl<A: Copy + Ord> KernelTable<A> {
+    pub(crate) fn connect(name: &str) -> Result<Self, GuardError> {
         let socket = NetlinkSocket::open(NETLINK_NETFILTER).map_err(|error| {
             match error.raw_os_error().map(Errno::from_raw) {
                 Some(Errno::EPROTONOSUPPORT) => GuardError::Unsupported {
@@ -73,38 +128,37 @@ impl KernelTable {
         Arc::clone(&self.loaded)
     }
 
-    /// Returns the sources that pass now, which an earlier process may have added. None if there is
-    /// no table.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn read(&mut self) -> Result<Vec<PacketSource>, GuardError> {
-        let request = transaction::request_sources(&self.name);
-        let mut sources = Vec::new();
+    /// Returns the items that `read` finds in the answer to a request about this table.
+    pub(crate) fn dump<T>(
+        &mut self,
+        request: &[u8],
+        read: impl Fn(&NetlinkMessage, &mut Vec<T>),
+    ) -> Result<Vec<T>, GuardError> {
+        let mut items = Vec::new();
         for _ in 0..READ_ATTEMPTS_MAX {
-            sources.clear();
-            let (result, was_changed) = self.socket.dump(&request, |message| {
-                sources.extend(transaction::read_sources(message));
-            })?;
+            items.clear();
+            let (result, was_changed) =
+                self.socket.dump(request, |message| read(message, &mut items))?;
             GuardError::check_dump(&self.name, result)?;
             if !was_changed {
                 break;
             }
         }
-        self.passing = PassingSources::new(&sources, usize::MAX).0;
-        Ok(sources)
+        Ok(items)
     }
 
-    /// Makes the table, or replaces it in one transaction: a source that may pass before and after
-    /// it loses no packet. The counters go on.
-    ///
-    /// # Errors
-    /// See [`GuardError`]. The old table stays, except after [`GuardError::Full`].
-    pub fn load(&mut self, ruleset: &Ruleset, sources: &[PacketSource]) -> Result<(), GuardError> {
-        let max = usize::try_from(ruleset.bound_max).unwrap_or(usize::MAX);
+    /// Replaces the table by the one that `create` writes. That gets all sources, the interfaces
+    /// that do not exist, and whether the kernel can filter frames that leave.
+    pub(crate) fn replace(
+        &mut self,
+        interfaces: &[GuardedInterface],
+        sources: &[PacketSource<A>],
+        bound_max: u32,
+        create: impl Fn(&mut Transaction, &Difference<A>, &[InterfaceName], bool),
+    ) -> Result<(), GuardError> {
+        let max = usize::try_from(bound_max).unwrap_or(usize::MAX);
         let (passing, refused) = PassingSources::new(sources, max);
         let all = passing.all();
-        let counters = self.counters()?;
         // The table is not compared until this is done.
         let state = self.loaded_state();
         let mut loaded = state.lock().unwrap_or_else(PoisonError::into_inner);
@@ -113,7 +167,7 @@ impl KernelTable {
             let name = self.name.clone();
             let mut transaction = Transaction::new(&name);
             transaction.delete_table();
-            transaction.create_table(ruleset, &all, &counters, &missing, has_egress);
+            create(&mut transaction, &all, &missing, has_egress);
             let rule_count = transaction.rule_count();
             let failures = self.commit(transaction)?;
             let missing_count = missing.len();
@@ -130,31 +184,47 @@ impl KernelTable {
             break rule_count;
         };
         self.passing = passing;
-        let learning = ruleset.interfaces.iter().filter(|interface| interface.learns);
+        let learning = interfaces.iter().filter(|interface| interface.learns);
         self.learning = learning.map(|interface| interface.name).collect();
         *loaded = Some(Loaded { rule_count, missing });
         check_room(refused, max)
     }
 
-    /// Changes the sources that may pass, all at the same moment. Adding a source that is there, or
-    /// removing one that is not, changes nothing. Of several changes of one source the last counts.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn change(&mut self, changes: &[SourceChange]) -> Result<(), GuardError> {
+    /// Changes the sources by the messages that `write` makes of each difference.
+    pub(crate) fn change_by(
+        &mut self,
+        changes: &[SourceChange<A>],
+        write: impl Fn(&mut Transaction, &Difference<A>),
+    ) -> Result<(), GuardError> {
         let (steps, refused) = self.passing.plan(changes);
         for step in steps {
             let difference = self.passing.replace(step);
-            let name = self.name.clone();
-            let mut transaction = Transaction::new(&name);
-            transaction.change_sources(&difference);
-            let result = self.commit(transaction).and_then(|failures| self.check(failures));
+            let result = self.transact(|transaction| write(transaction, &difference));
             if result.is_err() {
                 self.passing.revert(&difference);
                 return result;
             }
         }
         check_room(refused, self.passing.max())
+    }
+
+    /// Commits the transaction that `write` makes. Rules that it adds are watched like the others.
+    pub(crate) fn transact(
+        &mut self,
+        write: impl FnOnce(&mut Transaction),
+    ) -> Result<(), GuardError> {
+        let name = self.name.clone();
+        let mut transaction = Transaction::new(&name);
+        write(&mut transaction);
+        let rule_count = transaction.rule_count();
+        let failures = self.commit(transaction)?;
+        self.check(failures)?;
+        if rule_count > 0
+            && let Some(loaded) = &mut *self.loaded.lock().unwrap_or_else(PoisonError::into_inner)
+        {
+            loaded.rule_count += rule_count;
+        }
+        Ok(())
     }
 
     /// Changes whether an interface lets all sources pass.
@@ -169,15 +239,10 @@ impl KernelTable {
         if self.learning.contains(&interface) == learns {
             return Ok(());
         }
-        let name = self.name.clone();
-        let mut transaction = Transaction::new(&name);
-        if learns {
-            transaction.add_elements(rules::LEARN, &[interface.padded()]);
-        } else {
-            transaction.delete_elements(rules::LEARN, &[interface.padded()]);
-        }
-        let failures = self.commit(transaction)?;
-        self.check(failures)?;
+        self.transact(|transaction| match learns {
+            true => transaction.add_elements(rules::LEARN, &[interface.padded()]),
+            false => transaction.delete_elements(rules::LEARN, &[interface.padded()]),
+        })?;
         if learns {
             self.learning.insert(interface);
         } else {
@@ -186,18 +251,15 @@ impl KernelTable {
         Ok(())
     }
 
-    /// Returns the numbers of refused packets since the table was made. Zeros if there is none.
-    ///
-    /// # Errors
-    /// See [`GuardError`].
-    pub fn counters(&mut self) -> Result<GuardCounters, GuardError> {
+    /// Returns the values of these counters. Zeros if there is no table.
+    pub(crate) fn count<const N: usize>(
+        &mut self,
+        names: [&str; N],
+    ) -> Result<[u64; N], GuardError> {
         let request = transaction::request_counters(&self.name);
-        let mut counters = GuardCounters::default();
-        let (result, _) = self.socket.dump(&request, |message| {
-            transaction::read_counter(message, &mut counters);
-        })?;
-        GuardError::check_dump(&self.name, result)?;
-        Ok(counters)
+        let found =
+            self.dump(&request, |message, found| found.extend(transaction::read_counter(message)))?;
+        Ok(names.map(|name| found.iter().find(|it| it.0 == name).map_or(0, |it| it.1)))
     }
 
     /// Removes the table: from now on all packets pass.

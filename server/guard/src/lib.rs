@@ -10,6 +10,9 @@
 //! refused, and the destinations that no source has. [`TableChanges`] reports when the table must be loaded again. [`HostRoutes`] adds
 //! neighbour entries and routes for single subscribers.
 //!
+//! IPv6 has a table of its own, [`GuardTable6`], whose rules are in `rules6.nft`. [`PrefixRoutes`]
+//! adds the routes of delegated prefixes.
+//!
 //! One transaction changes everything that belongs together, so a reload interrupts no subscriber.
 //! The table stays when the process ends.
 //!
@@ -21,7 +24,7 @@
 //!   needs 8 KiB of kernel memory for each element. This applies even if the program is in another
 //!   namespace.
 //! - The program `nft` is not needed, and must not become a dependency.
-//! - IPv6 and interfaces that are not Ethernet are not filtered. Frames with a tag are refused,
+//! - Interfaces that are not Ethernet are not filtered. Frames with a tag are refused,
 //!   except those of [`Ruleset::vlans`].
 
 mod downstream;
@@ -43,6 +46,7 @@ mod ruleset;
 mod source;
 mod table_changes;
 mod transaction;
+mod v6;
 mod vlans;
 
 pub use error::GuardError;
@@ -52,4 +56,5 @@ pub use refused_sources::{PacketReport, RefusedSources};
 pub use ruleset::{GuardCounters, GuardedInterface, Ruleset, Vlan};
 pub use source::{InterfaceName, InvalidInterfaceName, PacketSource, SourceChange};
 pub use table_changes::{TableChange, TableChanges};
+pub use v6::{COUNTERS6, GuardTable6, Ipv6Prefix, PrefixRoutes, RouteEntry, Ruleset6};
 pub use vlans::vlans;

@@ -16,6 +16,10 @@ const PARENT_NAMESPACE: u16 = 37;
 /// Attributes in [`INFORMATION`].
 const KIND: u16 = 1;
 const DATA: u16 = 2;
+const PORT_KIND: u16 = 4;
+const PORT_DATA: u16 = 5;
+/// Attribute in the [`PORT_DATA`] of an interface in a VRF.
+const VRF_TABLE: u16 = 1;
 /// Attributes in the [`DATA`] of a VLAN.
 const VLAN_ID: u16 = 1;
 const VLAN_PROTOCOL: u16 = 5;
@@ -27,6 +31,8 @@ pub(crate) struct Link {
     pub(crate) name: InterfaceName,
     /// For a VLAN on an interface of this network namespace: the number of that, and the tag.
     pub(crate) vlan: Option<(u32, [u8; 4])>,
+    /// The routing table of its VRF.
+    pub(crate) table: Option<u32>,
 }
 
 /// Returns a request for all interfaces.
@@ -43,7 +49,14 @@ pub(crate) fn read(message: &NetlinkMessage) -> Option<Link> {
         index: u32::from_ne_bytes(field(message.body, 4)?),
         name: InterfaceName::from_kernel(attribute(attributes, NAME)?)?,
         vlan: read_vlan(attributes),
+        table: read_table(attributes),
     })
+}
+
+fn read_table(attributes: &[u8]) -> Option<u32> {
+    let information = attribute(attributes, INFORMATION)?;
+    attribute(information, PORT_KIND).filter(|kind| text(kind) == "vrf")?;
+    field(attribute(attribute(information, PORT_DATA)?, VRF_TABLE)?, 0).map(u32::from_ne_bytes)
 }
 
 fn read_vlan(attributes: &[u8]) -> Option<(u32, [u8; 4])> {
@@ -75,6 +88,8 @@ mod tests {
             }
             writer.nested(INFORMATION, |writer| {
                 writer.text(KIND, kind);
+                writer.text(PORT_KIND, "vrf");
+                writer.nested(PORT_DATA, |writer| writer.octets(VRF_TABLE, &7_u32.to_ne_bytes()));
                 writer.nested(DATA, |writer| {
                     writer.octets(VLAN_ID, &300_u16.to_ne_bytes());
                     writer.octets(VLAN_PROTOCOL, &[0x88, 0xa8]);
@@ -86,10 +101,10 @@ mod tests {
 
     #[test]
     fn only_a_vlan_on_one_of_our_interfaces_has_a_tag() {
-        let (index, name) = (9, "office".parse().expect("a name"));
+        let (index, table, name) = (9, Some(7), "office".parse().expect("a name"));
         let vlan = Some((2, [0x88, 0xa8, 0x01, 0x2c]));
-        assert_eq!(link("vlan", false), Some(Link { index, name, vlan }));
-        assert_eq!(link("vlan", true), Some(Link { index, name, vlan: None }));
-        assert_eq!(link("macvlan", false), Some(Link { index, name, vlan: None }));
+        assert_eq!(link("vlan", false), Some(Link { index, name, table, vlan }));
+        assert_eq!(link("vlan", true), Some(Link { index, name, table, vlan: None }));
+        assert_eq!(link("macvlan", false), Some(Link { index, name, table, vlan: None }));
     }
 }

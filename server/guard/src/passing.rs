@@ -6,25 +6,34 @@ use std::net::Ipv4Addr;
 
 /// The sources that the kernel permits.
 #[derive(Debug)]
-pub(crate) struct PassingSources {
-    sources: BTreeSet<PacketSource>,
+pub(crate) struct PassingSources<A> {
+    sources: BTreeSet<PacketSource<A>>,
     max: usize,
 }
 
 /// The changes of one transaction.
-#[derive(Debug, Default)]
-pub(crate) struct Difference {
-    pub(crate) removed: Vec<PacketSource>,
-    pub(crate) added: Vec<PacketSource>,
+#[derive(Debug)]
+pub(crate) struct Difference<A = Ipv4Addr> {
+    pub(crate) removed: Vec<PacketSource<A>>,
+    pub(crate) added: Vec<PacketSource<A>>,
     /// The addresses that have no permitted source afterwards.
-    pub(crate) freed: Vec<Ipv4Addr>,
+    pub(crate) freed: Vec<A>,
     /// The addresses that had no permitted source before.
-    pub(crate) taken: Vec<Ipv4Addr>,
+    pub(crate) taken: Vec<A>,
 }
 
-impl PassingSources {
+impl<A> Default for Difference<A> {
+    fn default() -> Self {
+        Difference { removed: Vec::new(), added: Vec::new(), freed: Vec::new(), taken: Vec::new() }
+    }
+}
+
+/// The sources that one transaction removes, and those that it adds.
+type Step<A> = [Vec<PacketSource<A>>; 2];
+
+impl<A: Copy + Ord> PassingSources<A> {
     /// Stores sources up to this number. Returns how many had no room.
-    pub(crate) fn new(sources: &[PacketSource], max: usize) -> (PassingSources, usize) {
+    pub(crate) fn new(sources: &[PacketSource<A>], max: usize) -> (Self, usize) {
         let mut passing = BTreeSet::new();
         let mut refused = 0;
         for source in sources {
@@ -43,7 +52,7 @@ impl PassingSources {
     }
 
     /// Returns the difference to an empty table.
-    pub(crate) fn all(&self) -> Difference {
+    pub(crate) fn all(&self) -> Difference<A> {
         let added: Vec<_> = self.sources.iter().copied().collect();
         // Sources are sorted by address.
         let mut taken: Vec<_> = added.iter().map(|source| source.address).collect();
@@ -53,8 +62,8 @@ impl PassingSources {
 
     /// Returns the sources to remove and to add in each transaction, and how many have no room. Of
     /// several changes of one source, the last counts.
-    pub(crate) fn plan(&self, changes: &[SourceChange]) -> (Vec<[Vec<PacketSource>; 2]>, usize) {
-        let mut wanted: BTreeMap<PacketSource, bool> = BTreeMap::new();
+    pub(crate) fn plan(&self, changes: &[SourceChange<A>]) -> (Vec<Step<A>>, usize) {
+        let mut wanted: BTreeMap<PacketSource<A>, bool> = BTreeMap::new();
         for change in changes {
             match change {
                 SourceChange::Add(source) => wanted.insert(*source, true),
@@ -81,7 +90,7 @@ impl PassingSources {
     }
 
     /// Removes sources that exist, and adds others that do not.
-    pub(crate) fn replace(&mut self, [removed, added]: [Vec<PacketSource>; 2]) -> Difference {
+    pub(crate) fn replace(&mut self, [removed, added]: Step<A>) -> Difference<A> {
         let addresses: BTreeSet<_> = removed.iter().chain(&added).map(|s| s.address).collect();
         let before: Vec<_> = addresses.iter().map(|address| self.is_taken(*address)).collect();
         let mut difference = Difference { removed, added, ..Difference::default() };
@@ -97,11 +106,11 @@ impl PassingSources {
     }
 
     /// Undoes what the kernel refused.
-    pub(crate) fn revert(&mut self, difference: &Difference) {
+    pub(crate) fn revert(&mut self, difference: &Difference<A>) {
         self.apply(&difference.added, &difference.removed);
     }
 
-    fn apply(&mut self, removed: &[PacketSource], added: &[PacketSource]) {
+    fn apply(&mut self, removed: &[PacketSource<A>], added: &[PacketSource<A>]) {
         for source in removed {
             self.sources.remove(source);
         }
@@ -109,7 +118,7 @@ impl PassingSources {
     }
 
     /// True if any source with this address is permitted.
-    fn is_taken(&self, address: Ipv4Addr) -> bool {
+    fn is_taken(&self, address: A) -> bool {
         let first = PacketSource { address, interface: InterfaceName::FIRST, hardware: [0; 6] };
         self.sources.range(first..).next().is_some_and(|source| source.address == address)
     }

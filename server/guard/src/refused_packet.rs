@@ -4,7 +4,7 @@
 
 use crate::netlink_message::{ACKNOWLEDGE, NetlinkMessage, NetlinkWriter, attribute, field};
 use crate::transaction::{FAMILY_HEADER_LEN, FAMILY_IP, family_header};
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// Types of messages: a packet, and a setting (NFULNL_MSG_*).
 const PACKET: u16 = 0x0400;
@@ -24,7 +24,7 @@ const ARP_START: [u8; 6] = [0, 1, 8, 0, 6, 4];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RefusedPacket {
     pub(crate) interface_index: u32,
-    pub(crate) address: Ipv4Addr,
+    pub(crate) address: IpAddr,
     pub(crate) hardware: [u8; 6],
 }
 
@@ -40,11 +40,12 @@ impl RefusedPacket {
         let payload = attribute(attributes, PAYLOAD)?;
         let ethernet_type = field(attribute(attributes, PACKET_HEADER)?, 0)?;
         let (address, hardware) = match ethernet_type {
-            [8, 0] => (ip_source(payload)?, hardware_address(attributes)?),
-            [8, 6] => arp_source(payload)?,
+            [8, 0] => (ip_source(payload)?.into(), hardware_address(attributes)?),
+            [8, 6] => arp_source(payload).map(|(address, hardware)| (address.into(), hardware))?,
+            [0x86, 0xdd] => (ip6_source(payload)?.into(), hardware_address(attributes)?),
             _ => return None,
         };
-        Some(RefusedPacket { interface_index, address: address.into(), hardware })
+        Some(RefusedPacket { interface_index, address, hardware })
     }
 }
 
@@ -60,6 +61,10 @@ pub(crate) fn read_destination(message: &NetlinkMessage) -> Option<Ipv4Addr> {
 fn ip_source(packet: &[u8]) -> Option<[u8; 4]> {
     let is_version_4 = packet.len() >= IP_HEADER_LEN && packet[0] >> 4 == 4;
     is_version_4.then(|| field(packet, 12))?
+}
+
+fn ip6_source(packet: &[u8]) -> Option<[u8; 16]> {
+    (packet.first()? >> 4 == 6).then(|| field(packet, 8))?
 }
 
 fn arp_source(message: &[u8]) -> Option<([u8; 4], [u8; 6])> {
@@ -118,9 +123,10 @@ mod tests {
     use super::*;
     use crate::netlink_message::messages;
 
+    const ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 9, 0, 66);
     const SENDER: RefusedPacket = RefusedPacket {
         interface_index: 7,
-        address: Ipv4Addr::new(10, 9, 0, 66),
+        address: IpAddr::V4(ADDRESS),
         hardware: [2, 0, 0, 0, 0, 0x66],
     };
 
@@ -130,19 +136,22 @@ mod tests {
 
     fn ip_packet() -> Vec<u8> {
         let mut packet = vec![0x45; 12];
-        packet.extend(SENDER.address.octets());
+        packet.extend(ADDRESS.octets());
         packet.extend([10, 9, 0, 1, 0, 0]);
         packet
     }
 
     fn arp_message() -> Vec<u8> {
-        let address = SENDER.address.octets();
+        let address = ADDRESS.octets();
         [&ARP_START[..], &[0, 1], &SENDER.hardware, &address, &[0; 6], &[10, 9, 0, 1]].concat()
     }
 
     #[test]
     fn sources_of_ip_and_arp_packets_are_found() {
         assert_eq!(read(&write_report(&SENDER, [8, 0], &ip_packet())), Some(SENDER));
+        let ip6 = RefusedPacket { address: [0x20; 16].into(), ..SENDER };
+        let packet = [&[0x60; 8][..], &[0x20; 16], &[0x30; 16]].concat();
+        assert_eq!(read(&write_report(&ip6, [0x86, 0xdd], &packet)), Some(ip6));
         // An ARP message has the hardware address itself; the frame's may be another one.
         let frame = RefusedPacket { hardware: [4; 6], ..SENDER };
         assert_eq!(read(&write_report(&frame, [8, 6], &arp_message())), Some(SENDER));
@@ -153,7 +162,7 @@ mod tests {
         let check = |what: &str, ethernet_type, payload: &[u8]| {
             assert_eq!(read(&write_report(&SENDER, ethernet_type, payload)), None, "{what}");
         };
-        check("IPv6", [0x86, 0xdd], &ip_packet());
+        check("IPv4 in a frame for IPv6", [0x86, 0xdd], &ip_packet());
         check("a VLAN tag", [0x81, 0], &ip_packet());
         check("a short IP header", [8, 0], &ip_packet()[..19]);
         check("another version", [8, 0], &[0x65; 20]);

@@ -8,7 +8,7 @@ use crate::source::{InterfaceName, PacketSource};
 use netlink_sys::constants::NETLINK_NETFILTER;
 use nix::errno::Errno;
 use nix::net::if_::if_indextoname;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 /// A packet that the kernel reports.
@@ -16,6 +16,8 @@ use std::time::Duration;
 pub enum PacketReport {
     /// It came from this source, and was refused.
     Refused(PacketSource),
+    /// The same for IPv6.
+    Refused6(PacketSource<Ipv6Addr>),
     /// It is for this address of an attached network, which no permitted source has.
     UnknownDestination(Ipv4Addr),
 }
@@ -65,19 +67,21 @@ impl RefusedSources {
             Err(error) => return Err(error.into()),
         };
         let reports = messages.into_iter().flatten().filter_map(|message| {
-            let refused = RefusedPacket::read(&message).and_then(|packet| source(&packet));
+            let refused = RefusedPacket::read(&message).and_then(|packet| report(&packet));
             let destination = || read_destination(&message).map(PacketReport::UnknownDestination);
-            refused.map(PacketReport::Refused).or_else(destination)
+            refused.or_else(destination)
         });
         Ok(reports.collect())
     }
 }
 
-fn source(packet: &RefusedPacket) -> Option<PacketSource> {
+fn report(packet: &RefusedPacket) -> Option<PacketReport> {
     let name = if_indextoname(packet.interface_index).ok()?;
-    Some(PacketSource {
-        address: packet.address,
-        interface: InterfaceName::from_kernel(name.as_bytes())?,
-        hardware: packet.hardware,
+    let (interface, hardware) = (InterfaceName::from_kernel(name.as_bytes())?, packet.hardware);
+    Some(match packet.address {
+        IpAddr::V4(address) => PacketReport::Refused(PacketSource { address, interface, hardware }),
+        IpAddr::V6(address) => {
+            PacketReport::Refused6(PacketSource { address, interface, hardware })
+        }
     })
 }

@@ -6,27 +6,29 @@ use crate::netlink_message::{
 use std::net::Ipv4Addr;
 
 /// Types of messages (RTM_*).
-const NEW_ROUTE: u16 = 24;
-const DELETE_ROUTE: u16 = 25;
-const GET_ROUTES: u16 = 26;
+pub(crate) const NEW_ROUTE: u16 = 24;
+pub(crate) const DELETE_ROUTE: u16 = 25;
+pub(crate) const GET_ROUTES: u16 = 26;
 const NEW_NEIGHBOUR: u16 = 28;
 const DELETE_NEIGHBOUR: u16 = 29;
-const GET_NEIGHBOURS: u16 = 30;
+pub(crate) const GET_NEIGHBOURS: u16 = 30;
 
 /// AF_INET.
 const IPV4: u8 = 2;
+/// AF_INET6.
+pub(crate) const IPV6: u8 = 10;
 /// Marks our routes and neighbours among all others. `/etc/iproute2/rt_protos` has no name for it.
-const ORIGIN: u8 = 67;
-const TABLE_MAIN: u8 = 254;
+pub(crate) const ORIGIN: u8 = 67;
+pub(crate) const TABLE_MAIN: u8 = 254;
 /// The scope of a destination on the link (RT_SCOPE_LINK).
 const SCOPE_LINK: u8 = 253;
 /// RTN_UNICAST.
-const UNICAST: u8 = 1;
+pub(crate) const UNICAST: u8 = 1;
 /// The state of a neighbour whose hardware address the kernel does not request (NUD_PERMANENT).
 const IS_PERMANENT: u16 = 0x80;
 
 /// Octets of the two headers.
-const ROUTE_HEADER_LEN: usize = 12;
+pub(crate) const ROUTE_HEADER_LEN: usize = 12;
 const NEIGHBOUR_HEADER_LEN: usize = 12;
 
 /// A host on the link of an interface.
@@ -44,13 +46,13 @@ pub(crate) fn add_neighbour(
     host: HostOnLink,
     hardware: [u8; 6],
 ) {
-    neighbour(writer, (NEW_NEIGHBOUR, CREATE | REPLACE, sequence), host, Some(hardware));
+    set_neighbour(writer, sequence, (&host.0.octets(), host.1), Some(hardware));
 }
 
 /// Adds the request to remove both.
 pub(crate) fn remove(writer: &mut NetlinkWriter, sequence: u32, host: HostOnLink) {
     route(writer, (DELETE_ROUTE, 0, sequence), host);
-    neighbour(writer, (DELETE_NEIGHBOUR, 0, sequence), host, None);
+    set_neighbour(writer, sequence, (&host.0.octets(), host.1), None);
 }
 
 fn route(writer: &mut NetlinkWriter, head: (u16, u16, u32), (address, interface): HostOnLink) {
@@ -61,18 +63,23 @@ fn route(writer: &mut NetlinkWriter, head: (u16, u16, u32), (address, interface)
     });
 }
 
-fn neighbour(
+/// Adds the request to store a neighbour of either family, or without `hardware` to remove it.
+pub(crate) fn set_neighbour(
     writer: &mut NetlinkWriter,
-    head: (u16, u16, u32),
-    (address, interface): HostOnLink,
+    sequence: u32,
+    (address, interface): (&[u8], u32),
     hardware: Option<[u8; 6]>,
 ) {
+    let head = match hardware {
+        Some(_) => (NEW_NEIGHBOUR, CREATE | REPLACE, sequence),
+        None => (DELETE_NEIGHBOUR, 0, sequence),
+    };
     let mut header = [0; NEIGHBOUR_HEADER_LEN];
-    header[0] = IPV4;
+    header[0] = if address.len() == 4 { IPV4 } else { IPV6 };
     header[4..8].copy_from_slice(&interface.to_ne_bytes());
     header[8..10].copy_from_slice(&IS_PERMANENT.to_ne_bytes());
     writer.message(head, &header, |writer| {
-        writer.octets(1, &address.octets());
+        writer.octets(1, address);
         if let Some(hardware) = hardware {
             writer.octets(2, &hardware);
             writer.octets(12, &[ORIGIN]);
@@ -90,7 +97,7 @@ pub(crate) fn request_neighbours() -> Vec<u8> {
     request(GET_NEIGHBOURS, &[IPV4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])
 }
 
-fn request(kind: u16, header: &[u8]) -> Vec<u8> {
+pub(crate) fn request(kind: u16, header: &[u8]) -> Vec<u8> {
     let mut writer = NetlinkWriter::default();
     writer.message((kind, DUMP, 0), header, |_| {});
     writer.finish()
@@ -107,11 +114,13 @@ pub(crate) fn read_route(message: &NetlinkMessage) -> Option<HostOnLink> {
 }
 
 /// Returns one of our neighbours and its hardware address.
-pub(crate) fn read_neighbour(message: &NetlinkMessage) -> Option<(HostOnLink, [u8; 6])> {
+pub(crate) fn read_neighbour<A: From<[u8; N]>, const N: usize>(
+    message: &NetlinkMessage,
+) -> Option<((A, u32), [u8; 6])> {
     let attributes = message.body.get(NEIGHBOUR_HEADER_LEN..)?;
     let is_ours = message.kind == NEW_NEIGHBOUR && attribute(attributes, 12)? == [ORIGIN];
     let interface = u32::from_ne_bytes(field(message.body, 4)?);
-    let address: [u8; 4] = field(attribute(attributes, 1)?, 0)?;
+    let address: [u8; N] = field(attribute(attributes, 1)?, 0)?;
     let hardware = field(attribute(attributes, 2)?, 0)?;
     is_ours.then_some(((address.into(), interface), hardware))
 }

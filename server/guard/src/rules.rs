@@ -39,7 +39,7 @@ pub(crate) const VLANS: &str = "vlans";
 /// Refused sources that were reported within [`REPORT_INTERVAL_MS`].
 pub(crate) const REPORTED: &str = "reported";
 /// Interfaces with refused sources. This limits their reports.
-const BUDGET: &str = "budget";
+pub(crate) const BUDGET: &str = "budget";
 
 const REPORT_INTERVAL_MS: u64 = 2000;
 /// The most reports of one interface.
@@ -50,7 +50,7 @@ pub(crate) const REPORT_LEN: u32 = 64;
 
 /// The types of keys, with which `nft` prints elements. The numbers are its own.
 pub(crate) const TYPE_ADDRESS: u32 = 7;
-const TYPE_INTERFACE: u32 = 41;
+pub(crate) const TYPE_INTERFACE: u32 = 41;
 /// Interface, Ethernet type and a number of 16 bits.
 const TYPE_VLAN: u32 = TYPE_INTERFACE << 12 | 10 << 6 | 13;
 /// Interface, address and hardware address: 6 bits for each.
@@ -115,11 +115,12 @@ pub(crate) fn rule(chain: &'static str, text: &str, instructions: &[&[Instructio
 
 /// ARPHRD_ETHER.
 const ETHERNET: [u8; 2] = 1_u16.to_ne_bytes();
-const IS_ETHERNET: [Instruction; 2] = [Property(Of::InterfaceType, 1), Equals(&ETHERNET)];
+pub(crate) const IS_ETHERNET: [Instruction; 2] =
+    [Property(Of::InterfaceType, 1), Equals(&ETHERNET)];
 // The chains are entered by the Ethernet type. `nft` needs it in each rule to print field names.
 const IS_IP: [Instruction; 2] = [Property(Of::Protocol, 1), Equals(&[0x08, 0x00])];
 const IS_ARP: [Instruction; 2] = [Property(Of::Protocol, 1), Equals(&[0x08, 0x06])];
-const IS_UDP: [Instruction; 2] = [Property(Of::TransportProtocol, 1), Equals(&[17])];
+pub(crate) const IS_UDP: [Instruction; 2] = [Property(Of::TransportProtocol, 1), Equals(&[17])];
 
 const LINK_DESTINATION: Instruction =
     Field { header: PacketHeader::Link, offset: 0, len: 6, register: 1 };
@@ -129,7 +130,7 @@ pub(crate) const IP_DESTINATION: Instruction =
     Field { header: PacketHeader::Network, offset: 16, len: 4, register: 1 };
 const UDP_PORTS: Instruction =
     Field { header: PacketHeader::Transport, offset: 0, len: 4, register: 1 };
-const UDP_DESTINATION: Instruction =
+pub(crate) const UDP_DESTINATION: Instruction =
     Field { header: PacketHeader::Transport, offset: 2, len: 2, register: 1 };
 /// ciaddr is after 8 octets of UDP and 12 of DHCP.
 const CIADDR: Instruction =
@@ -188,7 +189,7 @@ pub(crate) fn rules(log_group: u16) -> Vec<Rule> {
     let mut rules = vec![
         rule("guard", "ether type arp goto guard_arp", &[&is_type(&[8, 6]), &[Goto("guard_arp")]]),
         rule("guard", "ether type ip goto guard_ip", &[&is_type(&[8, 0]), &[Goto("guard_ip")]]),
-        // IPv6 is not filtered.
+        // IPv6 has a table of its own.
         rule("guard", "ether type ip6 accept", &[&is_type(&[0x86, 0xdd]), &[Accept]]),
         // These messages are for the port itself: authentication (IEEE 802.1X), LLDP, and spanning
         // trees, which prevent loops. All other types are refused. Otherwise a frame with the VLAN
@@ -205,21 +206,7 @@ pub(crate) fn rules(log_group: u16) -> Vec<Rule> {
             ],
         ),
         // Any other VLAN could lead to an interface that is not meant for subscribers.
-        rule(
-            "guard",
-            "iifname . ether type . @ll,112,16 & 0xfff @vlans accept",
-            &[
-                &IS_ETHERNET,
-                &[
-                    Property(Of::InterfaceName, 1),
-                    Field { header: PacketHeader::Link, offset: 12, len: 2, register: 12 },
-                    Field { header: PacketHeader::Link, offset: 14, len: 2, register: 13 },
-                    Mask { register: 13, bits: &[0x0f, 0xff] },
-                    In(VLANS),
-                    Accept,
-                ],
-            ],
-        ),
+        vlan_rule(),
         rule(
             "guard",
             "counter name \"other_frames\" goto refuse",
@@ -309,14 +296,40 @@ pub(crate) fn rules(log_group: u16) -> Vec<Rule> {
             &[&has_no_giaddr, &[CIADDR, NotIn(TAKEN), Accept]],
         ),
         rule("guard_dhcp", "counter name \"forged_dhcp\" goto refuse", &[&forged]),
+    ]);
+    rules.extend(refuse_rules());
+    rules
+}
+
+/// Accepts the frames of VLANs whose own interfaces decide about them.
+pub(crate) fn vlan_rule() -> Rule {
+    rule(
+        "guard",
+        "iifname . ether type . @ll,112,16 & 0xfff @vlans accept",
+        &[
+            &IS_ETHERNET,
+            &[
+                Property(Of::InterfaceName, 1),
+                Field { header: PacketHeader::Link, offset: 12, len: 2, register: 12 },
+                Field { header: PacketHeader::Link, offset: 14, len: 2, register: 13 },
+                Mask { register: 13, bits: &[0x0f, 0xff] },
+                In(VLANS),
+                Accept,
+            ],
+        ],
+    )
+}
+
+/// Returns the chain in which all refused packets end.
+pub(crate) fn refuse_rules() -> [Rule; 2] {
+    [
         rule(
             "refuse",
             "iifname @learn accept",
             &[&[Property(Of::InterfaceName, 1), In(LEARN), Accept]],
         ),
         rule("refuse", "drop", &[&[Drop]]),
-    ]);
-    rules
+    ]
 }
 
 /// Accepts permitted sources. Counts all others, reports some of them and refuses them.
@@ -324,8 +337,7 @@ fn source_rules(fields: &SourceFields, log_group: u16) -> Vec<Rule> {
     let SourceFields { chain, address_text, hardware_text, protocol, address, source } = fields;
     let source_text = format!("iifname . {address_text} . {hardware_text}");
     let rule = |text: &str, instructions: &[&[Instruction]]| rule(chain, text, instructions);
-    let budget = AddAboveRate { set: BUDGET, per_second: REPORTS_PER_SECOND, burst: REPORTS_BURST };
-    vec![
+    let mut rules = vec![
         rule(&format!("{source_text} @bound accept"), &[protocol, source, &[In(BOUND), Accept]]),
         rule(
             &format!("{address_text} != @attached counter name \"foreign\" goto refuse"),
@@ -339,6 +351,21 @@ fn source_rules(fields: &SourceFields, log_group: u16) -> Vec<Rule> {
             &format!("{address_text} != @taken counter name \"unknown\""),
             &[protocol, &[*address, NotIn(TAKEN), Count("unknown")]],
         ),
+    ];
+    rules.extend(report_rules(chain, &source_text, [protocol, source], log_group));
+    rules
+}
+
+/// Refuses all packets, and reports the sources of some.
+pub(crate) fn report_rules(
+    chain: &'static str,
+    source_text: &str,
+    [protocol, source]: [&[Instruction]; 2],
+    log_group: u16,
+) -> [Rule; 4] {
+    let rule = |text: &str, instructions: &[&[Instruction]]| rule(chain, text, instructions);
+    let budget = AddAboveRate { set: BUDGET, per_second: REPORTS_PER_SECOND, burst: REPORTS_BURST };
+    [
         rule(
             &format!("{source_text} @reported goto refuse"),
             &[protocol, source, &[In(REPORTED), Goto("refuse")]],
@@ -363,29 +390,32 @@ fn source_rules(fields: &SourceFields, log_group: u16) -> Vec<Rule> {
 }
 
 #[cfg(test)]
-mod tests {
+pub(crate) mod tests {
     use super::*;
 
-    /// `rules.nft` is the same text. Write it again with UPDATE_DOCS=1.
-    #[test]
-    fn the_list_of_rules_is_current() {
+    /// Compares a file with these rules. Write it again with UPDATE_DOCS=1.
+    pub(crate) fn check_listing(name: &str, chains: &[&str], rules: &[Rule]) {
         let mut text = String::new();
-        for chain in CHAINS {
+        for chain in chains {
             text += &format!("\tchain {chain} {{\n");
-            for rule in rules(100).iter().filter(|rule| rule.chain == chain) {
+            for rule in rules.iter().filter(|rule| rule.chain == *chain) {
                 text += &format!("\t\t{}\n", rule.text);
             }
             text += "\t}\n";
         }
-        for rule in [crate::downstream::arp_rule(), crate::downstream::report_rule(100)] {
-            text += &format!("\tchain {} {{\n\t\t{}\n\t}}\n", rule.chain, rule.text);
-        }
-        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/rules.nft");
+        let file = &format!("{}/{name}", env!("CARGO_MANIFEST_DIR"));
         if std::env::var_os("UPDATE_DOCS").is_some() {
             std::fs::write(file, &text).expect("the folder is writable");
         }
         let found = std::fs::read_to_string(file).unwrap_or_default();
-        assert_eq!(found, text, "rules.nft is stale: run this test with UPDATE_DOCS=1");
+        assert_eq!(found, text, "{name} is stale: run this test with UPDATE_DOCS=1");
+    }
+
+    #[test]
+    fn the_list_of_rules_is_current() {
+        let more = vec![crate::downstream::arp_rule(), crate::downstream::report_rule(100)];
+        let chains: Vec<_> = CHAINS.into_iter().chain(more.iter().map(|rule| rule.chain)).collect();
+        check_listing("rules.nft", &chains, &[rules(100), more].concat());
     }
 
     #[test]

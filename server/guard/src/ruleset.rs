@@ -62,14 +62,3 @@ pub struct GuardCounters {
     /// Frames of other protocols, and those with a tag that is not permitted.
     pub other_frames: u64,
 }
-
-impl GuardCounters {
-    pub(crate) fn in_order(&self) -> [u64; 5] {
-        [self.spoofed, self.foreign, self.unknown, self.forged_dhcp, self.other_frames]
-    }
-
-    pub(crate) fn in_order_mut(&mut self) -> [&mut u64; 5] {
-        let GuardCounters { spoofed, foreign, unknown, forged_dhcp, other_frames } = self;
-        [spoofed, foreign, unknown, forged_dhcp, other_frames]
-    }
-}

@@ -71,9 +71,9 @@ impl fmt::Debug for InterfaceName {
 /// An address of a host behind an interface, with the host's hardware address.
 // The order of the fields makes entries of one address neighbours when they are sorted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct PacketSource {
-    /// The IPv4 address.
-    pub address: Ipv4Addr,
+pub struct PacketSource<A = Ipv4Addr> {
+    /// The IPv4 address, or the IPv6 prefix.
+    pub address: A,
     /// The interface of this machine at which the packets arrive.
     pub interface: InterfaceName,
     /// The Ethernet address.
@@ -82,11 +82,11 @@ pub struct PacketSource {
 
 /// A change of the permitted sources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SourceChange {
+pub enum SourceChange<A = Ipv4Addr> {
     /// The source is permitted from now on.
-    Add(PacketSource),
+    Add(PacketSource<A>),
     /// The source is no longer permitted.
-    Remove(PacketSource),
+    Remove(PacketSource<A>),
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ impl TableChanges {
     ///
     /// # Errors
     /// The system has no socket.
-    pub fn open(tables: &[&KernelTable]) -> Result<TableChanges, GuardError> {
+    pub fn open<A: Copy + Ord>(tables: &[&KernelTable<A>]) -> Result<TableChanges, GuardError> {
         let socket = NetlinkSocket::open(NETLINK_NETFILTER)?;
         let tables = tables.iter().map(|table| (table.name().to_owned(), table.loaded_state()));
         Ok(TableChanges { socket, tables: tables.collect() })

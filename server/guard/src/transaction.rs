@@ -9,7 +9,7 @@ use crate::netlink_message::{
 use crate::passing::Difference;
 use crate::rules::{self, CHAINS, COUNTERS, FIRST_CHAIN, Rule, Set};
 use crate::source::{INTERFACE_NAME_LEN, InterfaceName, PacketSource};
-use crate::{GuardCounters, Ruleset, Vlan};
+use crate::{GuardedInterface, Ruleset, Vlan};
 use std::fmt;
 use std::net::Ipv4Addr;
 
@@ -35,6 +35,7 @@ const NEW_CHAIN: u16 = 3;
 const NEW_RULE: u16 = 6;
 const GET_RULES: u16 = 7;
 const NEW_SET: u16 = 9;
+const GET_SETS: u16 = 10;
 const NEW_ELEMENTS: u16 = 12;
 const GET_ELEMENTS: u16 = 13;
 const DELETE_ELEMENTS: u16 = 14;
@@ -50,7 +51,7 @@ pub(crate) const FAMILY_HEADER_LEN: usize = 4;
 /// The priority makes the kernel call our chains before those of other programs with usual
 /// priorities.
 const PRIORITY: i32 = -300;
-/// An attribute has less than 64 KiB, and an element 40 octets.
+/// An attribute has less than 64 KiB, and an element at most 52 octets.
 const ELEMENTS_PER_MESSAGE: usize = 1000;
 
 /// The part of a transaction that a message is. Errors name it.
@@ -168,30 +169,17 @@ impl Transaction<'_> {
         &mut self,
         ruleset: &Ruleset,
         all: &Difference,
-        counters: &GuardCounters,
+        counters: [u64; 5],
         missing: &[InterfaceName],
         has_egress: bool,
     ) {
-        self.add(NEW_TABLE, TransactionStep::Table, |_| {});
-        for (name, packets) in COUNTERS.into_iter().zip(counters.in_order()) {
-            self.create_counter(name, packets);
-        }
-        for set in rules::sets(ruleset.bound_max) {
-            self.create_set(&set);
-        }
-        for name in CHAINS {
-            self.add(NEW_CHAIN, TransactionStep::Chain, |writer| writer.text(3, name));
-        }
-        for rule in rules::rules(ruleset.log_group) {
-            self.create_rule(&rule);
-        }
-        let interfaces = |is_wanted: fn(&crate::GuardedInterface) -> bool| {
-            let wanted = ruleset.interfaces.iter().filter(move |interface| is_wanted(interface));
-            wanted.map(|interface| interface.name.padded()).collect::<Vec<_>>()
-        };
-        self.add_elements(rules::TRUSTED, &interfaces(|interface| interface.may_set_giaddr));
-        self.add_elements(rules::LEARN, &interfaces(|interface| interface.learns));
-        self.add_elements(rules::VLANS, &ruleset.vlans.iter().map(vlan_key).collect::<Vec<_>>());
+        self.create_parts(
+            COUNTERS.into_iter().zip(counters),
+            &rules::sets(ruleset.bound_max),
+            &CHAINS,
+        );
+        rules::rules(ruleset.log_group).iter().for_each(|rule| self.create_rule(rule));
+        self.add_interfaces(&ruleset.interfaces, &ruleset.vlans);
         let relay: Vec<_> = ruleset.relay.iter().map(Ipv4Addr::octets).collect();
         self.add_elements(rules::RELAY, &relay);
         let dhcp_to: Vec<_> = ruleset.dhcp_to.iter().map(Ipv4Addr::octets).collect();
@@ -203,13 +191,44 @@ impl Transaction<'_> {
         self.create_chain_of(&arp);
         let names = ruleset.interfaces.iter().map(|interface| interface.name);
         for name in names.filter(|name| !missing.contains(name)) {
-            let step = TransactionStep::InterfaceChain(name);
-            self.create_hook(step, &format!("on_{name}"), (INGRESS, Some(name)), FIRST_CHAIN);
+            self.guard_interface(name);
             if has_egress {
                 let step = TransactionStep::EgressChain;
                 self.create_hook(step, &format!("to_{name}"), (EGRESS, Some(name)), arp.chain);
             }
         }
+    }
+
+    /// Creates a table with these counters, empty sets and empty chains.
+    pub(crate) fn create_parts(
+        &mut self,
+        counters: impl Iterator<Item = (&'static str, u64)>,
+        sets: &[Set],
+        chains: &[&str],
+    ) {
+        self.add(NEW_TABLE, TransactionStep::Table, |_| {});
+        counters.for_each(|(name, packets)| self.create_counter(name, packets));
+        sets.iter().for_each(|set| self.create_set(set));
+        for name in chains {
+            self.add(NEW_CHAIN, TransactionStep::Chain, |writer| writer.text(3, name));
+        }
+    }
+
+    /// Fills the sets with the settings of interfaces.
+    pub(crate) fn add_interfaces(&mut self, interfaces: &[GuardedInterface], vlans: &[Vlan]) {
+        let names = |is_wanted: fn(&GuardedInterface) -> bool| {
+            let wanted = interfaces.iter().filter(move |interface| is_wanted(interface));
+            wanted.map(|interface| interface.name.padded()).collect::<Vec<_>>()
+        };
+        self.add_elements(rules::TRUSTED, &names(|interface| interface.may_set_giaddr));
+        self.add_elements(rules::LEARN, &names(|interface| interface.learns));
+        self.add_elements(rules::VLANS, &vlans.iter().map(vlan_key).collect::<Vec<_>>());
+    }
+
+    /// Sends the frames that arrive at an interface through the first chain.
+    pub(crate) fn guard_interface(&mut self, name: InterfaceName) {
+        let step = TransactionStep::InterfaceChain(name);
+        self.create_hook(step, &format!("on_{name}"), (INGRESS, Some(name)), FIRST_CHAIN);
     }
 
     fn create_ip_table(&mut self, ruleset: &Ruleset) {
@@ -244,7 +263,7 @@ impl Transaction<'_> {
         });
     }
 
-    fn create_set(&mut self, set: &Set) {
+    pub(crate) fn create_set(&mut self, set: &Set) {
         let id = self.next_sequence();
         self.add(NEW_SET, TransactionStep::Set(set.name), |writer| {
             writer.text(2, set.name);
@@ -261,7 +280,7 @@ impl Transaction<'_> {
         });
     }
 
-    fn create_rule(&mut self, rule: &Rule) {
+    pub(crate) fn create_rule(&mut self, rule: &Rule) {
         self.add(NEW_RULE, TransactionStep::Rule(rule.text.clone()), |writer| {
             writer.text(2, rule.chain);
             instruction::write(writer, 4, &rule.instructions);
@@ -432,17 +451,31 @@ pub(crate) fn read_table(message: &NetlinkMessage) -> Option<String> {
     attribute(attributes, TABLE).map(text)
 }
 
-/// Returns a request for all sources that may pass.
-pub(crate) fn request_sources(table: &str) -> Vec<u8> {
-    request(GET_ELEMENTS, FAMILY_NETDEV, table, |writer| writer.text(2, rules::BOUND))
+/// Returns a request for all sets of a table.
+pub(crate) fn request_sets(table: &str) -> Vec<u8> {
+    request(GET_SETS, FAMILY_NETDEV, table, |_| {})
+}
+
+/// Returns the name of the set or counter in a part of an answer.
+pub(crate) fn read_name(message: &NetlinkMessage) -> Option<String> {
+    attribute(message.body.get(FAMILY_HEADER_LEN..)?, 2).map(text)
+}
+
+/// Returns a request for all elements of a set.
+pub(crate) fn request_elements(table: &str, set: &str) -> Vec<u8> {
+    request(GET_ELEMENTS, FAMILY_NETDEV, table, |writer| writer.text(2, set))
+}
+
+/// Returns the keys of the elements in a part of the answer.
+pub(crate) fn read_keys<'m>(message: &NetlinkMessage<'m>) -> impl Iterator<Item = &'m [u8]> {
+    let lists = message.attributes(FAMILY_HEADER_LEN).filter(|(kind, _)| *kind == ELEMENTS);
+    let elements = lists.flat_map(|(_, elements)| attributes(elements));
+    elements.filter_map(|(_, element)| attribute(attribute(element, KEY)?, DATA_VALUE))
 }
 
 /// Returns the sources in a part of the answer.
 pub(crate) fn read_sources(message: &NetlinkMessage) -> impl Iterator<Item = PacketSource> {
-    let lists = message.attributes(FAMILY_HEADER_LEN).filter(|(kind, _)| *kind == ELEMENTS);
-    lists.flat_map(|(_, elements)| attributes(elements)).filter_map(|(_, element)| {
-        read_source_key(attribute(attribute(element, KEY)?, DATA_VALUE)?)
-    })
+    read_keys(message).filter_map(read_source_key)
 }
 
 /// Returns the requests for the rules of both tables with this name.
@@ -455,16 +488,10 @@ pub(crate) fn request_counters(table: &str) -> Vec<u8> {
     request(GET_OBJECT, FAMILY_NETDEV, table, |writer| writer.number(3, OBJECT_COUNTER))
 }
 
-/// Adds a counter from a part of the answer.
-pub(crate) fn read_counter(message: &NetlinkMessage, counters: &mut GuardCounters) {
-    let attributes = message.body.get(FAMILY_HEADER_LEN..).unwrap_or_default();
-    let packets = attribute(attributes, 4).and_then(|data| attribute(data, COUNTED_PACKETS));
-    let packets = packets.and_then(|packets| field(packets, 0)).map(u64::from_be_bytes);
-    let Some((name, packets)) = attribute(attributes, 2).map(text).zip(packets) else { return };
-    let places = COUNTERS.into_iter().zip(counters.in_order_mut());
-    if let Some((_, place)) = places.into_iter().find(|(counter, _)| *counter == name) {
-        *place = packets;
-    }
+/// Returns the name and the value of the counter in a part of the answer.
+pub(crate) fn read_counter(message: &NetlinkMessage) -> Option<(String, u64)> {
+    let data = attribute(message.body.get(FAMILY_HEADER_LEN..)?, 4)?;
+    Some((read_name(message)?, u64::from_be_bytes(field(attribute(data, COUNTED_PACKETS)?, 0)?)))
 }
 
 fn request(
@@ -552,8 +579,7 @@ mod tests {
         let mut transaction = Transaction::new("leasehold");
         transaction.create_counter("unknown", 7);
         let (octets, _) = transaction.finish();
-        let mut counters = GuardCounters::default();
-        messages(&octets).for_each(|message| read_counter(&message, &mut counters));
-        assert_eq!(counters, GuardCounters { unknown: 7, ..GuardCounters::default() });
+        let counter = messages(&octets).find_map(|message| read_counter(&message));
+        assert_eq!(counter, Some(("unknown".to_owned(), 7)));
     }
 }

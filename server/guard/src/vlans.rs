@@ -13,6 +13,16 @@ use std::collections::BTreeMap;
 /// # Errors
 /// See [`GuardError`].
 pub fn vlans() -> Result<BTreeMap<InterfaceName, Vlan>, GuardError> {
+    let links = links()?;
+    let vlan = |link: &Link| {
+        let (parent, tag) = link.vlan?;
+        Some((link.name, Vlan { parent: links.get(&parent)?.name, tag }))
+    };
+    Ok(links.values().filter_map(vlan).collect())
+}
+
+/// Returns all interfaces by their numbers.
+pub(crate) fn links() -> Result<BTreeMap<u32, Link>, GuardError> {
     let mut links: BTreeMap<u32, Link> = BTreeMap::new();
     // If the list changes meanwhile, a notice follows, and the caller reads it again.
     let (result, _) =
@@ -22,9 +32,5 @@ pub fn vlans() -> Result<BTreeMap<InterfaceName, Vlan>, GuardError> {
     if result.error != 0 {
         return Err(GuardError::refused("a list of interfaces".to_owned(), result));
     }
-    let vlan = |link: &Link| {
-        let (parent, tag) = link.vlan?;
-        Some((link.name, Vlan { parent: links.get(&parent)?.name, tag }))
-    };
-    Ok(links.values().filter_map(vlan).collect())
+    Ok(links)
 }
