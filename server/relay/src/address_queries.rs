@@ -44,24 +44,31 @@ pub struct OpenQuery {
 }
 
 /// The open and the planned queries.
-#[derive(Debug, Default)]
-pub struct AddressQueries {
-    asked: BTreeMap<SubscriberAddress, OpenQuery>,
-    negative: BTreeMap<SubscriberAddress, BootTime>,
-    negative_by_end: BTreeSet<(BootTime, SubscriberAddress)>,
+#[derive(Debug)]
+pub struct AddressQueries<K = SubscriberAddress> {
+    asked: BTreeMap<K, OpenQuery>,
+    negative: BTreeMap<K, BootTime>,
+    negative_by_end: BTreeSet<(BootTime, K)>,
     /// The planned queries by their time.
-    later: BTreeSet<(BootTime, SubscriberAddress)>,
-    planned: BTreeMap<SubscriberAddress, BootTime>,
+    later: BTreeSet<(BootTime, K)>,
+    planned: BTreeMap<K, BootTime>,
 }
 
-impl AddressQueries {
+impl<K> Default for AddressQueries<K> {
+    fn default() -> Self {
+        AddressQueries {
+            asked: BTreeMap::new(),
+            negative: BTreeMap::new(),
+            negative_by_end: BTreeSet::new(),
+            later: BTreeSet::new(),
+            planned: BTreeMap::new(),
+        }
+    }
+}
+
+impl<K: Copy + Ord> AddressQueries<K> {
     /// Returns true if the servers must be queried about this address now.
-    pub fn begin(
-        &mut self,
-        address: SubscriberAddress,
-        sender: Option<Sender>,
-        now: BootTime,
-    ) -> bool {
+    pub fn begin(&mut self, address: K, sender: Option<Sender>, now: BootTime) -> bool {
         self.forget_old(now);
         let is_new = !self.negative.contains_key(&address) && !self.asked.contains_key(&address);
         let may_ask = is_new && self.asked.len() < ASKED_MAX;
@@ -72,7 +79,7 @@ impl AddressQueries {
     }
 
     /// Plans a query about an address at this time. An earlier plan stays.
-    pub fn plan(&mut self, address: SubscriberAddress, at: BootTime) {
+    pub fn plan(&mut self, address: K, at: BootTime) {
         let planned = self.planned.entry(address).or_insert(at);
         if *planned > at {
             self.later.remove(&(*planned, address));
@@ -82,7 +89,7 @@ impl AddressQueries {
     }
 
     /// Returns an address whose planned time has come.
-    pub fn pop_planned(&mut self, now: BootTime) -> Option<SubscriberAddress> {
+    pub fn pop_planned(&mut self, now: BootTime) -> Option<K> {
         let first = self.later.first().copied().filter(|(at, _)| *at <= now)?;
         self.later.remove(&first);
         self.planned.remove(&first.1);
@@ -95,32 +102,37 @@ impl AddressQueries {
     }
 
     /// True if a query about an address waits for its answer.
-    pub fn is_open(&self, address: SubscriberAddress) -> bool {
+    pub fn is_open(&self, address: K) -> bool {
         self.asked.contains_key(&address)
     }
 
+    /// Returns the time of the open query about an address.
+    pub fn asked_at(&self, address: K) -> Option<BootTime> {
+        self.asked.get(&address).map(|query| query.asked_at)
+    }
+
     /// Returns the host that led to the query about an address.
-    pub fn sender(&self, address: SubscriberAddress) -> Option<Sender> {
+    pub fn sender(&self, address: K) -> Option<Sender> {
         self.asked.get(&address)?.sender
     }
 
     /// Records that a packet for an address waits at this interface, if its query is open.
-    pub fn set_route(&mut self, address: SubscriberAddress, route: Option<InterfaceIndex>) {
+    pub fn set_route(&mut self, address: K, route: Option<InterfaceIndex>) {
         self.asked.entry(address).and_modify(|query| query.route = route);
     }
 
     /// Returns the interface at which a packet waits for the query about an address.
-    pub fn route(&self, address: SubscriberAddress) -> Option<InterfaceIndex> {
+    pub fn route(&self, address: K) -> Option<InterfaceIndex> {
         self.asked.get(&address)?.route
     }
 
     /// Ends a query and returns it.
-    pub fn finish(&mut self, address: SubscriberAddress) -> Option<OpenQuery> {
+    pub fn finish(&mut self, address: K) -> Option<OpenQuery> {
         self.asked.remove(&address)
     }
 
     /// Records that nobody has this address. It is not queried again for this time.
-    pub fn set_negative(&mut self, address: SubscriberAddress, now: BootTime, kept: Duration) {
+    pub fn set_negative(&mut self, address: K, now: BootTime, kept: Duration) {
         self.clear_negative(address);
         if self.negative.len() >= NEGATIVE_MAX
             && let Some((_, oldest)) = self.negative_by_end.pop_first()
@@ -133,7 +145,7 @@ impl AddressQueries {
     }
 
     /// Removes the negative answer, because a client may have this address now.
-    pub fn clear_negative(&mut self, address: SubscriberAddress) {
+    pub fn clear_negative(&mut self, address: K) {
         if let Some(until) = self.negative.remove(&address) {
             self.negative_by_end.remove(&(until, address));
         }

@@ -9,6 +9,7 @@
 //! for the client. The interface of a reply is found by the circuit-id that the server returns, or
 //! by giaddr if no other interface has the same.
 
+use crate::circuits::Circuits;
 use crate::drop_reason::RelayDropReason;
 use crate::settings::{AccessInterface, AttachedNetwork, ConcentratorSettings, InterfaceIndex};
 use server_link::EthernetAddress;
@@ -17,7 +18,6 @@ use server_wire::relaying::{
     set_relay_fields, write_with_relay_information, write_without_relay_information,
 };
 use server_wire::{Message, MessageType, Op, SubOptionCode, SubOptionWriter};
-use std::collections::HashMap;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ const MESSAGE_LEN_MAX: usize = 1472;
 /// Ethernet in the field `htype`.
 const HTYPE_ETHERNET: u8 = 1;
 /// The type of a VPN name in the value of sub-option 151 (RFC 6607 section 3.4).
-const VPN_NAME: u8 = 0;
+pub(crate) const VPN_NAME: u8 = 0;
 
 /// The relay agent of all interfaces.
 #[derive(Debug)]
@@ -36,10 +36,7 @@ pub struct Agent {
     /// The DUID of this machine (RFC 6925).
     relay_id: Vec<u8>,
     links: Vec<LinkAddresses>,
-    /// Interfaces by circuit-id, if that does not depend on the client.
-    by_circuit: HashMap<Vec<u8>, InterfaceIndex>,
-    /// The other interfaces.
-    by_client: Vec<InterfaceIndex>,
+    circuits: Circuits,
 }
 
 /// The addresses of an interface at present.
@@ -67,18 +64,9 @@ pub struct ClientAddress {
 impl Agent {
     /// Returns an agent whose interfaces have no addresses yet.
     pub fn new(settings: Arc<ConcentratorSettings>, relay_id: Vec<u8>) -> Agent {
-        let (mut by_circuit, mut by_client) = (HashMap::new(), Vec::new());
-        for (index, interface) in settings.all_interfaces() {
-            match interface.circuit_id.differs_by_client() {
-                true => by_client.push(index),
-                false => {
-                    let circuit_id = interface.circuit_id.value(&interface.name, &[]);
-                    by_circuit.insert(circuit_id.into_bytes(), index);
-                }
-            }
-        }
+        let circuits = Circuits::of(&settings);
         let links = vec![LinkAddresses::default(); settings.interfaces.len()];
-        Agent { settings, relay_id, links, by_circuit, by_client }
+        Agent { settings, relay_id, links, circuits }
     }
 
     /// Returns the relay-id in option 82.
@@ -282,14 +270,7 @@ impl Agent {
 
     /// Returns the interface whose clients with this hardware address have this circuit-id.
     pub fn interface_of(&self, circuit_id: &[u8], chaddr: &[u8]) -> Option<InterfaceIndex> {
-        let by_client = || {
-            let mut interfaces = self.by_client.iter().copied();
-            interfaces.find(|interface| {
-                let configured = self.settings.interface(*interface);
-                configured.circuit_id.value(&configured.name, chaddr).as_bytes() == circuit_id
-            })
-        };
-        self.by_circuit.get(circuit_id).copied().or_else(by_client)
+        self.circuits.interface(&self.settings, circuit_id, |_| Some(chaddr))
     }
 
     fn is_own(&self, giaddr: Ipv4Addr) -> bool {

@@ -21,7 +21,7 @@ const CONFLICTS_MAX: usize = 4096;
 /// The time between two queries about doubtful leases after a start.
 pub(crate) const ASK_DOUBTFUL_EVERY: Duration = Duration::from_millis(5);
 /// The time between two queries about leases that not all servers named.
-const QUERY_NAMED_BY_SOME_EVERY: Duration = Duration::from_millis(1);
+pub(crate) const QUERY_NAMED_BY_SOME_EVERY: Duration = Duration::from_millis(1);
 /// The time until the next query about a doubtful lease, until all servers have answered.
 pub(crate) const ASK_DOUBTFUL_AFTER: Duration = Duration::from_secs(300);
 /// The time for which a lease without a length counts.

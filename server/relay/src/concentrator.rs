@@ -10,11 +10,10 @@ use crate::endings::Endings;
 use crate::event::{ConcentratorAction, ConcentratorEvent, ConcentratorOutput, OperatorReport};
 use crate::recovery::{FilterChange, Recovery};
 use crate::refusals::{PacketRefusal, PacketRefusals, RefusalReason};
-use crate::settings::{
-    AccessInterface, ConcentratorSettings, GuardMode, InterfaceIndex, ServerSet,
-};
+use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex, ServerSet};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, Subscribers, VpnIndex};
 use crate::sweep::Sweep;
+use crate::vpns::Vpns;
 use server_link::EthernetAddress;
 use server_wire::Message;
 use std::collections::BTreeSet;
@@ -23,11 +22,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// If no server answers, a subscriber of an earlier run is permitted for this time.
-const FOUND_KEPT: Duration = Duration::from_secs(24 * 3600);
+pub(crate) const FOUND_KEPT: Duration = Duration::from_secs(24 * 3600);
 
 /// A refused subscriber may show that the kernel's table has a fault. Then the kernel gets the
 /// whole table again, but at most once in this time.
-const LOAD_GUARD_EVERY: Duration = Duration::from_secs(5);
+pub(crate) const LOAD_GUARD_EVERY: Duration = Duration::from_secs(5);
 
 /// The access concentrator without its sockets.
 #[derive(Debug)]
@@ -47,9 +46,7 @@ pub struct Concentrator {
     pub(crate) conflicts: BTreeSet<(SubscriberAddress, EthernetAddress, EthernetAddress)>,
     /// True if a server reports every change.
     pub(crate) is_followed: bool,
-    /// The names of the VPNs after the global one.
-    vpns: Vec<String>,
-    interface_vpns: Vec<VpnIndex>,
+    pub(crate) vpns: Vpns,
     /// First and last addresses of the attached networks, sorted, without overlaps.
     attached: Vec<(VpnIndex, u32, u32)>,
 }
@@ -63,17 +60,9 @@ impl Concentrator {
         now: BootTime,
         found: Vec<(SubscriberAddress, Subscriber)>,
     ) -> Concentrator {
-        let mut vpns: Vec<String> =
-            settings.interfaces.iter().filter_map(|interface| interface.vpn.clone()).collect();
-        vpns.sort_unstable();
-        vpns.dedup();
-        let number = |interface: &AccessInterface| {
-            let position = interface.vpn.as_ref().and_then(|name| vpns.binary_search(name).ok());
-            // There are at most as many VPNs as interfaces.
-            VpnIndex(position.map_or(0, |position| position as u16 + 1))
-        };
-        let interface_vpns = settings.interfaces.iter().map(number).collect();
-        let may_open = found.is_empty() && settings.guard.opens_without_server;
+        let vpns = Vpns::of(&settings);
+        let may_open =
+            found.is_empty() && settings.guard.opens_without_server && settings.has_ipv4();
         let mut concentrator = Concentrator {
             agent: Agent::new(Arc::clone(&settings), relay_id),
             subscribers: Subscribers::default(),
@@ -86,7 +75,6 @@ impl Concentrator {
             guard_load_from: now,
             conflicts: BTreeSet::new(),
             is_followed: false,
-            interface_vpns,
             vpns,
             attached: Vec::new(),
             settings,
@@ -131,11 +119,11 @@ impl Concentrator {
             ConcentratorEvent::ClientMessage { interface, sender, is_unicast, octets } => {
                 let sender = Sender { interface, hardware: sender };
                 let relayed = self.client_message(now, sender, is_unicast, octets, output);
-                self.count(relayed);
+                self.counters.count(relayed);
             }
             ConcentratorEvent::ServerMessage { source, octets } => {
                 let relayed = self.server_message(now, source, octets, output);
-                self.count(relayed);
+                self.counters.count(relayed);
             }
             ConcentratorEvent::PassingReply { interface, source, octets } => {
                 self.passing_reply(now, interface, source, octets, output);
@@ -195,14 +183,7 @@ impl Concentrator {
 
     /// Counts a message that was dropped before it reached the concentrator.
     pub fn count_drop(&mut self, reason: RelayDropReason) {
-        self.count(Err(reason));
-    }
-
-    fn count(&mut self, relayed: Result<(), RelayDropReason>) {
-        match relayed {
-            Ok(()) => self.counters.relayed += 1,
-            Err(reason) => *self.counters.dropped.entry(reason).or_default() += 1,
-        }
+        self.counters.count(Err(reason));
     }
 
     fn client_message(
@@ -262,18 +243,17 @@ impl Concentrator {
 
     /// Returns the VPN of an interface.
     pub fn vpn_of(&self, interface: InterfaceIndex) -> VpnIndex {
-        self.interface_vpns[usize::from(interface.0)]
+        self.vpns.of_interface(interface)
     }
 
     /// Returns the name of a VPN. `None` for the global one.
     pub fn vpn_name(&self, vpn: VpnIndex) -> Option<&str> {
-        let position = usize::from(vpn.0).checked_sub(1)?;
-        self.vpns.get(position).map(String::as_str)
+        self.vpns.name(vpn)
     }
 
     /// Returns every VPN.
     pub fn vpns(&self) -> impl Iterator<Item = VpnIndex> + use<> {
-        (0..=self.vpns.len() as u16).map(VpnIndex)
+        self.vpns.all()
     }
 
     /// True if an interface of this VPN has the address in an attached network.

@@ -15,3 +15,13 @@ pub struct Counters {
     /// Answers that named two clients for one address.
     pub conflicts: u64,
 }
+
+impl Counters {
+    /// Counts a message as relayed or as dropped.
+    pub(crate) fn count(&mut self, relayed: Result<(), RelayDropReason>) {
+        match relayed {
+            Ok(()) => self.relayed += 1,
+            Err(reason) => *self.dropped.entry(reason).or_default() += 1,
+        }
+    }
+}

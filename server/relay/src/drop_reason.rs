@@ -29,10 +29,18 @@ pub enum RelayDropReason {
     VpnIgnored,
     /// The kernel refused to send it to one server. It counts once for each such server.
     NotSent,
+    /// A DHCPv6 client sent it to a unicast address.
+    Unicast,
+    /// Its IPv6 source cannot be this client's next hop.
+    ForgedSource,
+    /// It delegates more prefixes than relay.toml permits.
+    PrefixLimit,
+    /// It has leases, but answers no request that this process has read.
+    NotRequested,
 }
 
 impl RelayDropReason {
-    /// Every reason.
+    /// Every reason of DHCPv4.
     pub const ALL: [RelayDropReason; 13] = [
         RelayDropReason::Undecodable,
         RelayDropReason::WrongDirection,
@@ -47,6 +55,14 @@ impl RelayDropReason {
         RelayDropReason::NoInterface,
         RelayDropReason::VpnIgnored,
         RelayDropReason::NotSent,
+    ];
+
+    /// The further reasons of DHCPv6.
+    pub const IPV6_ONLY: [RelayDropReason; 4] = [
+        RelayDropReason::NotRequested,
+        RelayDropReason::Unicast,
+        RelayDropReason::ForgedSource,
+        RelayDropReason::PrefixLimit,
     ];
 
     /// The label in metrics.
@@ -65,6 +81,10 @@ impl RelayDropReason {
             RelayDropReason::NoInterface => "no_interface",
             RelayDropReason::VpnIgnored => "vpn_ignored",
             RelayDropReason::NotSent => "not_sent",
+            RelayDropReason::Unicast => "unicast",
+            RelayDropReason::ForgedSource => "forged_source",
+            RelayDropReason::PrefixLimit => "prefix_limit",
+            RelayDropReason::NotRequested => "not_requested",
         }
     }
 }

@@ -13,15 +13,21 @@ use std::collections::{BTreeMap, BTreeSet};
 const ENDINGS_MAX: usize = 262_144;
 
 /// The time of the last ending of each address.
-#[derive(Debug, Default)]
-pub(crate) struct Endings {
-    by_address: BTreeMap<SubscriberAddress, BootTime>,
-    by_time: BTreeSet<(BootTime, SubscriberAddress)>,
+#[derive(Debug)]
+pub(crate) struct Endings<K = SubscriberAddress> {
+    by_address: BTreeMap<K, BootTime>,
+    by_time: BTreeSet<(BootTime, K)>,
 }
 
-impl Endings {
+impl<K> Default for Endings<K> {
+    fn default() -> Self {
+        Endings { by_address: BTreeMap::new(), by_time: BTreeSet::new() }
+    }
+}
+
+impl<K: Copy + Ord> Endings<K> {
     /// Records the end of the lease of this address.
-    pub(crate) fn add(&mut self, address: SubscriberAddress, ended_at: BootTime) {
+    pub(crate) fn add(&mut self, address: K, ended_at: BootTime) {
         if self.by_address.get(&address).is_some_and(|known| *known >= ended_at) {
             return;
         }
@@ -36,29 +42,21 @@ impl Endings {
     }
 
     /// Removes the ending, because the address has a lease again.
-    pub(crate) fn remove(&mut self, address: SubscriberAddress) {
+    pub(crate) fn remove(&mut self, address: K) {
         if let Some(ended_at) = self.by_address.remove(&address) {
             self.by_time.remove(&(ended_at, address));
         }
     }
 
     /// True if the lease has ended after this last transaction of its client.
-    pub(crate) fn has_since(
-        &self,
-        address: SubscriberAddress,
-        last_transaction: Option<BootTime>,
-    ) -> bool {
+    pub(crate) fn has_since(&self, address: K, last_transaction: Option<BootTime>) -> bool {
         let both = self.by_address.get(&address).copied().zip(last_transaction);
         both.is_some_and(|(ended_at, last)| ended_at.since(last) >= SAME_TIME)
     }
 
     /// True if the lease with this last transaction may be the one that has ended. An operator's
     /// release is no transaction of the client, so it has the same time.
-    pub(crate) fn may_be_of(
-        &self,
-        address: SubscriberAddress,
-        last_transaction: Option<BootTime>,
-    ) -> bool {
+    pub(crate) fn may_be_of(&self, address: K, last_transaction: Option<BootTime>) -> bool {
         let both = self.by_address.get(&address).copied().zip(last_transaction);
         both.is_some_and(|(ended_at, last)| last.since(ended_at) < SAME_TIME)
     }

@@ -27,9 +27,12 @@ pub(crate) fn settings() -> ConcentratorSettings {
         guard: GuardMode::Filter,
         trusts_option_82: false,
         vpn: None,
+        ipv6: Default::default(),
     };
     ConcentratorSettings {
         servers: vec![SERVER, OTHER_SERVER],
+        servers6: Vec::new(),
+        static_hosts6: Vec::new(),
         state_dir: PathBuf::new(),
         address: None,
         source_port: None,
@@ -41,6 +44,7 @@ pub(crate) fn settings() -> ConcentratorSettings {
         leasequery: ServerQuerySettings {
             tcp: true,
             tcp_port: 67,
+            tcp_port6: 547,
             dialect: Dialect::Rfc,
             secret: None,
         },

@@ -5,8 +5,13 @@ use crate::boot_time::BootTime;
 use crate::concentrator::Concentrator;
 use crate::event::{ConcentratorAction, ConcentratorEvent, ConcentratorOutput};
 use crate::fixture::{self, RELAY_ID, SERVER, mac};
+use crate::program::clock::Clocks;
 use crate::program::config::settings;
+use crate::program::v6::state_file;
 use crate::settings::InterfaceIndex;
+use crate::v6::fixture::{self as fixture6, TestDevice6};
+use server_requestor::UnixSeconds;
+use server_wire::v6::{MessageType, RelayLayer, RelayLayers};
 use server_wire::{Message, Op};
 use std::sync::Arc;
 
@@ -14,7 +19,12 @@ use std::sync::Arc;
 pub type Target = (&'static str, fn(&[u8]) -> bool);
 
 /// The targets, by the name of their corpus in `tests/fuzz/corpus`.
-pub const TARGETS: &[Target] = &[("relay_toml", relay_toml), ("relayed", relayed)];
+pub const TARGETS: &[Target] = &[
+    ("relay_toml", relay_toml),
+    ("relayed", relayed),
+    ("relayed6", relayed6),
+    ("subscribers6", subscribers6),
+];
 
 /// Parses relay.toml. The result is settings, or a line for each problem.
 fn relay_toml(octets: &[u8]) -> bool {
@@ -68,6 +78,43 @@ fn relayed(octets: &[u8]) -> bool {
         is_relayed = true;
     }
     is_relayed
+}
+
+/// Relays a DHCPv6 message from an untrusted and a trusted interface, and answers it with a Reply
+/// that has the same options. Then reads the octets as a server's datagram and as relay data.
+fn relayed6(octets: &[u8]) -> bool {
+    let mut device = TestDevice6::start(|_| {}, Vec::new());
+    let mut is_request = false;
+    for host in [5, 105] {
+        let Ok(forward) = device.forward(fixture6::from(host, octets)) else { continue };
+        assert_eq!(RelayLayer::decode(&forward).expect("our layer is valid").inner(), Some(octets));
+        is_request = true;
+        if let Ok((_, Some([_, rest @ ..]))) = RelayLayers::decode(octets)
+            && let Ok(reply) = device.answer(&forward, &[&[MessageType::REPLY.0], rest].concat())
+        {
+            assert_eq!(*reply.to.ip(), fixture6::link_local(host));
+        }
+    }
+    let is_reply = device.concentrator.server_message(device.now, fixture6::SERVER, octets).is_ok();
+    if let Ok((layers, _)) = RelayLayers::decode(octets) {
+        device.concentrator.agent.locate(&layers);
+    }
+    device.routes();
+    device.concentrator.timer(BootTime::NEVER);
+    assert!(device.routes().is_empty() && device.concentrator.leases.all_entries().is_empty());
+    is_reply || is_request
+}
+
+/// Starts from a file of IPv6 leases, and reads the file that it would write.
+fn subscribers6(octets: &[u8]) -> bool {
+    let clocks = Clocks { boot: BootTime(0), unix: UnixSeconds::from_unix(1_000_000) };
+    let interfaces = [("sub0".to_owned(), InterfaceIndex(0))].into();
+    let start =
+        |text: &str| TestDevice6::start(|_| {}, state_file::parse(text, &interfaces, clocks));
+    let mut first = start(&String::from_utf8_lossy(octets));
+    let routes = first.routes();
+    assert_eq!(start(&state_file::text(&first.concentrator, clocks)).routes(), routes);
+    !routes.is_empty()
 }
 
 #[cfg(test)]

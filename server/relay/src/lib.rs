@@ -9,6 +9,8 @@
 //! ([`address_queries`]). The rules are those of RFC 1542, RFC 3046, and the requestor's side of
 //! the leasequery documents.
 //!
+//! The folder `v6` does the same for DHCPv6, and keeps the routes of delegated prefixes (RFC 8987).
+//!
 //! Only the program `leasehold-relay` uses sockets, clocks and the kernel's tables. So tests can
 //! run the concentrator without them.
 
@@ -16,6 +18,7 @@ pub mod address_queries;
 pub mod agent;
 mod answers;
 mod boot_time;
+mod circuits;
 mod concentrator;
 pub mod counters;
 mod destinations;
@@ -39,6 +42,8 @@ mod sweep;
 mod template;
 #[cfg(test)]
 mod test_device;
+mod v6;
+mod vpns;
 
 pub use boot_time::BootTime;
 pub use concentrator::Concentrator;

@@ -3,12 +3,13 @@
 use anyhow::{Context, Result, bail};
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
+use server_guard::Ipv6Prefix;
 use server_relay::program::config::{STATE_DIR, settings};
-use server_relay::program::control::{Command, call};
+use server_relay::program::control::{Cleared, Command, Family, call};
 use server_relay::program::{removal, run, secret};
 use server_relay::settings::{ConcentratorSettings, LogSettings};
 use std::io::{IsTerminal, Write, stderr, stdout};
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use tracing_subscriber::EnvFilter;
@@ -48,13 +49,31 @@ enum Action {
         /// One JSON object for each line
         #[arg(long)]
         json: bool,
+        /// The address family [default: ipv4, unless all servers are IPv6 servers]
+        #[arg(long)]
+        family: Option<Family>,
         #[command(flatten)]
         running: Running,
     },
     /// Query all servers about an address
     Ask {
         /// The address
-        address: Ipv4Addr,
+        address: IpAddr,
+        #[command(flatten)]
+        running: Running,
+    },
+    /// Remove IPv6 leases and their routes until their clients renew them
+    #[command(group = clap::ArgGroup::new("leases").required(true))]
+    Clear {
+        /// The lease with this address, or all leases in this prefix
+        #[arg(group = "leases")]
+        prefix: Option<Ipv6Prefix>,
+        /// All leases of this client
+        #[arg(long, group = "leases", value_parser = Cleared::client)]
+        duid: Option<Cleared>,
+        /// All leases on this interface
+        #[arg(long, group = "leases")]
+        interface: Option<String>,
         #[command(flatten)]
         running: Running,
     },
@@ -103,8 +122,15 @@ fn act(action: Action) -> Result<()> {
             runtime()?.block_on(run(settings))
         }
         Action::Status { running } => ask(&running, Command::Status),
-        Action::List { refused, json, running } => ask(&running, Command::List { refused, json }),
+        Action::List { refused, json, family, running } => {
+            ask(&running, Command::List { refused, json, family })
+        }
         Action::Ask { address, running } => ask(&running, Command::Ask(address)),
+        Action::Clear { prefix, duid, interface, running } => {
+            let cleared =
+                prefix.map(Cleared::Prefix).or(duid).or(interface.map(Cleared::Interface));
+            ask(&running, Command::Clear(cleared.context("name the leases to clear")?))
+        }
         Action::Unguard => Ok(removal::remove_all()?),
         Action::Completions { shell } => {
             let mut command = Arguments::command();

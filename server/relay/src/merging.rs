@@ -87,14 +87,14 @@ pub fn judge(holder: &Subscriber, record: &ServerRecord) -> Verdict {
 
 /// The position of the second time relative to the first.
 #[derive(PartialEq, Eq)]
-enum Order {
+pub(crate) enum Order {
     Earlier,
     Same,
     Later,
     Unknown,
 }
 
-fn order(first: Option<BootTime>, second: Option<BootTime>) -> Order {
+pub(crate) fn order(first: Option<BootTime>, second: Option<BootTime>) -> Order {
     let (Some(first), Some(second)) = (first, second) else { return Order::Unknown };
     if second.since(first) >= SAME_TIME {
         Order::Later

@@ -23,7 +23,7 @@ const HELD_MAX: usize = 16_384;
 
 /// The state of the recovery.
 #[derive(Debug)]
-pub struct Recovery {
+pub struct Recovery<K = SubscriberAddress> {
     holds_until: BootTime,
     /// The time at which all packets are permitted. `None`: never, or a server has answered.
     opens_at: Option<BootTime>,
@@ -31,7 +31,7 @@ pub struct Recovery {
     /// The time at which packets are filtered again, if no further lease is found.
     closes_at: Option<BootTime>,
     has_all_records: bool,
-    held: Vec<(SubscriberAddress, Sender)>,
+    held: Vec<(K, Sender)>,
 }
 
 /// A change of the filter by the recovery.
@@ -43,9 +43,9 @@ pub enum FilterChange {
     Close,
 }
 
-impl Recovery {
+impl<K: Copy + Ord> Recovery<K> {
     /// Starts the recovery with the program. `may_open` is false if there was a table.
-    pub fn new(now: BootTime, may_open: bool) -> Recovery {
+    pub fn new(now: BootTime, may_open: bool) -> Self {
         Recovery {
             holds_until: now.plus(HOLD),
             opens_at: may_open.then(|| now.plus(OPEN_AFTER)),
@@ -62,14 +62,14 @@ impl Recovery {
     }
 
     /// Keeps a refused packet until the wait is over.
-    pub fn hold(&mut self, address: SubscriberAddress, sender: Sender) {
+    pub fn hold(&mut self, address: K, sender: Sender) {
         if self.held.len() < HELD_MAX {
             self.held.push((address, sender));
         }
     }
 
     /// Takes the refused packets if the wait is over.
-    pub fn take_held(&mut self, now: BootTime) -> Vec<(SubscriberAddress, Sender)> {
+    pub fn take_held(&mut self, now: BootTime) -> Vec<(K, Sender)> {
         if self.holds(now) { Vec::new() } else { std::mem::take(&mut self.held) }
     }
 

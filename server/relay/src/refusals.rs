@@ -11,11 +11,11 @@ const KEPT_MAX: usize = 4096;
 
 /// One refused packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PacketRefusal {
+pub struct PacketRefusal<K = SubscriberAddress> {
     /// The time at which it was refused.
     pub at: BootTime,
     /// The IP address of its sender.
-    pub address: SubscriberAddress,
+    pub address: K,
     /// The interface on which it arrived, and the host that sent it.
     pub sender: Sender,
     /// The reason.
@@ -48,14 +48,20 @@ impl RefusalReason {
 }
 
 /// The last refused packets.
-#[derive(Debug, Default)]
-pub struct PacketRefusals {
-    last: VecDeque<PacketRefusal>,
+#[derive(Debug)]
+pub struct PacketRefusals<K = SubscriberAddress> {
+    last: VecDeque<PacketRefusal<K>>,
 }
 
-impl PacketRefusals {
+impl<K> Default for PacketRefusals<K> {
+    fn default() -> Self {
+        PacketRefusals { last: VecDeque::new() }
+    }
+}
+
+impl<K: Copy + Ord> PacketRefusals<K> {
     /// Adds one, and drops the oldest if there are too many.
-    pub fn add(&mut self, refusal: PacketRefusal) {
+    pub fn add(&mut self, refusal: PacketRefusal<K>) {
         if self.last.len() >= KEPT_MAX {
             self.last.pop_front();
         }
@@ -63,7 +69,7 @@ impl PacketRefusals {
     }
 
     /// All of them, the newest first.
-    pub fn iter(&self) -> impl Iterator<Item = &PacketRefusal> {
+    pub fn iter(&self) -> impl Iterator<Item = &PacketRefusal<K>> {
         self.last.iter().rev()
     }
 }

@@ -1,8 +1,9 @@
 //! The settings of a concentrator, from relay.toml.
 
 use crate::template::Template;
+use server_guard::Ipv6Prefix;
 use server_requestor::Dialect;
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::path::PathBuf;
 
 /// All settings in relay.toml.
@@ -10,6 +11,8 @@ use std::path::PathBuf;
 pub struct ConcentratorSettings {
     /// The DHCP servers. Each client message goes to all of them.
     pub servers: Vec<SocketAddrV4>,
+    /// The DHCPv6 servers. Without any, IPv6 is neither relayed nor filtered.
+    pub servers6: Vec<SocketAddrV6>,
     /// The folder that keeps the relay-id and the table of subscribers.
     pub state_dir: PathBuf,
     /// The address of the relay agent for all interfaces. `None`: that of each interface.
@@ -24,6 +27,8 @@ pub struct ConcentratorSettings {
     pub interfaces: Vec<AccessInterface>,
     /// Hosts without DHCP.
     pub static_hosts: Vec<StaticHost>,
+    /// Hosts without DHCPv6.
+    pub static_hosts6: Vec<StaticHost<Ipv6Prefix>>,
     /// The filter for the packets of subscribers.
     pub guard: GuardSettings,
     /// The leasequeries to the servers.
@@ -74,6 +79,40 @@ pub struct AccessInterface {
     pub trusts_option_82: bool,
     /// The name of the VPN that its clients belong to (RFC 6607). `None`: the global one.
     pub vpn: Option<String>,
+    /// Its settings for IPv6.
+    pub ipv6: AccessInterface6,
+}
+
+/// The settings of an interface for IPv6.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AccessInterface6 {
+    /// Whether packets are filtered.
+    pub guard: GuardMode,
+    /// The link-address for the servers. `None`: a global address of the interface.
+    pub link_address: Option<Ipv6Addr>,
+    /// The prefixes that delegations come from. Only their addresses and those of the link are
+    /// queried. Empty: all are.
+    pub networks: Vec<Ipv6Prefix>,
+    /// Addresses in the /64s of the link pass without a lease.
+    pub slaac: bool,
+    /// The most delegated prefixes on the interface.
+    pub prefixes_max: u32,
+    /// The most delegated prefixes of one DUID on the interface.
+    pub prefixes_per_client: u32,
+}
+
+impl Default for AccessInterface6 {
+    fn default() -> AccessInterface6 {
+        AccessInterface6 {
+            guard: GuardMode::Learn,
+            link_address: None,
+            networks: Vec::new(),
+            slaac: false,
+            prefixes_max: u32::MAX,
+            // RFC 8987, G-7.
+            prefixes_per_client: 8,
+        }
+    }
 }
 
 /// A network such as 10.9.0.0/24.
@@ -113,11 +152,11 @@ pub enum GuardMode {
 
 /// A host without DHCP. Its packets are permitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct StaticHost {
+pub struct StaticHost<A = Ipv4Addr> {
     /// Its interface.
     pub interface: InterfaceIndex,
-    /// Its address.
-    pub address: Ipv4Addr,
+    /// Its address, or its IPv6 prefix.
+    pub address: A,
     /// Its Ethernet address.
     pub hardware: [u8; 6],
 }
@@ -142,6 +181,8 @@ pub struct ServerQuerySettings {
     pub tcp: bool,
     /// The TCP port of the servers.
     pub tcp_port: u16,
+    /// That of the DHCPv6 servers.
+    pub tcp_port6: u16,
     /// The documents that the servers follow.
     pub dialect: Dialect,
     /// Authenticates queries over UDP and their answers (RFC 3118).
@@ -167,6 +208,11 @@ pub struct LogSettings {
 }
 
 impl ConcentratorSettings {
+    /// True if DHCPv4 is relayed.
+    pub fn has_ipv4(&self) -> bool {
+        !self.servers.is_empty()
+    }
+
     /// Returns the set with the server of this address. It is empty if there is none.
     pub fn server_at(&self, address: Ipv4Addr) -> ServerSet {
         let position = self.servers.iter().position(|server| *server.ip() == address);

@@ -56,6 +56,17 @@ pub enum SubscriberState {
     Static,
 }
 
+impl SubscriberState {
+    /// Returns its name in lists and metrics.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            SubscriberState::Leased => "leased",
+            SubscriberState::Doubtful(_) => "doubtful",
+            SubscriberState::Static => "static",
+        }
+    }
+}
+
 /// A host that is permitted or refused from now on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GuardChange {

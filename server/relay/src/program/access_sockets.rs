@@ -9,16 +9,16 @@ use std::sync::{Arc, RwLock};
 
 /// All of them, by interface. Clones share them.
 #[derive(Clone, Debug)]
-pub(crate) struct AccessSockets {
-    open: Arc<[RwLock<Option<OpenSocket>>]>,
+pub(crate) struct AccessSockets<A = Ipv4Addr> {
+    open: Arc<[RwLock<Option<OpenSocket<A>>>]>,
 }
 
 /// The socket of an interface that is up.
 #[derive(Clone, Debug)]
-pub(crate) struct OpenSocket {
+pub(crate) struct OpenSocket<A = Ipv4Addr> {
     pub(crate) socket: Arc<PacketSocket>,
     /// The source address of replies.
-    pub(crate) gateway: Ipv4Addr,
+    pub(crate) gateway: A,
 }
 
 /// A reply that is sent after the kernel has its client.
@@ -28,25 +28,27 @@ pub(crate) struct HeldReply {
     pub(crate) octets: Vec<u8>,
 }
 
-impl AccessSockets {
+impl<A: Clone> AccessSockets<A> {
     /// Starts without open sockets.
-    pub(crate) fn new(interfaces_len: usize) -> AccessSockets {
+    pub(crate) fn new(interfaces_len: usize) -> Self {
         AccessSockets { open: (0..interfaces_len).map(|_| RwLock::new(None)).collect() }
     }
 
     /// Returns the socket of an interface.
-    pub(crate) fn get(&self, interface: InterfaceIndex) -> Option<OpenSocket> {
+    pub(crate) fn get(&self, interface: InterfaceIndex) -> Option<OpenSocket<A>> {
         // A thread that panics ends the program.
         self.open[usize::from(interface.0)].read().ok()?.clone()
     }
 
     /// Sets the socket of an interface, or closes it.
-    pub(crate) fn set(&self, interface: InterfaceIndex, socket: Option<OpenSocket>) {
+    pub(crate) fn set(&self, interface: InterfaceIndex, socket: Option<OpenSocket<A>>) {
         if let Ok(mut place) = self.open[usize::from(interface.0)].write() {
             *place = socket;
         }
     }
+}
 
+impl AccessSockets {
     /// Sends a reply to a client. If the kernel refuses it, the reply is lost, and the client sends
     /// its message again.
     pub(crate) fn send(&self, to: ClientAddress, octets: &[u8]) {

@@ -1,14 +1,17 @@
 //! Reads relay.toml.
 
+use crate::program::v6::config as ipv6;
 use crate::settings::{
     AccessInterface, AttachedNetwork, ConcentratorSettings, GuardMode, GuardSettings,
     InterfaceIndex, LogSettings, SecretFile, ServerQuerySettings, StaticHost,
 };
 use crate::template::{Template, vlan_of};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse, value};
+use server_guard::Ipv6Prefix;
 use server_requestor::Dialect;
 use server_wire::BOOTP_PORT_SERVER;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use server_wire::v6::PORT_SERVER;
+use std::net::{Ipv4Addr, SocketAddrV4, SocketAddrV6};
 use std::path::PathBuf;
 
 /// The default folder for the state.
@@ -38,6 +41,7 @@ pub fn settings(file: &str, text: &str) -> Result<ConcentratorSettings, InvalidF
 /// The keys of the section `relay`.
 struct Relay {
     servers: Vec<SocketAddrV4>,
+    servers6: Vec<SocketAddrV6>,
     state_dir: PathBuf,
     address: Option<Ipv4Addr>,
     source_port: Option<u16>,
@@ -45,6 +49,46 @@ struct Relay {
     hops_max: u8,
     circuit_id: Template,
     remote_id: Option<Template>,
+}
+
+impl Relay {
+    fn lacks_ipv4(&self) -> bool {
+        self.servers.is_empty() && !self.servers6.is_empty()
+    }
+
+    fn lacks_ipv6(&self) -> bool {
+        self.servers6.is_empty() && !self.servers.is_empty()
+    }
+}
+
+/// A value of a key that takes both address families.
+enum Either<V4, V6> {
+    V4(V4),
+    V6(V6),
+}
+
+type Parser<T> = fn(&str) -> Result<T, String>;
+
+/// Returns a parser that chooses by the colons: an IPv4 address has at most one, before its port.
+fn either<V4, V6>(
+    ipv4: Parser<V4>,
+    ipv6: Parser<V6>,
+) -> impl Fn(&str) -> Result<Either<V4, V6>, String> {
+    move |text| match text.matches(':').count() {
+        0 | 1 => ipv4(text).map(Either::V4),
+        _ => ipv6(text).map(Either::V6),
+    }
+}
+
+fn by_family<V4, V6>(values: Vec<Either<V4, V6>>) -> (Vec<V4>, Vec<V6>) {
+    let (mut ipv4, mut ipv6) = (Vec::new(), Vec::new());
+    for value in values {
+        match value {
+            Either::V4(value) => ipv4.push(value),
+            Either::V6(value) => ipv6.push(value),
+        }
+    }
+    (ipv4, ipv6)
 }
 
 fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
@@ -68,6 +112,7 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
     let static_hosts = root.take("static").map(|list| {
         list.items().iter().filter_map(|item| read_static(item.section()?, &interfaces)).collect()
     });
+    let (static_hosts, static_hosts6) = by_family(static_hosts.unwrap_or_default());
     let guard = root
         .section("guard")
         .map(read_guard)
@@ -84,13 +129,15 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
     let relay = relay?;
     Some(ConcentratorSettings {
         servers: relay.servers,
+        servers6: relay.servers6,
         state_dir: relay.state_dir,
         address: relay.address,
         source_port: relay.source_port,
         overrides_server_id: relay.overrides_server_id,
         hops_max: relay.hops_max,
         interfaces,
-        static_hosts: static_hosts.unwrap_or_default(),
+        static_hosts,
+        static_hosts6,
         guard,
         leasequery,
         metrics,
@@ -101,7 +148,7 @@ fn read(mut root: Section<'_>) -> Option<ConcentratorSettings> {
 fn read_relay(mut section: Section<'_>) -> Option<Relay> {
     let servers =
         section.need("servers", "write for example servers = [\"192.0.2.1\"]").map(|item| {
-            let servers = item.parse_each(server);
+            let servers = item.parse_each(either(server, ipv6::server));
             if item.items().is_empty() {
                 item.fail("must name at least one DHCP server");
             } else if item.items().len() > SERVERS_MAX {
@@ -124,8 +171,10 @@ fn read_relay(mut section: Section<'_>) -> Option<Relay> {
     let circuit_id = circuit_id.unwrap_or_else(|| Template::parse("{interface}").ok());
     let remote_id = section.take("remote_id").and_then(|item| item.parse(Template::parse));
     section.finish();
+    let (servers, servers6) = by_family(servers?);
     Some(Relay {
-        servers: servers?,
+        servers,
+        servers6,
         state_dir: state_dir.unwrap_or_else(|| PathBuf::from(STATE_DIR)),
         address,
         // The bounds are those of 16 bits.
@@ -219,17 +268,21 @@ fn read_interface(mut section: Section<'_>, relay: Option<&Relay>) -> Option<Acc
     let name = section.need("name", "write for example name = \"eth1\"");
     let name = name.and_then(|item| item.parse(interface_name));
     let gateway = section.take("gateway").and_then(|item| item.parse(unicast));
-    let networks = section.take("networks").map(|item| item.parse_each(network));
+    let networks =
+        section.take("networks").map(|item| item.parse_each(either(network, str::parse)));
+    let (networks, networks6) = by_family(networks.unwrap_or_default());
     let mut template = |key| section.take(key).and_then(|item| item.parse(Template::parse));
     let (circuit_id, remote_id) = (template("circuit_id"), template("remote_id"));
+    let lacks_ipv4 = relay.is_some_and(Relay::lacks_ipv4);
     let guard = section.take("guard").and_then(|item| {
-        item.parse(|text| match text {
-            "filter" => Ok(GuardMode::Filter),
-            "learn" => Ok(GuardMode::Learn),
-            "off" => Ok(GuardMode::Off),
-            _ => Err(format!("`{text}` is no mode; write \"filter\", \"learn\" or \"off\"")),
-        })
+        let mode = item.parse(guard_mode)?;
+        if lacks_ipv4 && mode != GuardMode::Off {
+            item.fail("needs an IPv4 address in relay.servers; for IPv6 write guard6");
+        }
+        Some(mode)
     });
+    let ipv6 =
+        ipv6::read_interface(&mut section, networks6, guard, relay.is_some_and(Relay::lacks_ipv6));
     let trusts_option_82 = section.take("trust_option_82").and_then(|item| item.boolean());
     let vpn = section.take("vpn").and_then(|item| {
         let name = item.text()?;
@@ -243,13 +296,23 @@ fn read_interface(mut section: Section<'_>, relay: Option<&Relay>) -> Option<Acc
     Some(AccessInterface {
         name: name?,
         gateway,
-        networks: networks.unwrap_or_default(),
+        networks,
         circuit_id: circuit_id.or_else(usual)?,
         remote_id: remote_id.or_else(|| relay.and_then(|relay| relay.remote_id.clone())),
-        guard: guard.unwrap_or_default(),
+        guard: if lacks_ipv4 { GuardMode::Off } else { guard.unwrap_or_default() },
         trusts_option_82: trusts_option_82.unwrap_or_default(),
         vpn,
+        ipv6,
     })
+}
+
+pub(crate) fn guard_mode(text: &str) -> Result<GuardMode, String> {
+    match text {
+        "filter" => Ok(GuardMode::Filter),
+        "learn" => Ok(GuardMode::Learn),
+        "off" => Ok(GuardMode::Off),
+        _ => Err(format!("`{text}` is no mode; write \"filter\", \"learn\" or \"off\"")),
+    }
 }
 
 fn interface_name(text: &str) -> Result<String, String> {
@@ -277,7 +340,10 @@ fn network(text: &str) -> Result<AttachedNetwork, String> {
     }
 }
 
-fn read_static(mut section: Section<'_>, interfaces: &[AccessInterface]) -> Option<StaticHost> {
+fn read_static(
+    mut section: Section<'_>,
+    interfaces: &[AccessInterface],
+) -> Option<Either<StaticHost, StaticHost<Ipv6Prefix>>> {
     let interface = section.need("interface", "write the name of an interface above");
     let interface = interface.and_then(|item| {
         item.parse(|text| {
@@ -286,13 +352,17 @@ fn read_static(mut section: Section<'_>, interfaces: &[AccessInterface]) -> Opti
         })
     });
     let address = section.need("address", "write for example address = \"10.9.0.250\"");
-    let address = address.and_then(|item| item.parse(unicast));
+    let address = address.and_then(|item| item.parse(either(unicast, str::parse)));
     let hardware = section.need("mac", "write for example mac = \"02:00:00:00:00:01\"");
     let hardware = hardware.and_then(|item| item.parse(mac));
     section.finish();
     // `INTERFACES_MAX` fits 16 bits.
     let interface = InterfaceIndex(interface? as u16);
-    Some(StaticHost { interface, address: address?, hardware: hardware? })
+    let hardware = hardware?;
+    Some(match address? {
+        Either::V4(address) => Either::V4(StaticHost { interface, address, hardware }),
+        Either::V6(address) => Either::V6(StaticHost { interface, address, hardware }),
+    })
 }
 
 fn mac(text: &str) -> Result<[u8; 6], String> {
@@ -323,6 +393,7 @@ fn usual_leasequery() -> ServerQuerySettings {
     ServerQuerySettings {
         tcp: true,
         tcp_port: BOOTP_PORT_SERVER,
+        tcp_port6: PORT_SERVER,
         dialect: Dialect::Rfc,
         secret: None,
     }
@@ -331,6 +402,7 @@ fn usual_leasequery() -> ServerQuerySettings {
 fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
     let tcp = section.take("tcp").and_then(|item| item.boolean());
     let tcp_port = section.take("tcp_port").and_then(|item| item.integer(1..=65_535));
+    let tcp_port6 = section.take("tcp_port6").and_then(|item| item.integer(1..=65_535));
     let dialect = section.take("dialect").and_then(|item| {
         item.parse(|text| match text {
             "rfc" => Ok(Dialect::Rfc),
@@ -344,6 +416,7 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
         tcp: tcp.unwrap_or(true),
         // The bounds are those of 16 bits.
         tcp_port: tcp_port.map_or(BOOTP_PORT_SERVER, |port| port as u16),
+        tcp_port6: tcp_port6.map_or(PORT_SERVER, |port| port as u16),
         dialect: dialect.unwrap_or_default(),
         secret,
     }

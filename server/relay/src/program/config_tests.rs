@@ -96,7 +96,8 @@ fn problems_have_their_line_and_say_what_to_write() {
         "relay.toml:3: relay.servers[0]: `dhcp-a` is not an IPv4 address; write for example \
          \"192.0.2.1\" or \"192.0.2.1:1067\"\n\
          relay.toml:7: interface[0].gard: unknown key; did you mean `guard`? known here: circuit_id, \
-         gateway, guard, name, networks, remote_id, trust_option_82, vpn",
+         gateway, guard, guard6, link_address, name, networks, prefixes_max, prefixes_per_client, \
+         remote_id, slaac, trust_option_82, vpn",
     );
     check(
         &(SMALL.to_owned() + "[[interface]]\nname = \"sub1\"\ncircuit_id = \"sub0\"\n"),
@@ -118,6 +119,26 @@ fn the_example_of_the_package_loads_with_every_line_of_it_in_force() {
     let usual = settings("relay.toml", example).expect("it is valid");
     let small = settings("relay.toml", &SMALL.replace(":1067", "")).expect("it is valid");
     assert_eq!(usual, small, "it shows the defaults");
+    let example = example.replace("\"192.0.2.2\"", "\"2001:db8:ff::1\"");
     let opened = settings("relay.toml", &example.replace("\n# ", "\n")).expect("it is valid");
     assert_eq!((opened.static_hosts.len(), opened.guard), (1, usual.guard));
+}
+
+#[test]
+fn each_family_is_guarded_only_if_it_has_servers() {
+    let only6 = SMALL.replace("192.0.2.1", "2001:db8::1").replace("192.0.2.2", "[2001:db8::2]");
+    let found = settings("relay.toml", &only6).expect("it is valid");
+    let servers: Vec<String> = found.servers6.iter().map(ToString::to_string).collect();
+    assert_eq!(servers, ["[2001:db8::1]:547", "[2001:db8::2]:1067"]);
+    let interface = &found.interfaces[0];
+    assert_eq!((interface.guard, interface.ipv6.guard), (GuardMode::Off, GuardMode::Learn));
+    for (text, expected) in [
+        (format!("{only6}guard = \"filter\""), "7: interface[0].guard: needs an IPv4 address"),
+        (format!("{SMALL}guard6 = \"filter\""), "7: interface[0].guard6: needs an IPv6 address"),
+        (format!("{only6}networks = [\"2001:db8::1/48\"]"), "write \"2001:db8::/48\""),
+        (only6.replace("2001:db8::1", "fe80::1"), "`fe80::1` is not a global IPv6 address"),
+    ] {
+        let problem = settings("relay.toml", &text).expect_err("it is wrong").to_string();
+        assert!(problem.contains(expected), "{problem}");
+    }
 }

@@ -8,13 +8,19 @@ use crate::concentrator::Concentrator;
 use crate::program::clock::Clocks;
 use crate::program::device::{Device, mac_text};
 use crate::program::metrics::counters;
+use crate::program::server_health::ServerHealth;
+use crate::program::state_dir::{hex, octets_of};
+use crate::program::v6;
+use crate::recovery::Recovery;
+use crate::refusals::PacketRefusals;
 use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex};
-use crate::subscribers::{SubscriberAddress, SubscriberState, VpnIndex};
+use crate::subscribers::{SubscriberAddress, VpnIndex};
 use serde::Serialize;
+use server_guard::Ipv6Prefix;
 use server_requestor::ServerAnswer;
 use std::cell::RefCell;
-use std::fmt::Write;
-use std::net::Ipv4Addr;
+use std::fmt::{Display, Write};
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
@@ -27,8 +33,46 @@ const CALLER_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest line in octets.
 const LINE_LEN_MAX: u64 = 1024;
 
+pub(crate) const TOO_MANY_QUERIES: &str =
+    "too many queries wait for the servers; try again in a minute\n";
+pub(crate) const NO_ANSWER: &str =
+    "no answer; does the server permit leasequeries from this address?";
+
+/// The address families of a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Family {
+    /// IPv4 addresses
+    Ipv4,
+    /// IPv6 addresses and delegated prefixes
+    Ipv6,
+    /// One after the other
+    All,
+}
+
+/// The IPv6 leases that an operator removes from the table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Cleared {
+    /// Those that overlap this address or prefix.
+    Prefix(Ipv6Prefix),
+    /// Those of this DUID.
+    Client(Vec<u8>),
+    /// Those of the interface with this name.
+    Interface(String),
+}
+
+impl Cleared {
+    /// Parses a DUID.
+    ///
+    /// # Errors
+    /// The text is not hexadecimal.
+    pub fn client(text: &str) -> Result<Cleared, String> {
+        let duid = octets_of(&text.replace(':', "")).filter(|duid| !duid.is_empty());
+        duid.map(Cleared::Client).ok_or("write it like 00:03:00:01:02:00:00:00:00:01".to_owned())
+    }
+}
+
 /// A command.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Show the state of the concentrator.
     Status,
@@ -38,9 +82,13 @@ pub enum Command {
         refused: bool,
         /// One JSON object for each line.
         json: bool,
+        /// `None`: IPv4, unless only IPv6 is relayed.
+        family: Option<Family>,
     },
     /// Query all servers about an address.
-    Ask(Ipv4Addr),
+    Ask(IpAddr),
+    /// Remove IPv6 leases and their routes.
+    Clear(Cleared),
 }
 
 impl Command {
@@ -48,12 +96,20 @@ impl Command {
     pub fn to_line(self) -> String {
         match self {
             Command::Status => "status\n".to_owned(),
-            Command::List { refused, json } => {
+            Command::List { refused, json, family } => {
+                let family = family.map_or("", |family| match family {
+                    Family::Ipv4 => " ipv4",
+                    Family::Ipv6 => " ipv6",
+                    Family::All => " all",
+                });
                 let refused = if refused { " refused" } else { "" };
                 let json = if json { " json" } else { "" };
-                format!("list{refused}{json}\n")
+                format!("list{refused}{json}{family}\n")
             }
             Command::Ask(address) => format!("ask {address}\n"),
+            Command::Clear(Cleared::Prefix(prefix)) => format!("clear prefix {prefix}\n"),
+            Command::Clear(Cleared::Client(duid)) => format!("clear duid {}\n", hex(&duid)),
+            Command::Clear(Cleared::Interface(name)) => format!("clear interface {name}\n"),
         }
     }
 
@@ -64,8 +120,16 @@ impl Command {
             ["list", ref flags @ ..] => Some(Command::List {
                 refused: flags.contains(&"refused"),
                 json: flags.contains(&"json"),
+                family: flags.iter().find_map(|flag| clap::ValueEnum::from_str(flag, false).ok()),
             }),
             ["ask", address] => address.parse().ok().map(Command::Ask),
+            ["clear", "prefix", prefix] => {
+                prefix.parse().ok().map(Cleared::Prefix).map(Command::Clear)
+            }
+            ["clear", "duid", duid] => Cleared::client(duid).ok().map(Command::Clear),
+            ["clear", "interface", name] => {
+                Some(Command::Clear(Cleared::Interface(name.to_owned())))
+            }
             _ => None,
         }
     }
@@ -89,14 +153,40 @@ async fn answer(device: &Rc<RefCell<Device>>, mut stream: UnixStream) -> std::io
     let mut line = String::new();
     (&mut stream).take(LINE_LEN_MAX).read_to_string(&mut line).await?;
     let answer = match Command::parse(&line) {
-        Some(Command::Status) => status(device).await,
-        Some(Command::List { refused: false, json }) => subscribers(&device.borrow(), json),
-        Some(Command::List { refused: true, json }) => refusals(&device.borrow(), json),
-        Some(Command::Ask(address)) => ask(device, address).await,
+        Some(command) => obey(device, &command).await,
         None => format!("`{}` is no command\n", line.trim()),
     };
     stream.write_all(answer.as_bytes()).await?;
     stream.shutdown().await
+}
+
+/// Returns the part of the answer about IPv4, followed by that about IPv6.
+async fn obey(device: &Rc<RefCell<Device>>, command: &Command) -> String {
+    let (has_ipv4, ipv6) = (device.borrow().settings.has_ipv4(), device.borrow().ipv6.clone());
+    let family = match *command {
+        Command::Status => Family::All,
+        Command::List { family: Some(family), .. } => family,
+        Command::List { .. } if has_ipv4 => Family::Ipv4,
+        Command::Ask(IpAddr::V4(_)) => Family::Ipv4,
+        Command::List { .. } | Command::Ask(_) | Command::Clear(_) => Family::Ipv6,
+    };
+    if family == Family::Ipv4 && !has_ipv4 || family == Family::Ipv6 && ipv6.is_none() {
+        return "relay.servers in relay.toml has no server of this address family\n".to_owned();
+    }
+    let text = match *command {
+        _ if family == Family::Ipv6 || !has_ipv4 => String::new(),
+        Command::List { refused: false, json, .. } => subscribers(&device.borrow(), json),
+        Command::List { json, .. } => {
+            let device = device.borrow();
+            refusals(&device.settings, device.concentrator.refusals(), |it| it.ip.into(), json)
+        }
+        Command::Ask(IpAddr::V4(address)) => ask(device, address).await,
+        _ => status(device).await,
+    };
+    match ipv6.filter(|_| family != Family::Ipv4) {
+        Some(device) => text + &v6::control::answer(&device, command).await,
+        None => text,
+    }
 }
 
 /// Sends a command to the running program, and returns its answer.
@@ -121,12 +211,12 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
         // Writing to a `String` cannot fail.
         let _ = writeln!(text, "{line}");
     };
-    let recovered = match concentrator.recovery().is_complete() {
-        true => "a server has sent all leases since the start",
-        false => "no server has sent all leases since the start",
-    };
+    let recovered = recovery_state(concentrator.recovery());
     line(format!("subscribers  {}; {recovered}", concentrator.subscribers().len()));
-    line(format!("guard        {}", guard_state(&device)));
+    let modes = settings.interfaces.iter().map(|it| it.guard);
+    let note = if device.ipv6.is_none() { " (IPv6 is not filtered)" } else { "" };
+    let guard = guard_state("guard", modes, device.kernel_fault(), concentrator.recovery(), note);
+    line(format!("guard        {guard}"));
     line(format!(
         "refused      {} packets from the address of another client, {} without a lease, {} from \
          other networks, {} forged DHCP messages, {} frames of other VLANs or protocols",
@@ -147,44 +237,60 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
             (Some(_), Some(gateway)) => format!("up, giaddr {gateway}"),
             _ => "DOWN or without an IPv4 address: its clients are not served".to_owned(),
         };
-        let guard = match interface.guard {
-            GuardMode::Filter => "",
-            GuardMode::Learn => ", packets are counted and pass",
-            GuardMode::Off => ", not guarded",
-        };
+        let guard = guard_note(interface.guard);
         line(format!("interface    {}: {state}{guard}", interface.name));
     }
     for health in &device.servers {
-        let state = match (health.is_silent, health.answered_at.is_some()) {
-            (true, _) => "DOES NOT ANSWER",
-            _ if health.ignores_queries() => {
-                &format!("answers DHCP, but NO LEASEQUERY: permit those of {}", device.giaddr)
-            }
-            (false, true) => "answers",
-            (false, false) => "has not answered yet",
-        };
+        let state = server_state(health, device.giaddr);
         line(format!("server       {}: {state}", health.server));
     }
     text
 }
 
-/// Says who passes, and why.
-fn guard_state(device: &Device) -> String {
-    let interfaces = &device.settings.interfaces;
-    let filtered = interfaces.iter().filter(|it| it.guard == GuardMode::Filter).count();
-    let recovery = device.concentrator.recovery();
-    let cause = match device.kernel_fault() {
-        _ if filtered == 0 => "no interface has guard = \"filter\"",
+pub(crate) fn recovery_state(recovery: &Recovery<impl Copy + Ord>) -> &'static str {
+    match recovery.is_complete() {
+        true => "a server has sent all leases since the start",
+        false => "no server has sent all leases since the start",
+    }
+}
+
+pub(crate) fn guard_note(mode: GuardMode) -> &'static str {
+    match mode {
+        GuardMode::Filter => "",
+        GuardMode::Learn => ", packets are counted and pass",
+        GuardMode::Off => ", not guarded",
+    }
+}
+
+pub(crate) fn server_state<A>(health: &ServerHealth<A>, requestor: impl Display) -> String {
+    match (health.is_silent, health.answered_at.is_some()) {
+        (true, _) => "DOES NOT ANSWER".to_owned(),
+        _ if health.ignores_queries() => {
+            format!("answers DHCP, but NO LEASEQUERY: permit those of {requestor}")
+        }
+        (false, true) => "answers".to_owned(),
+        (false, false) => "has not answered yet".to_owned(),
+    }
+}
+
+/// Says who passes, and why. `key` sets the `modes` in relay.toml.
+pub(crate) fn guard_state(
+    key: &str,
+    modes: impl ExactSizeIterator<Item = GuardMode>,
+    kernel_fault: Option<&str>,
+    recovery: &Recovery<impl Copy + Ord>,
+    note: &str,
+) -> String {
+    let (all, filtered) = (modes.len(), modes.filter(|mode| *mode == GuardMode::Filter).count());
+    let cause: &str = match kernel_fault {
+        _ if filtered == 0 => &format!("no interface has {key} = \"filter\""),
         Some(reason) => reason,
         None if recovery.is_closing() => "the servers are being asked for the lost table",
         None if recovery.is_open() => "no server answers",
-        None if filtered < interfaces.len() => {
-            return format!(
-                "only subscribers pass on {filtered} of {} interfaces (IPv6 is not filtered)",
-                interfaces.len()
-            );
+        None if filtered < all => {
+            return format!("only subscribers pass on {filtered} of {all} interfaces{note}");
         }
-        None => return "only subscribers pass (IPv6 is not filtered)".to_owned(),
+        None => return format!("only subscribers pass{note}"),
     };
     format!("OPEN, everybody passes: {cause}")
 }
@@ -218,11 +324,7 @@ fn subscribers(device: &Device, json: bool) -> String {
         );
     }
     for (address, subscriber) in device.concentrator.subscribers().iter() {
-        let state = match subscriber.state {
-            SubscriberState::Leased => "leased",
-            SubscriberState::Doubtful(_) => "doubtful",
-            SubscriberState::Static => "static",
-        };
+        let state = subscriber.state.as_str();
         let interface = subscriber.interface.map(|found| name_of(&device.settings, found));
         let ends = (subscriber.ends != BootTime::NEVER).then(|| clocks.unix_of(subscriber.ends));
         let line = SubscriberLine {
@@ -249,21 +351,26 @@ fn subscribers(device: &Device, json: bool) -> String {
 
 #[derive(Serialize)]
 struct RefusalLine<'a> {
-    address: Ipv4Addr,
+    address: IpAddr,
     mac: String,
     interface: &'a str,
     seconds_ago: u64,
     reason: &'static str,
 }
 
-fn refusals(device: &Device, json: bool) -> String {
+pub(crate) fn refusals<K: Copy + Ord>(
+    settings: &ConcentratorSettings,
+    refusals: &PacketRefusals<K>,
+    address_of: impl Fn(K) -> IpAddr,
+    json: bool,
+) -> String {
     let now = Clocks::now().boot;
     let mut text = String::new();
-    for refusal in device.concentrator.refusals().iter() {
+    for refusal in refusals.iter() {
         let line = RefusalLine {
-            address: refusal.address.ip,
+            address: address_of(refusal.address),
             mac: mac_text(&refusal.sender.hardware),
-            interface: name_of(&device.settings, refusal.sender.interface),
+            interface: name_of(settings, refusal.sender.interface),
             seconds_ago: now.since(refusal.at).as_secs(),
             reason: refusal.reason.as_str(),
         };
@@ -284,7 +391,7 @@ async fn ask(device: &Rc<RefCell<Device>>, ip: Ipv4Addr) -> String {
     let address = SubscriberAddress { vpn, ip };
     let answers = device.borrow_mut().ask_for_command(address);
     let Ok(answers) = answers.await else {
-        return "too many queries wait for the servers; try again in a minute\n".to_owned();
+        return TOO_MANY_QUERIES.to_owned();
     };
     let clocks = Clocks::now();
     let device = device.borrow();
@@ -303,9 +410,7 @@ async fn ask(device: &Rc<RefCell<Device>>, ip: Ipv4Addr) -> String {
                 }
             }
             ServerAnswer::Unknown => "unknown to this server".to_owned(),
-            ServerAnswer::Missing(None) => {
-                "no answer; does the server permit leasequeries from this address?".to_owned()
-            }
+            ServerAnswer::Missing(None) => NO_ANSWER.to_owned(),
             ServerAnswer::Missing(Some(ignored)) => format!("the answer was ignored: {ignored:?}"),
         };
         let _ = writeln!(text, "{server}: {answer}");
@@ -330,6 +435,6 @@ fn vpn_with(
 fn readable(octets: &[u8]) -> String {
     match std::str::from_utf8(octets) {
         Ok(text) if !text.chars().any(char::is_control) => text.to_owned(),
-        _ => format!("0x{}", super::state_dir::hex(octets)),
+        _ => format!("0x{}", hex(octets)),
     }
 }

@@ -10,10 +10,14 @@ use crate::event::{
 use crate::merging::ServerRecord;
 use crate::program::access_sockets::{AccessSockets, HeldReply};
 use crate::program::clock::{Clocks, boot_time};
-use crate::program::kernel::{Job, Kernel, KernelNotice, Site};
+use crate::program::kernel::{Job, Kernel, KernelNotice};
+use crate::program::kernel_tables::{Site, Tables4};
+use crate::program::links;
 use crate::program::records::lease_record;
 use crate::program::server_health::ServerHealth;
 use crate::program::server_socket::ServerSocket;
+use crate::program::tasks::Relay;
+use crate::program::v6::device::Device6;
 use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex, ServerSet};
 use crate::subscribers::{GuardChange, SubscriberAddress, VpnIndex};
 use server_guard::Vlan;
@@ -21,9 +25,11 @@ use server_requestor::{
     Authenticator, Draw, QuerierOutput, QuerierSettings, Query, QueryFormat, QueryId, QueryKey,
     QueryVpn, Record, ServerAnswer, UdpQuerier, UdpServer,
 };
-use server_wire::{Message, Op, OptionCode, Vss};
+use server_wire::{Message, Op, OptionCode};
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::fmt::Write;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,7 +43,9 @@ pub(crate) struct Device {
     pub(crate) settings: Arc<ConcentratorSettings>,
     pub(crate) concentrator: Concentrator,
     pub(crate) sockets: AccessSockets,
-    pub(crate) kernel: Option<Kernel>,
+    pub(crate) kernel: Option<Kernel<Tables4>>,
+    /// The other half, if there are servers for IPv6.
+    pub(crate) ipv6: Option<Rc<RefCell<Device6>>>,
     pub(crate) server_socket: Arc<ServerSocket>,
     /// The addresses of each interface at the last check.
     found_links: Vec<Option<LinkAddresses>>,
@@ -94,6 +102,7 @@ impl Device {
             concentrator,
             sockets,
             kernel: None,
+            ipv6: None,
             server_socket,
             earlier: Arc::new(Notify::new()),
             server_is_back: Rc::default(),
@@ -117,30 +126,6 @@ impl Device {
     pub(crate) fn handle(&mut self, event: ConcentratorEvent<'_>) {
         self.take(event);
         self.carry_out();
-    }
-
-    /// Handles a datagram from the servers' side.
-    pub(crate) fn take_from_server(&mut self, interface: u32, source: SocketAddrV4, octets: &[u8]) {
-        if self.access_interfaces.contains(&interface) {
-            // Requests were read from the packet socket. A reply is from a subscriber that uses the
-            // address of a server.
-            if octets.first() == Some(&(Op::BootReply as u8)) {
-                self.concentrator.count_drop(RelayDropReason::UnknownServer);
-            }
-            return;
-        }
-        self.record_answer(source);
-        if self.querier.open_len() > 0
-            && let Ok(message) = Message::decode(octets)
-        {
-            let clocks = Clocks::now();
-            let now = querier_time(clocks.boot);
-            let received = self.querier.receive(now, clocks.unix, source, &message);
-            if received != server_requestor::ReceivedReply::NotForQuerier {
-                return;
-            }
-        }
-        self.take(ConcentratorEvent::ServerMessage { source, octets });
     }
 
     /// Records that a server has answered.
@@ -179,62 +164,6 @@ impl Device {
         }
     }
 
-    /// Carries out all waiting actions.
-    pub(crate) fn carry_out(&mut self) {
-        let mut output = std::mem::take(&mut self.output);
-        let (mut to_servers, mut not_asked) = (Vec::new(), Vec::new());
-        // A reply behind a change of the kernel's table waits for the kernel.
-        let mut held: Option<(Vec<GuardChange>, Vec<HeldReply>)> = None;
-        for action in output.actions.drain(..) {
-            match action {
-                ConcentratorAction::SendToServers(range) => to_servers.push(range),
-                ConcentratorAction::SendToClient { to, message } => {
-                    let octets = &output.octets[message];
-                    match &mut held {
-                        Some((_, replies)) => {
-                            replies.push(HeldReply { to, octets: octets.to_vec() });
-                        }
-                        None => self.sockets.send(to, octets),
-                    }
-                }
-                ConcentratorAction::ChangeGuard(changes) if self.kernel.is_some() => {
-                    held.get_or_insert_default().0.extend(changes);
-                }
-                ConcentratorAction::ChangeGuard(_) => {}
-                ConcentratorAction::LoadGuard => self.load_kernel(),
-                ConcentratorAction::SetOpen(is_open) => self.send_to_kernel(Job::SetOpen(is_open)),
-                ConcentratorAction::Ask(address) if !self.ask(address) => not_asked.push(address),
-                ConcentratorAction::Ask(_) => {}
-                ConcentratorAction::RestartQueries => {
-                    self.querier =
-                        new_querier(&self.settings, self.giaddr, self.authenticator.clone());
-                    self.asked.clear();
-                    self.waiting.clear();
-                    self.server_is_back.notify_waiters();
-                }
-                ConcentratorAction::Report(report) => self.log(&report),
-            }
-        }
-        if let Some((changes, replies)) = held {
-            self.send_to_kernel(Job::Change { changes, replies });
-        }
-        if !to_servers.is_empty() {
-            let now = boot_time();
-            self.servers.iter_mut().for_each(|health| health.asked(now));
-        }
-        let messages = to_servers.iter().map(|range| &output.octets[range.clone()]);
-        for _ in 0..self.server_socket.send_to_all(messages, &self.settings.servers) {
-            self.concentrator.count_drop(RelayDropReason::NotSent);
-        }
-        output.clear();
-        self.output = output;
-        for address in not_asked {
-            // Without this event, the query would stay open, and block all later ones.
-            self.take(ConcentratorEvent::Answered { address, answer: self.all_silent() });
-        }
-        self.plan_wake();
-    }
-
     /// Wakes the timer task if something is due earlier than before.
     fn plan_wake(&mut self) {
         let next = self.next_wake();
@@ -242,25 +171,6 @@ impl Device {
             self.earlier.notify_one();
         }
         self.wakes_at = next;
-    }
-
-    /// Returns the time at which [`Device::wake`] is due.
-    pub(crate) fn next_wake(&self) -> BootTime {
-        let querier = self.querier.next_poll();
-        let querier = querier.map(|at| BootTime(i64::try_from(at.as_millis()).unwrap_or(i64::MAX)));
-        [self.concentrator.next_wake(), querier]
-            .into_iter()
-            .flatten()
-            .min()
-            .unwrap_or(BootTime::NEVER)
-    }
-
-    /// Does everything that is due.
-    pub(crate) fn wake(&mut self) {
-        self.take(ConcentratorEvent::Timer);
-        self.carry_out();
-        self.poll_querier();
-        self.carry_out();
     }
 
     /// Returns the combined answer if no server could be queried.
@@ -367,7 +277,8 @@ impl Device {
         let (server, clocks) = (self.settings.server_at(*server.ip()), Clocks::now());
         let relay_id = Some(self.concentrator.relay_id()).filter(|_| !is_new);
         let records = records.iter().filter_map(|record| {
-            lease_record(server, record, self.vpn_of_record(record)?, relay_id, clocks)
+            let vpn = self.concentrator.vpns.of_option(record.option(OptionCode::VSS))?;
+            lease_record(server, record, vpn, relay_id, clocks)
         });
         let records: Vec<ServerRecord> = records.collect();
         let addresses = records.iter().map(|record| record.address).collect();
@@ -385,18 +296,6 @@ impl Device {
     ) -> Option<ServerRecord> {
         let relay_id = Some(self.concentrator.relay_id()).filter(|_| !self.is_new);
         lease_record(ServerSet::of(server), record, vpn, relay_id, clocks)
-    }
-
-    /// Returns the VPN of a record. `None` if no interface belongs to it.
-    fn vpn_of_record(&self, record: &Record) -> Option<VpnIndex> {
-        let Some(value) = record.option(OptionCode::VSS) else { return Some(VpnIndex::default()) };
-        let Ok(Vss::Name(name)) = Vss::decode(value) else {
-            return (Vss::decode(value) == Ok(Vss::Global)).then(VpnIndex::default);
-        };
-        let has_name = |vpn: &VpnIndex| {
-            self.concentrator.vpn_name(*vpn).is_some_and(|found| found.as_bytes() == name)
-        };
-        self.concentrator.vpns().find(has_name)
     }
 
     /// True if an interface has other addresses than at the last call.
@@ -450,7 +349,7 @@ impl Device {
         self.send_to_kernel(Job::Load { site, all });
     }
 
-    pub(crate) fn send_to_kernel(&self, job: Job) {
+    pub(crate) fn send_to_kernel(&self, job: Job<Tables4>) {
         if let Some(kernel) = &self.kernel {
             kernel.send(job);
         }
@@ -531,18 +430,129 @@ impl Device {
     }
 }
 
+impl Relay for Device {
+    type Address = Ipv4Addr;
+
+    fn sockets(&self) -> &AccessSockets {
+        &self.sockets
+    }
+
+    fn take_packet(&mut self, interface: InterfaceIndex, sender: [u8; 6], packet: &[u8]) {
+        links::take(self, interface, sender, packet);
+    }
+
+    fn take_from_server(&mut self, interface: u32, source: SocketAddr, octets: &[u8]) {
+        let SocketAddr::V4(source) = source else { return };
+        if self.access_interfaces.contains(&interface) {
+            // Requests were read from the packet socket. A reply is from a subscriber that uses the
+            // address of a server.
+            if octets.first() == Some(&(Op::BootReply as u8)) {
+                self.concentrator.count_drop(RelayDropReason::UnknownServer);
+            }
+            return;
+        }
+        self.record_answer(source);
+        if self.querier.open_len() > 0
+            && let Ok(message) = Message::decode(octets)
+        {
+            let clocks = Clocks::now();
+            let now = querier_time(clocks.boot);
+            let received = self.querier.receive(now, clocks.unix, source, &message);
+            if received != server_requestor::ReceivedReply::NotForQuerier {
+                return;
+            }
+        }
+        self.take(ConcentratorEvent::ServerMessage { source, octets });
+    }
+
+    fn carry_out(&mut self) {
+        let mut output = std::mem::take(&mut self.output);
+        let (mut to_servers, mut not_asked) = (Vec::new(), Vec::new());
+        // A reply behind a change of the kernel's table waits for the kernel.
+        let mut held: Option<(Vec<GuardChange>, Vec<HeldReply>)> = None;
+        for action in output.actions.drain(..) {
+            match action {
+                ConcentratorAction::SendToServers(range) => to_servers.push(range),
+                ConcentratorAction::SendToClient { to, message } => {
+                    let octets = &output.octets[message];
+                    match &mut held {
+                        Some((_, replies)) => {
+                            replies.push(HeldReply { to, octets: octets.to_vec() });
+                        }
+                        None => self.sockets.send(to, octets),
+                    }
+                }
+                ConcentratorAction::ChangeGuard(changes) if self.kernel.is_some() => {
+                    held.get_or_insert_default().0.extend(changes);
+                }
+                ConcentratorAction::ChangeGuard(_) => {}
+                ConcentratorAction::LoadGuard => self.load_kernel(),
+                ConcentratorAction::SetOpen(is_open) => self.send_to_kernel(Job::SetOpen(is_open)),
+                ConcentratorAction::Ask(address) if !self.ask(address) => not_asked.push(address),
+                ConcentratorAction::Ask(_) => {}
+                ConcentratorAction::RestartQueries => {
+                    self.querier =
+                        new_querier(&self.settings, self.giaddr, self.authenticator.clone());
+                    self.asked.clear();
+                    self.waiting.clear();
+                    self.server_is_back.notify_waiters();
+                }
+                ConcentratorAction::Report(report) => self.log(&report),
+            }
+        }
+        if let Some((changes, replies)) = held {
+            self.send_to_kernel(Job::Change { changes, replies });
+        }
+        if !to_servers.is_empty() {
+            let now = boot_time();
+            self.servers.iter_mut().for_each(|health| health.asked(now));
+        }
+        let messages = to_servers.iter().map(|range| &output.octets[range.clone()]);
+        for _ in 0..self.server_socket.send_to_all(messages, &self.settings.servers) {
+            self.concentrator.count_drop(RelayDropReason::NotSent);
+        }
+        output.clear();
+        self.output = output;
+        for address in not_asked {
+            // Without this event, the query would stay open, and block all later ones.
+            self.take(ConcentratorEvent::Answered { address, answer: self.all_silent() });
+        }
+        self.plan_wake();
+    }
+
+    fn next_wake(&self) -> BootTime {
+        let querier = self.querier.next_poll();
+        let querier = querier.map(|at| BootTime(i64::try_from(at.as_millis()).unwrap_or(i64::MAX)));
+        [self.concentrator.next_wake(), querier]
+            .into_iter()
+            .flatten()
+            .min()
+            .unwrap_or(BootTime::NEVER)
+    }
+
+    fn wake(&mut self) {
+        self.take(ConcentratorEvent::Timer);
+        self.carry_out();
+        self.poll_querier();
+        self.carry_out();
+    }
+}
+
 /// Returns the query about an address in the VPN of this name.
 // [L-11] The query is by address, which costs a server least.
 fn query_about(ip: Ipv4Addr, vpn: Option<&str>) -> Query {
-    let vpn = vpn.map_or(QueryVpn::Global, |name| QueryVpn::Name(name.as_bytes().to_vec()));
-    Query { vpn, ..Query::from(QueryKey::Address(ip)) }
+    Query { vpn: query_vpn(vpn), ..Query::from(QueryKey::Address(ip)) }
+}
+
+pub(crate) fn query_vpn(name: Option<&str>) -> QueryVpn {
+    name.map_or(QueryVpn::Global, |name| QueryVpn::Name(name.as_bytes().to_vec()))
 }
 
 /// The most datagrams to each server in a second. All subscribers may be queried one by one.
-const QUERIES_PER_SECOND_MAX: u32 = 1000;
+pub(crate) const QUERIES_PER_SECOND_MAX: u32 = 1000;
 /// The time until a server counts as silent for a query. With `COMPARE_EVERY`, it is less than a
 /// minute.
-const SILENT_AFTER: Duration = Duration::from_secs(12);
+pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(12);
 
 fn new_querier(
     settings: &ConcentratorSettings,
@@ -566,14 +576,19 @@ fn new_querier(
     UdpQuerier::new(&servers, limits, Draw::random())
 }
 
-fn querier_time(now: BootTime) -> Duration {
+pub(crate) fn querier_time(now: BootTime) -> Duration {
     Duration::from_millis(now.0.try_into().unwrap_or(0))
 }
 
-/// Returns an Ethernet address in the usual notation.
+/// Returns an Ethernet address or a DUID in the usual notation.
 pub(crate) fn mac_text(octets: &[u8]) -> String {
-    let pairs: Vec<String> = octets.iter().map(|octet| format!("{octet:02x}")).collect();
-    pairs.join(":")
+    let mut text = String::with_capacity(3 * octets.len());
+    for octet in octets {
+        // Writing to a `String` cannot fail.
+        let _ = write!(text, "{octet:02x}:");
+    }
+    text.pop();
+    text
 }
 
 #[cfg(test)]

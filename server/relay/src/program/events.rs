@@ -117,6 +117,30 @@ pub const EVENTS: &[(&str, &str)] = &[
          reboot without it, subscribers are permitted only when a server has answered.",
     ),
     (
+        "table6_recovered",
+        "For the first time since the start, a server has sent all IPv6 leases behind this \
+         concentrator.",
+    ),
+    ("guard6_opened", "Like guard_opened, for IPv6 and the DHCPv6 servers."),
+    ("guard6_closed", "A DHCPv6 server has answered after guard6_opened: IPv6 is filtered again."),
+    ("interface6_up", "DHCPv6 clients on this interface are served, and its routes are installed."),
+    (
+        "interface6_down",
+        "An interface with clients is down, gone or without a link-local address. Its IPv6 leases \
+         stay in the table, and get their routes again when it is back.",
+    ),
+    (
+        "prefix_route_refused",
+        "The kernel refuses the route of a delegated prefix or an IPv6 neighbour entry; the error has \
+         the reason. Fix it and restart the concentrator.",
+    ),
+    (
+        "prefix_limit_reached",
+        "A server has delegated a prefix beyond `prefixes_max` or `prefixes_per_client` of \
+         relay.toml, so it gets no route. Raise the limit, or set the same one at the servers. At \
+         most one such event is written in 10 seconds.",
+    ),
+    (
         "metrics_refused",
         "The address for Prometheus in relay.toml cannot be used; the error has the reason.",
     ),

@@ -4,8 +4,9 @@ use crate::agent::LinkAddresses;
 use crate::event::ConcentratorEvent;
 use crate::program::access_sockets::OpenSocket;
 use crate::program::device::Device;
+use crate::program::tasks::{Relay, receive};
+use crate::program::v6;
 use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
-use nix::errno::Errno;
 use server_guard::{GuardError, Vlan};
 use server_link::{Interface, PacketSocket, Wanted, frame, interfaces};
 use server_wire::{BOOTP_PORT_CLIENT, Message, MessageType};
@@ -16,15 +17,9 @@ use std::net::Ipv4Addr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::Interest;
-use tokio::net::UdpSocket;
 
 /// The receive buffer in bytes. It is enough for the messages of many clients that start together.
 const SOCKET_BUFFER_LEN: usize = 8 << 20;
-/// The most packets in one batch.
-const BATCH_LEN: usize = 64;
-/// The longest packet in octets, which is that of a jumbo frame.
-const PACKET_LEN_MAX: usize = 9216;
 
 /// Compares the interfaces of the system with those that are open, and opens, closes or changes
 /// them.
@@ -32,6 +27,12 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
     let found = interfaces()?;
     let settings = Arc::clone(&device.borrow().settings);
     let vlans = vlans_of(&settings).map_err(io::Error::other)?;
+    if let Some(device) = &device.borrow().ipv6 {
+        v6::links::update(device, &found, &vlans);
+    }
+    if !settings.has_ipv4() {
+        return Ok(());
+    }
     let access = settings.interfaces.iter().filter_map(|configured| found.get(&configured.name));
     device.borrow_mut().access_interfaces = access.clone().map(|found| found.index).collect();
     let addresses = access.flat_map(|interface| &interface.addresses).map(|own| own.address);
@@ -49,7 +50,24 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
         if device.borrow_mut().has_new_link(interface, &link) {
             links.push((interface, link));
         }
-        is_new |= open_or_close(device, interface, &configured.name, state, gateway);
+        let name = &configured.name;
+        match open_or_close(device, (interface, name), state.zip(gateway), Wanted::DhcpTraffic) {
+            SocketChange::Opened(gateway) => {
+                is_new = true;
+                tracing::info!(event = "interface_up", interface = name, giaddr = %gateway);
+                if settings.guard.host_routes {
+                    answer_arp_for_others(name);
+                }
+            }
+            SocketChange::Closed => {
+                tracing::warn!(
+                    event = "interface_down",
+                    interface = name,
+                    "no client there is served"
+                );
+            }
+            SocketChange::None => {}
+        }
     }
     let has_other_vlans = device.borrow().vlans != vlans;
     device.borrow_mut().vlans = vlans;
@@ -80,23 +98,26 @@ fn link_of(interface: &Interface) -> LinkAddresses {
     LinkAddresses { gateway, networks: networks.collect(), is_standby: false }
 }
 
-/// Opens or closes the socket of an interface. Returns true if it has a new one.
-fn open_or_close(
-    device: &Rc<RefCell<Device>>,
-    interface: InterfaceIndex,
-    name: &str,
-    state: Option<&Interface>,
-    gateway: Option<Ipv4Addr>,
-) -> bool {
-    let sockets = device.borrow().sockets.clone();
-    let usable = state.filter(|state| state.is_up && state.is_ethernet);
+/// The result of [`open_or_close`].
+pub(crate) enum SocketChange<A> {
+    /// The interface has a new socket, which sends from this address.
+    Opened(A),
+    Closed,
+    None,
+}
+
+/// Opens or closes the socket of an interface. `found` has its state and the source of its replies.
+pub(crate) fn open_or_close<A: Copy + Eq>(
+    device: &Rc<RefCell<impl Relay<Address = A>>>,
+    (interface, name): (InterfaceIndex, &str),
+    found: Option<(&Interface, A)>,
+    wanted: Wanted,
+) -> SocketChange<A> {
+    let sockets = device.borrow().sockets().clone();
     let before = sockets.get(interface);
-    let (Some(state), Some(gateway)) = (usable, gateway) else {
-        if before.is_some() {
-            tracing::warn!(event = "interface_down", interface = name, "no client there is served");
-            sockets.set(interface, None);
-        }
-        return false;
+    let Some((state, gateway)) = found.filter(|(state, _)| state.is_up && state.is_ethernet) else {
+        sockets.set(interface, None);
+        return if before.is_some() { SocketChange::Closed } else { SocketChange::None };
     };
     if let Some(open) = &before
         && open.socket.serves(state.index)
@@ -104,20 +125,16 @@ fn open_or_close(
         if open.gateway != gateway {
             sockets.set(interface, Some(OpenSocket { gateway, ..open.clone() }));
         }
-        return false;
+        return SocketChange::None;
     }
     let wait = Duration::ZERO;
-    match PacketSocket::open(state.index, Wanted::DhcpTraffic, SOCKET_BUFFER_LEN, wait) {
+    match PacketSocket::open(state.index, wanted, SOCKET_BUFFER_LEN, wait) {
         Ok(socket) => {
             let socket = Arc::new(socket);
             let open = OpenSocket { socket: Arc::clone(&socket), gateway };
             sockets.set(interface, Some(open));
-            tracing::info!(event = "interface_up", interface = name, giaddr = %gateway);
-            if device.borrow().settings.guard.host_routes {
-                answer_arp_for_others(name);
-            }
             tokio::task::spawn_local(receive(Rc::clone(device), interface, socket));
-            true
+            SocketChange::Opened(gateway)
         }
         Err(error) => {
             sockets.set(interface, None);
@@ -127,30 +144,8 @@ fn open_or_close(
                 %error,
                 "no client there is served: run this program as root or with CAP_NET_RAW"
             );
-            false
+            SocketChange::None
         }
-    }
-}
-
-/// Receives from one socket until it fails because the interface went down, or until another socket
-/// replaces it.
-async fn receive(
-    device: Rc<RefCell<Device>>,
-    interface: InterfaceIndex,
-    socket: Arc<PacketSocket>,
-) {
-    // tokio can wait for this socket only as a UDP socket.
-    let readable = socket.descriptor().and_then(|fd| UdpSocket::from_std(fd.into()));
-    let Ok(readable) = readable else { return };
-    let mut buffer = vec![0; PACKET_LEN_MAX];
-    loop {
-        if readable.readable().await.is_err() {
-            return;
-        }
-        if !receive_batch(&mut device.borrow_mut(), interface, &socket, &readable, &mut buffer) {
-            return;
-        }
-        tokio::task::yield_now().await;
     }
 }
 
@@ -171,46 +166,8 @@ fn answer_arp_for_others(interface: &str) {
     }
 }
 
-/// Handles one batch of received packets. Returns false if the socket is closed.
-fn receive_batch(
-    device: &mut Device,
-    interface: InterfaceIndex,
-    socket: &Arc<PacketSocket>,
-    readable: &UdpSocket,
-    buffer: &mut [u8],
-) -> bool {
-    let open = device.sockets.get(interface);
-    if !open.is_some_and(|open| Arc::ptr_eq(&open.socket, socket)) {
-        return false;
-    }
-    let mut is_open = true;
-    for _ in 0..BATCH_LEN {
-        match socket.receive_from(buffer) {
-            Ok((len, sender)) => {
-                if let Some(packet) = buffer.get(..len) {
-                    take(device, interface, sender, packet);
-                }
-            }
-            Err(Errno::EAGAIN) => {
-                // This error makes tokio wait again.
-                let empty = || Err::<(), _>(io::ErrorKind::WouldBlock.into());
-                let _ = readable.try_io(Interest::READABLE, empty);
-                break;
-            }
-            Err(Errno::EINTR) => {}
-            // The interface is down. It gets a new socket when it is up again.
-            Err(_) => {
-                device.sockets.set(interface, None);
-                is_open = false;
-                break;
-            }
-        }
-    }
-    device.carry_out();
-    is_open
-}
-
-fn take(device: &mut Device, interface: InterfaceIndex, sender: [u8; 6], packet: &[u8]) {
+/// Handles an IPv4 packet of an access interface.
+pub(crate) fn take(device: &mut Device, interface: InterfaceIndex, sender: [u8; 6], packet: &[u8]) {
     let Some(datagram) = frame::read(packet) else { return };
     let (source, to, octets) = (*datagram.source.ip(), datagram.destination, datagram.octets);
     if to.port() == BOOTP_PORT_CLIENT {

@@ -3,6 +3,7 @@
 use crate::drop_reason::RelayDropReason;
 use crate::program::device::Device;
 use crate::program::kernel::Job;
+use crate::program::v6;
 use crate::subscribers::SubscriberState;
 use metrics::{counter, describe_counter, describe_gauge, gauge};
 use metrics_exporter_prometheus::{BuildError, PrometheusBuilder, PrometheusHandle};
@@ -54,11 +55,16 @@ pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
         "leasehold_relay_recovered",
         "1 after a server has sent all leases since the start."
     );
+    v6::metrics::describe();
     Ok(handle)
 }
 
 /// Sets all metrics to their present values.
 async fn update(device: &Rc<RefCell<Device>>) {
+    let ipv6 = device.borrow().ipv6.clone();
+    if let Some(device) = ipv6 {
+        v6::metrics::update(&device).await;
+    }
     let counters = counters(device).await;
     let device = device.borrow();
     let concentrator = &device.concentrator;

@@ -1,12 +1,13 @@
 //! The program `leasehold-relay`: files, sockets and the kernel's tables.
 
 mod access_sockets;
-mod clock;
+pub(crate) mod clock;
 pub mod config;
 pub mod control;
 mod device;
 pub mod events;
 mod kernel;
+mod kernel_tables;
 mod leasequery;
 mod links;
 mod metrics;
@@ -17,5 +18,7 @@ pub mod secret;
 mod server_health;
 mod server_socket;
 mod state_dir;
+mod tasks;
+pub(crate) mod v6;
 
 pub use run::run;

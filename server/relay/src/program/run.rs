@@ -6,14 +6,16 @@ use crate::event::ConcentratorEvent;
 use crate::program::access_sockets::AccessSockets;
 use crate::program::clock::{Clocks, boot_time};
 use crate::program::device::{Device, mac_text};
-use crate::program::kernel::{Kernel, KernelInterface, KernelNotice, LOG_GROUP};
-use crate::program::leasequery::{self, ServerStates};
+use crate::program::kernel::{Kernel, KernelInterface, KernelNotice};
+use crate::program::kernel_tables::{LOG_GROUP, Tables4};
 use crate::program::removal::{TABLE, remove_routes, remove_tables_but};
-use crate::program::server_socket::{ReceiveBuffers, ServerSocket};
+use crate::program::server_socket::ServerSocket;
 use crate::program::state_dir::{StateDir, table_of};
-use crate::program::{control, links, metrics, secret};
+use crate::program::tasks::{Relay, receive_from_servers, wake_in_time};
+use crate::program::{control, leasequery, links, metrics, secret, v6};
 use crate::settings::{ConcentratorSettings, GuardMode};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, VpnIndex};
+use crate::vpns::Vpns;
 use anyhow::{Context, Result};
 use sd_notify::NotifyState;
 use server_guard::{
@@ -34,7 +36,7 @@ use tokio::net::UnixListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio::task::{LocalSet, spawn_local};
-use tokio::time::{interval, sleep};
+use tokio::time::interval;
 
 /// The interval at which the table of subscribers is written to its file.
 const WRITE_EVERY: Duration = Duration::from_secs(60);
@@ -44,7 +46,7 @@ const CHECK_LINKS_EVERY: Duration = Duration::from_secs(5);
 const THREAD_WAIT: Duration = Duration::from_millis(900);
 
 /// A message of a thread to the program.
-enum ThreadNotice {
+pub(crate) enum ThreadNotice {
     /// An interface may have changed.
     Links,
     /// The kernel reports packets.
@@ -71,7 +73,9 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     let first = settings.interfaces.iter().find_map(|configured| found.get(&configured.name));
     let hardware = first.filter(|first| first.is_ethernet).map(|first| first.hardware);
     let (relay_id, is_new) = state_dir.relay_id(hardware)?;
-    let port = settings.source_port.unwrap_or(BOOTP_PORT_SERVER);
+    // Without servers for IPv4, another program may have the port of DHCPv4.
+    let port =
+        if settings.has_ipv4() { settings.source_port.unwrap_or(BOOTP_PORT_SERVER) } else { 0 };
     let server_socket = ServerSocket::bind(port).with_context(|| {
         format!(
             "cannot use UDP port {port}: end other relay agents and DHCP servers on this machine, \
@@ -79,14 +83,14 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         )
     })?;
     let server_socket = Arc::new(server_socket);
-    // This assigns the numbers of the VPNs, which the tables need.
-    let empty = Concentrator::new(Arc::clone(&settings), relay_id.clone(), boot_time(), Vec::new());
-    let (tables, found) = open_tables(&settings, &empty, &state_dir);
+    let ipv6 = v6::run::start(&settings, &state_dir, &relay_id, is_new)?;
+    let vpns = Vpns::of(&settings);
+    let (tables, found) = open_tables(&settings, &vpns, &state_dir);
     let found_len = found.len();
     let concentrator = Concentrator::new(Arc::clone(&settings), relay_id, boot_time(), found);
     let sockets = AccessSockets::new(settings.interfaces.len());
     let (notify, mut notices) = unbounded_channel();
-    let interfaces = kernel_interfaces(&settings, &concentrator);
+    let interfaces = kernel_interfaces(&settings, &vpns);
     let mut device = Device::new(
         Arc::clone(&settings),
         concentrator,
@@ -94,27 +98,30 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         server_socket,
         authenticator,
     );
+    device.ipv6 = ipv6.clone();
     device.is_new = is_new;
     let mut guarded = interfaces.iter().filter(|interface| interface.mode != GuardMode::Off);
     device.lacks_table = guarded.any(|interface| !tables.contains_key(&interface.vpn));
     if settings.interfaces.iter().any(|interface| interface.guard != GuardMode::Off)
         || settings.guard.host_routes
     {
-        watch_kernel(&tables, &notify);
+        watch_kernel(&tables.values().collect::<Vec<_>>(), LOG_GROUP, &notify);
         let routes = match settings.guard.host_routes {
             true => HostRoutes::open()?,
             false => HostRoutes::open_for_neighbours()?,
         };
         let notify = notify.clone();
         let notify = move |notice| drop(notify.send(ThreadNotice::Kernel(notice)));
-        device.kernel = Some(Kernel::start(interfaces, tables, routes, sockets, notify)?);
+        device.kernel =
+            Some(Kernel::start(Tables4 { interfaces, tables, routes, sockets }, notify)?);
     } else if let Err(error) = remove_routes() {
         tracing::warn!(event = "old_guard_stays", %error);
     }
     let device = Rc::new(RefCell::new(device));
     links::update(&device).context("the system does not list its interfaces")?;
     device.borrow_mut().load_kernel();
-    tracing::info!(event = "concentrator_started", subscribers = found_len, "relaying");
+    let leases6 = ipv6.as_ref().map(|device| device.borrow().concentrator.leases.len());
+    tracing::info!(event = "concentrator_started", subscribers = found_len, leases6, "relaying");
     watch_links(&notify);
     let listener = control_socket(&state_dir)?;
     spawn_local(control::serve(Rc::clone(&device), listener));
@@ -124,9 +131,20 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         let handle = metrics::install()?;
         spawn_local(metrics::serve(Rc::clone(&device), handle, listen));
     }
-    spawn_local(receive_from_servers(Rc::clone(&device)));
-    spawn_local(wake_in_time(Rc::clone(&device)));
-    start_leasequeries(&device, &settings, is_new);
+    spawn_local(receive_from_servers(
+        Rc::clone(&device),
+        Arc::clone(&device.borrow().server_socket),
+    ));
+    spawn_local(wake_in_time(Rc::clone(&device), Arc::clone(&device.borrow().earlier)));
+    leasequery::start(&device, &settings.servers, settings.leasequery.tcp);
+    if let Some(device) = &ipv6 {
+        leasequery::start(device, &settings.servers6, settings.leasequery.tcp);
+    }
+    let tables = || {
+        let table6 =
+            ipv6.as_ref().map(|it| v6::state_file::text(&it.borrow().concentrator, Clocks::now()));
+        (table_of(&device.borrow().concentrator, &settings, Clocks::now()), table6)
+    };
     let (mut terminate, mut interrupt) =
         (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
     let mut write = interval(WRITE_EVERY);
@@ -137,19 +155,20 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
             _ = terminate.recv() => break,
             _ = interrupt.recv() => break,
             _ = write.tick() => {
-                let table = table_of(&device.borrow().concentrator, &settings, Clocks::now());
+                let tables = tables();
                 let state_dir = state_dir.clone();
-                tokio::task::spawn_blocking(move || write_table(&state_dir, &table));
+                tokio::task::spawn_blocking(move || write_tables(&state_dir, tables));
             }
             _ = check_links.tick() => {
                 check(links::update(&device));
                 device.borrow_mut().check_servers();
+                ipv6.iter().for_each(|device| device.borrow_mut().check_servers());
             }
             Some(notice) = notices.recv() => take_notice(&device, notice),
         }
     }
-    let table = table_of(&device.borrow().concentrator, &settings, Clocks::now());
-    write_table(&state_dir, &table);
+    let tables = tables();
+    write_tables(&state_dir, tables);
     tracing::info!(
         event = "concentrator_ended",
         "the kernel goes on to filter; subscribers stay on line"
@@ -157,8 +176,9 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     Ok(())
 }
 
-fn write_table(state_dir: &StateDir, table: &str) {
-    if let Err(error) = state_dir.write_subscribers(table) {
+fn write_tables(state_dir: &StateDir, (table, table6): (String, Option<String>)) {
+    let written6 = table6.map_or(Ok(()), |table| state_dir.write_subscribers6(&table));
+    if let Err(error) = state_dir.write_subscribers(&table).and(written6) {
         tracing::error!(event = "table_not_written", error = format!("{error:#}"));
     }
 }
@@ -173,25 +193,23 @@ fn check(links: std::io::Result<()>) {
 /// crash they are in the kernel, and after a reboot in the file.
 fn open_tables(
     settings: &ConcentratorSettings,
-    concentrator: &Concentrator,
+    vpns: &Vpns,
     state_dir: &StateDir,
 ) -> (BTreeMap<VpnIndex, KernelTable>, Vec<(SubscriberAddress, Subscriber)>) {
     let mut tables = BTreeMap::new();
     let mut in_kernel: BTreeMap<SubscriberAddress, Subscriber> = BTreeMap::new();
     let guarded = settings.all_interfaces().filter(|(_, found)| found.guard != GuardMode::Off);
-    let guarded: BTreeSet<VpnIndex> =
-        guarded.map(|(found, _)| concentrator.vpn_of(found)).collect();
+    let guarded: BTreeSet<VpnIndex> = guarded.map(|(found, _)| vpns.of_interface(found)).collect();
     // The tables of an earlier relay.toml would refuse packets.
-    let wanted = guarded.iter().map(|vpn| table_name(concentrator.vpn_name(*vpn))).collect();
-    if let Err(error) = remove_tables_but(&wanted) {
+    let wanted = guarded.iter().map(|vpn| table_name(TABLE, vpns.name(*vpn))).collect();
+    if let Err(error) = remove_tables_but(TABLE, &wanted) {
         tracing::warn!(event = "old_guard_stays", %error);
     }
     for vpn in guarded {
-        let sources =
-            KernelTable::open(&table_name(concentrator.vpn_name(vpn))).and_then(|table| {
-                // The table is replaced later, even if it cannot be read.
-                tables.entry(vpn).or_insert(table).read()
-            });
+        let sources = KernelTable::open(&table_name(TABLE, vpns.name(vpn))).and_then(|table| {
+            // The table is replaced later, even if it cannot be read.
+            tables.entry(vpn).or_insert(table).read()
+        });
         let sources = sources.unwrap_or_else(|error| {
             tracing::error!(event = "guard_refused", %error, "the packets of everybody pass");
             Vec::new()
@@ -203,8 +221,7 @@ fn open_tables(
             }
         }
     }
-    let in_file =
-        state_dir.subscribers(settings, Clocks::now(), |found| concentrator.vpn_of(found));
+    let in_file = state_dir.subscribers(settings, Clocks::now(), |found| vpns.of_interface(found));
     if in_kernel.is_empty() {
         return (tables, in_file);
     }
@@ -219,17 +236,17 @@ fn open_tables(
 }
 
 /// Returns the name of the nftables table for a VPN. It does not depend on the other VPNs.
-fn table_name(vpn: Option<&str>) -> String {
-    let Some(vpn) = vpn else { return TABLE.to_owned() };
+pub(crate) fn table_name(global: &str, vpn: Option<&str>) -> String {
+    let Some(vpn) = vpn else { return global.to_owned() };
     let is_plain = vpn.len() <= 64 && vpn.bytes().all(|octet| octet.is_ascii_alphanumeric());
     match is_plain {
-        true => format!("{TABLE}_{vpn}"),
+        true => format!("{global}_{vpn}"),
         false => {
             // The hash is FNV-1a. The kernel accepts only few characters and 255 octets in a name.
             let hash = vpn.bytes().fold(0xcbf2_9ce4_8422_2325, |hash: u64, octet| {
                 (hash ^ u64::from(octet)).wrapping_mul(0x0100_0000_01b3)
             });
-            format!("{TABLE}__{hash:x}")
+            format!("{global}__{hash:x}")
         }
     }
 }
@@ -248,15 +265,15 @@ fn found_in_kernel(settings: &ConcentratorSettings, source: PacketSource) -> Opt
     })
 }
 
-fn kernel_interfaces(
+pub(crate) fn kernel_interfaces(
     settings: &ConcentratorSettings,
-    concentrator: &Concentrator,
+    vpns: &Vpns,
 ) -> Vec<KernelInterface> {
     let interfaces = settings.all_interfaces().filter_map(|(index, interface)| {
         Some(KernelInterface {
             // relay.toml accepts only names that are possible in the kernel.
             name: interface.name.parse::<InterfaceName>().ok()?,
-            vpn: concentrator.vpn_of(index),
+            vpn: vpns.of_interface(index),
             mode: interface.guard,
             trusts_option_82: interface.trusts_option_82,
             // Without the filter, other hosts than the subscribers may use their addresses.
@@ -275,6 +292,8 @@ fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
             for report in reports {
                 let source = match report {
                     PacketReport::Refused(source) => source,
+                    // The table for IPv6 reports to another group.
+                    PacketReport::Refused6(_) => continue,
                     PacketReport::UnknownDestination(address) => {
                         device.take(ConcentratorEvent::UnknownDestination(address));
                         continue;
@@ -308,53 +327,14 @@ fn control_socket(state_dir: &StateDir) -> Result<UnixListener> {
     Ok(listener)
 }
 
-fn start_leasequeries(device: &Rc<RefCell<Device>>, settings: &ConcentratorSettings, is_new: bool) {
-    if !settings.leasequery.tcp {
-        device.borrow_mut().handle(ConcentratorEvent::NoBulkLeasequery);
-        return;
-    }
-    let states = Rc::new(ServerStates::default());
-    for server in &settings.servers {
-        spawn_local(leasequery::run(Rc::clone(device), Rc::clone(&states), *server, is_new));
-    }
-}
-
-async fn receive_from_servers(device: Rc<RefCell<Device>>) {
-    let socket = Arc::clone(&device.borrow().server_socket);
-    let mut room = ReceiveBuffers::default();
-    while socket.readable().await.is_ok() {
-        {
-            let mut device = device.borrow_mut();
-            // An error is about an earlier datagram, or means that no datagram is left.
-            let _ = socket.receive(&mut room, |interface, source, octets| {
-                device.take_from_server(interface, source, octets);
-            });
-            device.carry_out();
-        }
-        tokio::task::yield_now().await;
-    }
-}
-
-/// Calls the device whenever something is due.
-async fn wake_in_time(device: Rc<RefCell<Device>>) {
-    let earlier = Arc::clone(&device.borrow().earlier);
-    loop {
-        let next = device.borrow().next_wake();
-        let wait = match next {
-            BootTime::NEVER => Duration::from_secs(3600),
-            next => next.since(boot_time()),
-        };
-        tokio::select! {
-            () = sleep(wait) => device.borrow_mut().wake(),
-            () = earlier.notified() => {}
-        }
-    }
-}
-
 /// Starts the threads that receive notices of the kernel.
-fn watch_kernel(tables: &BTreeMap<VpnIndex, KernelTable>, notify: &UnboundedSender<ThreadNotice>) {
+pub(crate) fn watch_kernel<A: Copy + Ord>(
+    tables: &[&KernelTable<A>],
+    log_group: u16,
+    notify: &UnboundedSender<ThreadNotice>,
+) {
     let sender = notify.clone();
-    match RefusedSources::open(LOG_GROUP) {
+    match RefusedSources::open(log_group) {
         Ok(mut refused) => spawn_thread("refused", move || match refused.receive(THREAD_WAIT) {
             Ok(reports) if reports.is_empty() => true,
             Ok(reports) => sender.send(ThreadNotice::Packets(reports)).is_ok(),
@@ -371,7 +351,7 @@ fn watch_kernel(tables: &BTreeMap<VpnIndex, KernelTable>, notify: &UnboundedSend
         ),
     }
     let sender = notify.clone();
-    match TableChanges::open(&tables.values().collect::<Vec<_>>()) {
+    match TableChanges::open(tables) {
         Ok(mut changes) => spawn_thread("table-changes", move || match changes.wait(THREAD_WAIT) {
             Ok(changes) => changes
                 .into_iter()

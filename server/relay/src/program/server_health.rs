@@ -12,8 +12,8 @@ const QUERY_TIME: Duration = Duration::from_secs(17);
 
 /// The state of one DHCP server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ServerHealth {
-    pub(crate) server: SocketAddrV4,
+pub(crate) struct ServerHealth<A = SocketAddrV4> {
+    pub(crate) server: A,
     /// The time of the first message since the last answer.
     asked_at: Option<BootTime>,
     pub(crate) is_silent: bool,
@@ -25,9 +25,9 @@ pub(crate) struct ServerHealth {
     is_reported: bool,
 }
 
-impl ServerHealth {
+impl<A> ServerHealth<A> {
     /// Starts with a server that got no message yet.
-    pub(crate) fn new(server: SocketAddrV4) -> ServerHealth {
+    pub(crate) fn new(server: A) -> Self {
         ServerHealth {
             server,
             asked_at: None,
@@ -41,6 +41,11 @@ impl ServerHealth {
     /// Records that the server got a message.
     pub(crate) fn asked(&mut self, now: BootTime) {
         self.asked_at.get_or_insert(now);
+    }
+
+    /// True if the server has sent nothing since it got a message.
+    pub(crate) fn owes_answer(&self) -> bool {
+        self.asked_at.is_some()
     }
 
     /// Records that the server has answered. Returns true if it was silent.

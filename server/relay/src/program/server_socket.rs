@@ -3,13 +3,15 @@
 use nix::cmsg_space;
 use nix::errno::Errno;
 use nix::libc;
-use nix::sys::socket::sockopt::{Ipv4PacketInfo, RcvBuf, RcvBufForce, SndBuf, SndBufForce};
+use nix::sys::socket::sockopt::{
+    Ipv4PacketInfo, Ipv6RecvPacketInfo, Ipv6V6Only, RcvBuf, RcvBufForce, SndBuf, SndBufForce,
+};
 use nix::sys::socket::{
-    ControlMessage, ControlMessageOwned, MsgFlags, MultiHeaders, RecvMsg, SockaddrIn, recvmmsg,
-    sendmmsg, setsockopt,
+    AddressFamily, ControlMessage, ControlMessageOwned, MsgFlags, MultiHeaders, RecvMsg, SockFlag,
+    SockType, SockaddrStorage, bind, recvmmsg, sendmmsg, setsockopt, socket,
 };
 use std::io::{self, IoSlice, IoSliceMut};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd;
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
@@ -31,14 +33,14 @@ pub(crate) struct ServerSocket {
 
 /// Buffers for one batch of datagrams.
 pub(crate) struct ReceiveBuffers {
-    headers: MultiHeaders<SockaddrIn>,
+    headers: MultiHeaders<SockaddrStorage>,
     buffers: Vec<[u8; DATAGRAM_LEN_MAX]>,
 }
 
 impl Default for ReceiveBuffers {
     fn default() -> ReceiveBuffers {
         ReceiveBuffers {
-            headers: MultiHeaders::preallocate(BATCH_LEN, Some(cmsg_space!(libc::in_pktinfo))),
+            headers: MultiHeaders::preallocate(BATCH_LEN, Some(cmsg_space!(libc::in6_pktinfo))),
             buffers: vec![[0; DATAGRAM_LEN_MAX]; BATCH_LEN],
         }
     }
@@ -48,10 +50,25 @@ impl ServerSocket {
     /// Binds the port.
     pub(crate) fn bind(port: u16) -> io::Result<ServerSocket> {
         let socket = std::net::UdpSocket::bind((Ipv4Addr::UNSPECIFIED, port))?;
-        socket.set_nonblocking(true)?;
         // The interface of each datagram is needed to refuse messages of subscribers that claim to
         // be a server.
         setsockopt(&socket, Ipv4PacketInfo, &true)?;
+        ServerSocket::with_buffers(socket)
+    }
+
+    /// Does the same for IPv6.
+    pub(crate) fn bind6(port: u16) -> io::Result<ServerSocket> {
+        let socket =
+            socket(AddressFamily::Inet6, SockType::Datagram, SockFlag::SOCK_CLOEXEC, None)?;
+        setsockopt(&socket, Ipv6V6Only, &true)?;
+        setsockopt(&socket, Ipv6RecvPacketInfo, &true)?;
+        let address = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port));
+        bind(socket.as_raw_fd(), &SockaddrStorage::from(address))?;
+        ServerSocket::with_buffers(socket.into())
+    }
+
+    fn with_buffers(socket: std::net::UdpSocket) -> io::Result<ServerSocket> {
+        socket.set_nonblocking(true)?;
         // Only root may set more than the system's limit.
         if setsockopt(&socket, RcvBufForce, &BUFFER_LEN).is_err() {
             setsockopt(&socket, RcvBuf, &BUFFER_LEN)?;
@@ -72,7 +89,7 @@ impl ServerSocket {
     pub(crate) fn receive(
         &self,
         room: &mut ReceiveBuffers,
-        mut take: impl FnMut(u32, SocketAddrV4, &[u8]),
+        mut take: impl FnMut(u32, SocketAddr, &[u8]),
     ) -> io::Result<usize> {
         let ReceiveBuffers { headers, buffers } = room;
         let received: Vec<_> = self.socket.try_io(Interest::READABLE, || {
@@ -80,9 +97,10 @@ impl ServerSocket {
                 buffers.iter_mut().map(|buffer| [IoSliceMut::new(buffer)]).collect();
             let (fd, flags) = (self.socket.as_raw_fd(), MsgFlags::MSG_DONTWAIT);
             let received = recvmmsg(fd, headers, &mut slices, flags, None)?;
-            let datagram = |message: RecvMsg<'_, '_, SockaddrIn>| {
+            let datagram = |message: RecvMsg<'_, '_, SockaddrStorage>| {
                 let interface = message.cmsgs().into_iter().flatten().find_map(|part| match part {
                     ControlMessageOwned::Ipv4PacketInfo(info) => Some(info.ipi_ifindex as u32),
+                    ControlMessageOwned::Ipv6PacketInfo(info) => Some(info.ipi6_ifindex),
                     _ => None,
                 });
                 (interface.unwrap_or_default(), message.address, message.bytes)
@@ -90,8 +108,8 @@ impl ServerSocket {
             Ok(received.map(datagram).collect())
         })?;
         for ((interface, source, len), buffer) in received.iter().zip(buffers) {
-            if let Some(source) = source {
-                take(*interface, SocketAddrV4::new(source.ip(), source.port()), &buffer[..*len]);
+            if let Some(source) = source.as_ref().and_then(socket_address) {
+                take(*interface, source, &buffer[..*len]);
             }
         }
         Ok(received.len())
@@ -102,17 +120,18 @@ impl ServerSocket {
     pub(crate) fn send_to_all<'m>(
         &self,
         messages: impl Iterator<Item = &'m [u8]>,
-        servers: &[SocketAddrV4],
+        servers: &[impl Into<SocketAddr> + Copy],
     ) -> usize {
-        let pairs: Vec<(&[u8], SocketAddrV4)> =
-            messages.flat_map(|octets| servers.iter().map(move |to| (octets, *to))).collect();
+        let pairs: Vec<(&[u8], SocketAddr)> = messages
+            .flat_map(|octets| servers.iter().map(move |to| (octets, (*to).into())))
+            .collect();
         let (mut left, mut refused) = (&pairs[..], 0);
         while !left.is_empty() {
             let part = &left[..left.len().min(BATCH_LEN)];
             let slices: Vec<[IoSlice<'_>; 1]> =
                 part.iter().map(|(octets, _)| [IoSlice::new(octets)]).collect();
-            let addresses: Vec<Option<SockaddrIn>> =
-                part.iter().map(|(_, to)| Some(SockaddrIn::from(*to))).collect();
+            let addresses: Vec<Option<SockaddrStorage>> =
+                part.iter().map(|(_, to)| Some(SockaddrStorage::from(*to))).collect();
             let none: [ControlMessage<'_>; 0] = [];
             let mut headers = MultiHeaders::preallocate(part.len(), None);
             let (fd, flags) = (self.socket.as_raw_fd(), MsgFlags::MSG_DONTWAIT);
@@ -131,7 +150,12 @@ impl ServerSocket {
     }
 
     /// Sends one message.
-    pub(crate) fn send(&self, octets: &[u8], server: SocketAddrV4) {
+    pub(crate) fn send(&self, octets: &[u8], server: impl Into<SocketAddr> + Copy) {
         self.send_to_all(std::iter::once(octets), &[server]);
     }
+}
+
+fn socket_address(address: &SockaddrStorage) -> Option<SocketAddr> {
+    let ipv4 = address.as_sockaddr_in().map(|it| (it.ip(), it.port()).into());
+    ipv4.or_else(|| address.as_sockaddr_in6().map(|it| (it.ip(), it.port()).into()))
 }

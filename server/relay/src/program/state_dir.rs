@@ -1,6 +1,6 @@
 //! The folder of the concentrator, with its relay-id and the table of subscribers.
 //!
-//! Both files are replaced atomically, so a crash leaves either the old or the new one.
+//! All files are replaced atomically, so a crash leaves either the old or the new one.
 
 use crate::boot_time::BootTime;
 use crate::concentrator::Concentrator;
@@ -127,6 +127,17 @@ impl StateDir {
         self.replace("subscribers", |file| file.write_all(table.as_bytes()))
     }
 
+    /// Returns the text of the file with the IPv6 leases. It is empty if the file cannot be read.
+    pub(crate) fn subscribers6(&self) -> String {
+        String::from_utf8_lossy(&fs::read(self.path.join("subscribers6")).unwrap_or_default())
+            .into_owned()
+    }
+
+    /// Writes that file.
+    pub(crate) fn write_subscribers6(&self, table: &str) -> Result<()> {
+        self.replace("subscribers6", |file| file.write_all(table.as_bytes()))
+    }
+
     fn replace(
         &self,
         name: &str,
@@ -201,7 +212,7 @@ mod tests {
     use crate::fixture::{self, mac};
     use crate::test_device::{Device, GIVEN, SUB0, global};
 
-    // proves [D-15]
+    // proves [D-15] [Z-10]
     #[test]
     fn the_relay_id_is_made_once_and_an_operator_can_set_it() {
         let folder = tempfile::tempdir().expect("a folder");

@@ -1,0 +1,249 @@
+//! Tests of the leases that come from servers, from the file and from the kernel.
+
+use super::answers::{Location, ServerRecord6};
+use super::concentrator::Action6;
+use super::fixture::{TestDevice6, from, link_local};
+use super::found::combine;
+use super::leases::{Attachment, KernelEntry, Lease6, VpnPrefix};
+use super::relaying_tests::{HOME, OTHER, prefix};
+use crate::boot_time::BootTime;
+use crate::fixture::mac;
+use crate::program::clock::Clocks;
+use crate::program::v6::state_file;
+use crate::refusals::RefusalReason;
+use crate::settings::{InterfaceIndex, ServerSet, StaticHost};
+use crate::subscribers::VpnIndex;
+use crate::template::Template;
+use server_requestor::UnixSeconds;
+use server_wire::v6::{MessageType, RelayLayers};
+use std::time::Duration;
+
+fn key(text: &str) -> VpnPrefix {
+    VpnPrefix { vpn: VpnIndex(0), prefix: prefix(text) }
+}
+
+fn at(host: u8) -> Attachment {
+    Attachment {
+        interface: InterfaceIndex(0),
+        next_hop: Some(link_local(host)),
+        hardware: Some(mac(host)),
+    }
+}
+
+impl TestDevice6 {
+    /// Returns the record of a lease whose last transaction was `age` seconds ago.
+    fn record(&self, duid: &'static [u8; 3], prefix: &str, age: u64) -> ServerRecord6<'static> {
+        ServerRecord6 {
+            server: ServerSet::of(0),
+            key: key(prefix),
+            duid,
+            location: Location::Here(at(duid[0])),
+            ends: Some(self.now.plus(Duration::from_secs(3600))),
+            last_transaction: self.now.minus(Duration::from_secs(age)),
+        }
+    }
+
+    fn merge(&mut self, record: ServerRecord6<'_>) {
+        self.concentrator.merge(self.now, &record);
+    }
+
+    /// Waits, and returns the subjects of all new queries.
+    fn asked_after(&mut self, seconds: u64) -> Vec<String> {
+        self.wait(seconds);
+        let asked = self.concentrator.actions.drain(..).filter_map(|action| match action {
+            Action6::Ask(key) => Some(key.prefix.to_string()),
+            _ => None,
+        });
+        asked.collect()
+    }
+
+    fn all_answer(&mut self, prefix: &str, records: &[ServerRecord6<'_>]) {
+        self.concentrator.answered(self.now, key(prefix), records, ServerSet::of(0), true);
+    }
+}
+
+// proves [Z-19]
+#[test]
+fn of_overlapping_records_the_later_transaction_wins_in_any_order() {
+    for order in [[0, 1], [1, 0]] {
+        let mut device = TestDevice6::new();
+        let records =
+            [device.record(&[5; 3], HOME, 50), device.record(&[6; 3], "2001:db8:100:10::/60", 9)];
+        order.into_iter().for_each(|position| device.merge(records[position]));
+        assert_eq!(device.routes(), ["2001:db8:100:10::/60 fe80::6"]);
+    }
+}
+
+#[test]
+fn relay_data_counts_with_our_relay_id_or_on_our_link() {
+    let mut agent = TestDevice6::new().concentrator.agent;
+    let forward = agent.wrap(&from(5, &[5, 0, 0, 0])).expect("a layer");
+    let (layers, _) = RelayLayers::decode(&forward).expect("a layer");
+    agent.links.reverse();
+    assert_eq!(agent.locate(&layers), Location::Here(at(5)));
+    agent.relay_id.push(0);
+    assert_eq!(agent.locate(&layers), Location::Elsewhere, "another device has a sub0, too");
+    agent.links.reverse();
+    assert_eq!(agent.locate(&layers), Location::Here(at(5)));
+}
+
+#[test]
+fn a_lease_that_moved_away_or_ended_is_not_restored_by_an_older_record() {
+    let mut device = TestDevice6::new();
+    device.lease(5, &[(HOME, 600), (OTHER, 600)]);
+    device.wait(10);
+    device
+        .merge(ServerRecord6 { location: Location::Elsewhere, ..device.record(&[5; 3], HOME, 0) });
+    device.merge(ServerRecord6 { ends: None, ..device.record(&[5; 3], OTHER, 10) });
+    for old in [HOME, OTHER] {
+        device.merge(device.record(&[5; 3], old, 10));
+    }
+    assert!(device.routes().is_empty());
+}
+
+#[test]
+fn the_late_record_of_a_release_does_not_end_the_next_lease() {
+    let mut device = TestDevice6::new();
+    for message_type in [MessageType::REQUEST, MessageType::RELEASE, MessageType::REQUEST] {
+        device.exchange(message_type, (5, 5), &[(HOME, 600)]).expect("it is relayed");
+    }
+    device.merge(ServerRecord6 { ends: None, ..device.record(&[5; 3], HOME, 0) });
+    assert_eq!(device.routes().len(), 1);
+    assert_eq!(device.asked_after(2), [HOME]);
+    device.all_answer(HOME, &[device.record(&[5; 3], HOME, 2)]);
+    assert_eq!(device.routes().len(), 1);
+    assert!(device.asked_after(100).is_empty());
+}
+
+#[test]
+fn a_lease_of_an_earlier_run_stays_until_all_servers_deny_it() {
+    let mut device = TestDevice6::start(|_| {}, vec![(prefix(HOME), Lease6::at(at(5)))]);
+    device.concentrator.all_records_received(device.now);
+    assert_eq!(device.asked_after(0), [HOME]);
+    device.concentrator.answered(device.now, key(HOME), &[], ServerSet::of(0), false);
+    assert_eq!(device.routes().len(), 1);
+    assert_eq!(device.asked_after(300), [HOME]);
+    device.all_answer(HOME, &[]);
+    assert!(device.routes().is_empty());
+}
+
+// proves [Y-11]
+#[test]
+fn refused_packets_cause_one_query_for_each_attached_subnet() {
+    let mut device =
+        TestDevice6::start(|it| it.interfaces[0].ipv6.networks = vec![prefix(HOME)], vec![]);
+    let refuse = |device: &mut TestDevice6, source| {
+        device.concentrator.refused_source(
+            device.now,
+            from(6, &[]).sender,
+            prefix(source).address(),
+        );
+        device.concentrator.refusals.iter().next().map(|refusal| refusal.reason)
+    };
+    assert_eq!(refuse(&mut device, "2001:db8:200::1"), Some(RefusalReason::Foreign));
+    for source in ["2001:db8:100:7::1", "2001:db8:100:7::2", "2001:db8::9"] {
+        assert_eq!(refuse(&mut device, source), Some(RefusalReason::NoLease));
+    }
+    assert_eq!(device.asked_after(1), ["2001:db8:100:7::/64", "2001:db8::9"]);
+    device.all_answer("2001:db8::9", &[]);
+    device.all_answer("2001:db8:100:7::/64", &[device.record(&[5; 3], HOME, 9)]);
+    assert_eq!(device.routes(), [format!("{HOME} fe80::5")], "not via the packet's sender");
+    assert_eq!(refuse(&mut device, "2001:db8:100::1"), Some(RefusalReason::OtherClient));
+    refuse(&mut device, "2001:db8::9");
+    assert!(device.asked_after(1).is_empty());
+}
+
+// proves [Z-19]
+#[test]
+fn the_file_counts_after_a_reboot_and_the_kernel_after_a_crash() {
+    let mut device = TestDevice6::new();
+    device.lease(5, &[(HOME, 600), (OTHER, 600)]);
+    let clocks = |boot, unix| Clocks { boot, unix: UnixSeconds::from_unix(unix) };
+    let text = state_file::text(&device.concentrator, clocks(device.now, 1_000_000)) + "{\n";
+    let interfaces = [("sub0".to_owned(), InterfaceIndex(0))].into();
+    let in_file = state_file::parse(&text, &interfaces, clocks(BootTime(0), 1_000_100));
+    let lease = Lease6 { duid: [5; 3].into(), ends: BootTime(500_000), ..Lease6::at(at(5)) };
+    assert_eq!(
+        combine(in_file.clone(), vec![]),
+        [HOME, OTHER].map(|it| (prefix(it), lease.clone()))
+    );
+    let (new, route) =
+        (prefix("2001:db8:300::/56"), |host| Attachment { hardware: None, ..at(host) });
+    let in_kernel = vec![
+        (prefix(HOME), route(5)),
+        (new, route(6)),
+        (new, Attachment { next_hop: None, ..at(6) }),
+    ];
+    assert_eq!(combine(in_file, in_kernel), [(prefix(HOME), lease), (new, Lease6::at(at(6)))]);
+}
+
+#[test]
+fn an_address_inside_the_prefix_of_its_own_client_leaves_the_route() {
+    let (inside, route) = ("2001:db8:100::2", [format!("{HOME} fe80::5")]);
+    for leases in [[HOME, inside], [inside, HOME]] {
+        let (mut relaying, mut replaced) = (TestDevice6::new(), TestDevice6::new());
+        for lease in leases {
+            relaying.lease(5, &[(lease, 600)]);
+            replaced.merge(replaced.record(&[5; 3], lease, 9));
+        }
+        replaced.merge(replaced.record(&[5; 3], inside, 0));
+        assert_eq!(relaying.routes(), route);
+        assert_eq!(replaced.routes(), route);
+        relaying.lease(6, &[(inside, 600)]);
+        assert_eq!(relaying.routes(), [format!("{inside} fe80::6")]);
+    }
+}
+
+#[test]
+fn of_two_servers_that_answer_one_message_the_longer_lifetime_counts() {
+    let mut device = TestDevice6::new();
+    device.lease(5, &[(HOME, 60)]);
+    for lease in [HOME, OTHER] {
+        device
+            .merge(ServerRecord6 { server: ServerSet::of(1), ..device.record(&[5; 3], lease, 0) });
+    }
+    device.lease(5, &[(OTHER, 60)]);
+    device.wait(100);
+    assert_eq!(device.routes().len(), 2);
+    device.lease(5, &[(HOME, 60), (OTHER, 60)]);
+    device.wait(100);
+    assert!(device.routes().is_empty(), "a later transaction may shorten a lease");
+}
+
+#[test]
+fn routes_stay_after_a_restart_with_another_circuit_id() {
+    let before = TestDevice6::new().concentrator.agent;
+    let forward = before.wrap(&from(5, &[5, 0, 0, 0])).expect("a layer");
+    let (layers, _) = RelayLayers::decode(&forward).expect("a layer");
+    let mut device = TestDevice6::start(
+        |it| {
+            it.interfaces[0].circuit_id = Template::parse("north/{interface}").expect("a template")
+        },
+        vec![(prefix(HOME), Lease6::at(at(5)))],
+    );
+    let location = device.concentrator.agent.locate(&layers);
+    device.merge(ServerRecord6 { location, ..device.record(&[5; 3], HOME, 9) });
+    assert_eq!(device.routes(), [format!("{HOME} fe80::5")]);
+}
+
+#[test]
+fn a_renewal_writes_the_route_again() {
+    let mut device = TestDevice6::new();
+    device.lease(5, &[(HOME, 600)]);
+    assert_eq!(device.routes().len(), 1);
+    device.lease(5, &[(HOME, 600)]);
+    let changes = device.concentrator.leases.take_changes();
+    assert_eq!(changes, [(KernelEntry::Renewed(key(HOME), at(5)), true)]);
+}
+
+#[test]
+fn a_static_link_local_address_passes_on_each_of_its_interfaces() {
+    let interfaces = [0, 1].map(InterfaceIndex);
+    let host = |interface| StaticHost { interface, address: prefix("fe80::9"), hardware: mac(9) };
+    let device = TestDevice6::start(|it| it.static_hosts6.extend(interfaces.map(host)), vec![]);
+    let all = device.concentrator.all_entries();
+    for interface in interfaces {
+        let at = Attachment { interface, next_hop: None, ..at(9) };
+        assert!(all.contains(&(KernelEntry::Lease(key("fe80::9"), at), true)), "{all:?}");
+    }
+}
