@@ -74,13 +74,20 @@ pub fn socket_v4(text: &str) -> Result<SocketAddrV4, String> {
 /// The problem, as a text for the operator.
 pub fn socket(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| {
-        format!("`{text}` is not an address and port; write for example \"192.0.2.1:6747\"")
+        let is_ipv6 = text.matches(':').count() > 1;
+        let example = if is_ipv6 { "[2001:db8::1]:6747" } else { "192.0.2.1:6747" };
+        format!("`{text}` is not an address and port; write for example \"{example}\"")
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_ipv6_address_without_brackets_gets_an_example_with_them() {
+        assert!(socket("fd00::1:6747").is_err_and(|said| said.contains("[2001:db8::1]:6747")));
+    }
 
     #[test]
     fn durations_are_read_and_written() {

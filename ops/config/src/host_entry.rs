@@ -67,9 +67,55 @@ pub struct HostEntry {
     /// The groups that it belongs to, for synchronisations.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub labels: Vec<String>,
+    /// Its DUIDs, reservations and options for DHCPv6. A change without this member keeps them, and
+    /// null removes them.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[schema(value_type = Option<HostEntry6>)]
+    pub ipv6: Option<Option<Box<HostEntry6>>>,
     /// The version that was read. If a change has one, it replaces that version only.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
+}
+
+/// The part of a host that only DHCPv6 uses.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct HostEntry6 {
+    /// The IPv6 subnet on whose link it counts. DHCPv4 then knows the host only in its `subnet`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subnet: Option<String>,
+    /// Its valid lifetime, such as `7d`. The preferred lifetime is half of it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lease: Option<String>,
+    /// DUIDs in hexadecimal. The host is also known by its `mac` and the keys of its line.
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    pub duid: Vec<String>,
+    /// IPv6 addresses that are reserved for it, at most one in each subnet.
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    pub address: Vec<String>,
+    /// Prefixes that are reserved for it.
+    #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
+    pub prefix: Vec<String>,
+    /// Options with the names and values of `[options6]`.
+    #[serde(skip_serializing_if = "Map::is_empty")]
+    #[schema(value_type = Object)]
+    pub options: Map<String, Value>,
+}
+
+impl HostEntry {
+    /// Returns its IPv6 part, if it has one.
+    pub fn ipv6(&self) -> Option<&HostEntry6> {
+        self.ipv6.as_ref()?.as_deref()
+    }
+
+    /// Replaces its IPv6 part. An empty one becomes null only if there is one to remove, because
+    /// members of older releases do not know the field.
+    pub fn set_ipv6(&mut self, part: HostEntry6) {
+        self.ipv6 = match part == HostEntry6::default() {
+            true => self.ipv6.is_some().then_some(None),
+            false => Some(Some(Box::new(part))),
+        };
+    }
 }
 
 /// The boot server and boot file of a host.
@@ -98,6 +144,11 @@ impl HostBoot {
     pub fn is_empty(&self) -> bool {
         *self == HostBoot::default()
     }
+}
+
+/// Tells a member that is null from one that is absent.
+fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(from: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(from).map(Some)
 }
 
 /// Parses a list, or a single text in its place.

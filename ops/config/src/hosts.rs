@@ -4,11 +4,12 @@ use super::host_entry::{HostBoot, HostEntry};
 use super::network::boot::{self, BootKeys};
 use super::network::definitions::Definitions;
 use super::network::{options, vpns};
-use super::{labels, stored_text, value};
+use super::{hosts6, labels, stored_text, value};
 use ops_config_file::{Problems, Section, parse};
-use replication_ledger::{Boot, Globals, Host, Octets, OptionValue, ReservationKey, VpnAddress};
+use replication_ledger::{Boot, Globals, Host, Octets, ReservationKey, VpnAddress};
 use serde_json::{Map, Value};
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 /// The most keys of one host.
 const KEYS_LEN_MAX: usize = 64;
@@ -20,18 +21,34 @@ const NAME_LEN_MAX: usize = 128;
 /// # Errors
 /// The problem, with the key.
 pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
-    let keys = host_keys(entry)?;
+    changed_host(entry, globals, |_| None)
+}
+
+/// Parses a host that may replace the one that `known` finds by name. An entry that says nothing about
+/// IPv6 keeps that part, so that a provisioning system that knows only IPv4 deletes nothing.
+///
+/// # Errors
+/// Those of [`host`].
+pub fn changed_host(
+    entry: &HostEntry,
+    globals: &Globals,
+    known: impl FnOnce(&str) -> Option<Arc<Host>>,
+) -> Result<Host, String> {
+    let mut keys = host_keys(entry)?;
+    let name = match keys.first().filter(|_| entry.name.is_empty()) {
+        Some(key) => key.to_string().replace([' ', '/'], "-"),
+        None => entry.name.clone(),
+    };
+    let kept = known(&name).filter(|_| entry.ipv6.is_none());
+    let kept_keys = kept.iter().flat_map(|kept| &kept.keys);
+    keys.extend(kept_keys.filter(|key| matches!(key, ReservationKey::Duid(_))).cloned());
     if keys.is_empty() || keys.len() > KEYS_LEN_MAX {
         return Err(format!(
             "has {} keys; give 1 to {KEYS_LEN_MAX} of mac, client-id, circuit-id, remote-id, \
-             subscriber-id, relay-id",
+             subscriber-id, relay-id, ipv6.duid",
             keys.len()
         ));
     }
-    let name = match entry.name.is_empty() {
-        true => keys[0].to_string().replace([' ', '/'], "-"),
-        false => entry.name.clone(),
-    };
     if name.len() > NAME_LEN_MAX || name.chars().any(|c| c.is_control() || c == '/') {
         return Err(format!(
             "name: must have at most {NAME_LEN_MAX} octets, and neither `/` nor control characters"
@@ -39,9 +56,21 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
     }
     let vpn = entry.vpn.as_deref().unwrap_or_default();
     let vpn = vpns::number_of_vpn(globals, vpn).map_err(|error| format!("vpn: {error}"))?;
+    if let Some(text) = entry.subnet.as_deref().filter(|text| value::prefix6(text).is_ok()) {
+        return Err(format!("subnet: `{text}` is not an IPv4 subnet; write it in ipv6.subnet"));
+    }
     let subnet = entry.subnet.as_deref().map(value::prefix).transpose();
     let subnet = subnet.map_err(|reason| format!("subnet: {reason}"))?;
-    if subnet.is_none() && keys.iter().any(|key| matches!(key, ReservationKey::CircuitId(_))) {
+    let has_subnet6 = entry.ipv6().is_some_and(|part| part.subnet.is_some())
+        || kept.as_ref().is_some_and(|kept| kept.subnet6().is_some());
+    if subnet.is_none() && has_subnet6 && !(entry.address.is_empty() && entry.client_id.is_empty())
+    {
+        return Err("subnet: with ipv6.subnet alone, DHCPv4 does not know the host; add it".into());
+    }
+    if subnet.is_none()
+        && !has_subnet6
+        && keys.iter().any(|key| matches!(key, ReservationKey::CircuitId(_)))
+    {
         return Err("circuit-id: two relay agents may use the same one; add the subnet".into());
     }
     if let Some(subnet) = subnet
@@ -51,6 +80,11 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
     }
     let mut places = Vec::new();
     let addresses = entry.address.iter().map(|text| {
+        if value::address6(text).is_ok() {
+            return Err(format!(
+                "address: `{text}` is not an IPv4 address; write it in ipv6.address"
+            ));
+        }
         let address = value::address(text).map_err(|reason| format!("address: {reason}"))?;
         let place = globals.settings.subnet_of(VpnAddress { vpn, ip: address });
         let place = place.filter(|place| subnet.is_none_or(|subnet| subnet == place.prefix));
@@ -64,21 +98,34 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
         Ok(address)
     });
     let addresses = addresses.collect::<Result<Vec<Ipv4Addr>, String>>()?;
+    let has_only_duids = keys.iter().all(|key| matches!(key, ReservationKey::Duid(_)));
+    if has_only_duids && !addresses.is_empty() {
+        return Err("address: no DHCPv4 client sends a DUID; add a mac or a client-id".into());
+    }
+    let is_ipv6_only = subnet.is_none() && has_subnet6 || has_only_duids;
     for class in &entry.classes {
-        if !globals.settings.classes.iter().any(|known| known.name == *class) {
+        let Some(known) = globals.settings.classes.iter().find(|known| known.name == *class) else {
             return Err(format!("classes: there is no [[class]] `{class}` in network.toml"));
+        };
+        if is_ipv6_only && !known.family.has_ipv6() {
+            return Err(format!(
+                "classes: `{class}` has only DHCPv4 clients; set its family to all"
+            ));
         }
     }
     labels::check_all(&entry.labels).map_err(|reason| format!("labels: {reason}"))?;
     let lease_seconds = entry.lease.as_deref().map(value::lease_time).transpose();
-    let texts = serde_json::to_string(&entry.options).unwrap_or_default();
-    Ok(Host {
+    let options =
+        read_options(&entry.options, "options", &globals.settings.source, |section, known| {
+            options::read(&section, known)
+        });
+    let host = Host {
         vpn,
         subnet,
         addresses: addresses.into(),
         host_name: entry.hostname.as_deref().map(Into::into),
-        options: read_options(&entry.options, &globals.settings.source)?.into(),
-        options_source: if entry.options.is_empty() { Box::default() } else { texts.into() },
+        options: options?.into(),
+        options_source: options_source(&entry.options),
         boot: read_boot(&entry.boot)?,
         lease_seconds: lease_seconds.map_err(|reason| format!("lease: {reason}"))?,
         classes: entry.classes.iter().map(|class| class.as_str().into()).collect(),
@@ -86,7 +133,12 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
         note: entry.note.as_deref().unwrap_or_default().into(),
         labels: entry.labels.iter().map(|label| label.as_str().into()).collect(),
         ..Host::new(&name, keys)
-    })
+    };
+    let ipv6 = match entry.ipv6() {
+        Some(part) => hosts6::read(part, &host, &globals.settings)?,
+        None => kept.and_then(|kept| kept.ipv6.clone()),
+    };
+    Ok(Host { ipv6, ..host })
 }
 
 /// Returns the keys of a host.
@@ -95,7 +147,7 @@ pub fn host(entry: &HostEntry, globals: &Globals) -> Result<Host, String> {
 /// The problem of one of them.
 pub fn host_keys(entry: &HostEntry) -> Result<Vec<ReservationKey>, String> {
     type Read = fn(&str) -> Result<ReservationKey, String>;
-    let kinds: [(&str, &[String], Read); 6] = [
+    let kinds: [(&str, &[String], Read); 7] = [
         ("mac", &entry.mac, |text| value::mac(text).map(ReservationKey::Hardware)),
         ("client-id", &entry.client_id, |text| {
             value::hex(text).map(ReservationKey::ClientIdentifier)
@@ -110,6 +162,9 @@ pub fn host_keys(entry: &HostEntry) -> Result<Vec<ReservationKey>, String> {
             value::identifier(text).map(ReservationKey::SubscriberId)
         }),
         ("relay-id", &entry.relay_id, |text| value::identifier(text).map(ReservationKey::RelayId)),
+        ("duid", entry.ipv6().map_or(&[], |part| &part.duid), |text| {
+            value::duid(text).map(ReservationKey::Duid)
+        }),
     ];
     let mut keys = Vec::new();
     for (name, texts, read) in kinds {
@@ -125,26 +180,34 @@ pub fn host_keys(entry: &HostEntry) -> Result<Vec<ReservationKey>, String> {
 
 /// Parses options as in network.toml. Only if it defines options of its own, `source` is read for
 /// them.
-fn read_options(options: &Map<String, Value>, source: &Octets) -> Result<Vec<OptionValue>, String> {
+pub(crate) fn read_options<T>(
+    options: &Map<String, Value>,
+    key: &str,
+    source: &Octets,
+    read: fn(Section<'_>, &Definitions) -> Vec<T>,
+) -> Result<Vec<T>, String> {
     if options.is_empty() {
         return Ok(Vec::new());
     }
-    let text = toml::to_string(options).map_err(|error| format!("options: {error}"))?;
-    match read_options_with(&text, &Definitions::default()) {
+    let text = toml::to_string(options).map_err(|error| format!("{key}: {error}"))?;
+    let read_with = |known: &Definitions| read_toml(&text, key, |section| read(section, known));
+    match read_with(&Definitions::default()) {
         Err(_) if !source.is_empty() => {
             let source = stored_text(source).unwrap_or_default();
             let problems = Problems::new(&source);
             let table = parse(&source, &problems);
             let definitions =
                 table.as_ref().map(|table| Definitions::read(&mut Section::root(table, &problems)));
-            read_options_with(&text, &definitions.unwrap_or_default())
+            read_with(&definitions.unwrap_or_default())
         }
         read => read,
     }
 }
 
-fn read_options_with(text: &str, definitions: &Definitions) -> Result<Vec<OptionValue>, String> {
-    read_toml(text, "options", |section| options::read(&section, definitions))
+/// Returns options as a host keeps them for display.
+pub(crate) fn options_source(options: &Map<String, Value>) -> Box<str> {
+    let text = (!options.is_empty()).then(|| serde_json::to_string(options).unwrap_or_default());
+    text.unwrap_or_default().into()
 }
 
 fn read_boot(boot: &HostBoot) -> Result<Boot, String> {
@@ -206,9 +269,10 @@ pub fn host_entry(host: &Host, globals: &Globals) -> HostEntry {
                 entry.subscriber_id.push(identifier_text(octets));
             }
             ReservationKey::RelayId(octets) => entry.relay_id.push(identifier_text(octets)),
-            ReservationKey::Matching(_) => {}
+            ReservationKey::Matching(_) | ReservationKey::Duid(_) => {}
         }
     }
+    entry.set_ipv6(hosts6::entry(host));
     entry
 }
 

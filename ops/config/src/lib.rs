@@ -13,6 +13,7 @@ mod expression;
 pub mod fuzz;
 mod host_entry;
 mod hosts;
+mod hosts6;
 pub mod labels;
 pub mod limits;
 mod member;
@@ -22,18 +23,20 @@ mod old_names;
 mod revision;
 mod secrets;
 pub mod value;
+mod value6;
 
 pub use ca_names::{CaNames, ca_name};
-pub use host_entry::{HostBoot, HostEntry};
-pub use hosts::{host, host_entry, host_keys};
+pub use host_entry::{HostBoot, HostEntry, HostEntry6};
+pub use hosts::{changed_host, host, host_entry, host_keys};
 pub use member::{
-    AdminConfig, DhcpConfig, LeasequeryConfig, LogConfig, LogFormat, MemberConfig, PeerConfig,
-    TlsFiles, member,
+    AdminConfig, Dhcp6Config, DhcpConfig, LeasequeryConfig, LogConfig, LogFormat, MemberConfig,
+    PeerConfig, TlsFiles, member,
 };
 pub use network::hooks::event_kind;
 pub use network::option_names::{OptionName, option_names};
+pub use network::v6::reservations::obstacle as reservation_obstacle6;
 pub use network::vpns::{UnknownVpn, number_of_vpn, vpn_address, vpn_of_number, vpn_text};
-pub use network::{network, network_with_warnings, reservation_problems};
+pub use network::{RefusedReservations, network, network_with_warnings, reservation_problems};
 pub use oidc::{OidcConfig, OidcGroup, is_protected_url};
 pub use ops_config_file::limits::PROBLEMS_LEN_MAX;
 pub use ops_config_file::{InvalidFile, Problem, shortened};

@@ -23,3 +23,9 @@ pub const SUBNET_NOTE_LEN_MAX: usize = 4096;
 pub const LABELS_MAX: usize = 32;
 /// The longest label in octets.
 pub const LABEL_LEN_MAX: usize = 63;
+/// The longest lifetime of an IPv6 lease, and the longest `hold`, in days.
+pub const LIFETIME_DAYS_MAX: u32 = 3650;
+/// The longest value of a DHCPv6 option in octets.
+pub const OPTION6_LEN_MAX: usize = 1024;
+/// The most reserved prefixes of one host.
+pub const HOST_PREFIXES_MAX: usize = 16;

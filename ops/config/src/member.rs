@@ -7,7 +7,7 @@ use super::{old_names, value};
 use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
 use replication_ledger::{MemberId, MessageRates, Role};
 use server_wire::BOOTP_PORT_CLIENT;
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
 use std::path::{Path, PathBuf};
 
 /// The longest name of an interface in octets (IFNAMSIZ without the final NUL).
@@ -27,8 +27,10 @@ pub struct MemberConfig {
     pub data_dir: PathBuf,
     /// Server or witness.
     pub role: Role,
-    /// DHCP. `None` for a witness.
+    /// DHCPv4. A server has this, `dhcp6` or both; a witness has neither.
     pub dhcp: Option<DhcpConfig>,
+    /// DHCPv6.
+    pub dhcp6: Option<Dhcp6Config>,
     /// Leasequery over TCP.
     pub leasequery: LeasequeryConfig,
     /// The connections to the other members.
@@ -75,11 +77,24 @@ pub struct DhcpConfig {
     pub rates: MessageRates,
 }
 
+/// The addresses and interfaces for DHCPv6.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Dhcp6Config {
+    /// The addresses for relay agents and requestors.
+    pub listen: Vec<SocketAddrV6>,
+    /// The Linux VRF that has these addresses.
+    pub vrf: Option<String>,
+    /// The interfaces with direct clients.
+    pub interfaces: Vec<String>,
+    /// The highest rates of one sender, if they differ from the defaults.
+    pub rates: MessageRates,
+}
+
 /// The addresses for bulk and active leasequery.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeasequeryConfig {
-    /// The TCP addresses.
-    pub listen_tcp: Vec<SocketAddrV4>,
+    /// The TCP addresses. Those of IPv6 serve DHCPv6.
+    pub listen_tcp: Vec<SocketAddr>,
     /// The certificates, if it uses TLS.
     pub tls: Option<TlsFiles>,
     /// True if queries without TLS are refused.
@@ -140,6 +155,8 @@ pub struct LogConfig {
     pub level: String,
     /// True if there is a line for each lease that begins or ends.
     pub leases: bool,
+    /// The same for IPv6 leases.
+    pub leases6: bool,
     /// True if there is a line in the form of ISC dhcpd for each reply.
     pub dhcpd: bool,
 }
@@ -155,7 +172,13 @@ pub enum LogFormat {
 
 impl Default for LogConfig {
     fn default() -> Self {
-        LogConfig { format: LogFormat::Text, level: "info".to_owned(), leases: false, dhcpd: false }
+        LogConfig {
+            format: LogFormat::Text,
+            level: "info".to_owned(),
+            leases: false,
+            leases6: false,
+            dhcpd: false,
+        }
     }
 }
 
@@ -182,18 +205,22 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     };
     // Without a role, it is unknown which sections are missing.
     let role = identity.as_ref().map(|identity| identity.role);
-    let dhcp = match (root.take("dhcp"), role) {
+    let sections = ["dhcp", "dhcp6"].map(|key| root.take(key));
+    if role == Some(Role::Server) && sections.iter().all(Option::is_none) {
+        root.fail(
+            "dhcp",
+            "missing section; a server needs [dhcp] with listen and server_id, or [dhcp6]",
+        );
+    }
+    let [dhcp, dhcp6] = sections.map(|item| match (item, role) {
         (Some(item), Some(Role::Witness)) => {
             item.fail("a witness serves no DHCP; remove the section or write role = \"server\"");
             None
         }
-        (Some(item), _) => item.section().and_then(read_dhcp),
-        (None, Some(Role::Server)) => {
-            root.fail("dhcp", "missing section; a server needs [dhcp] with listen and server_id");
-            None
-        }
-        (None, _) => None,
-    };
+        (item, _) => item,
+    });
+    let dhcp = dhcp.and_then(|item| read_dhcp(item.section()?));
+    let dhcp6 = dhcp6.as_ref().and_then(read_dhcp6);
     let leasequery = match (root.take("leasequery"), role) {
         (Some(item), Some(Role::Witness)) => {
             item.fail("a witness serves no leasequery; remove the section");
@@ -222,7 +249,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
             oidc: None,
         }),
     };
-    let of_requestors = leasequery.iter().flat_map(|it| &it.listen_tcp).map(|it| (*it).into());
+    let of_requestors = leasequery.iter().flat_map(|it| &it.listen_tcp).copied();
     let mut ports: Vec<_> = of_requestors.map(|it| ("leasequery.listen_tcp", it)).collect();
     ports.extend(peer.as_ref().map(|peer| ("peer.listen", peer.listen)));
     let of_admin = admin.as_ref().map(|admin| ("admin.listen", admin.listen));
@@ -235,7 +262,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     let log = root.section("log").map(read_log).unwrap_or_default();
     root.finish();
     let identity = identity?;
-    if identity.role == Role::Server && dhcp.is_none() {
+    if identity.role == Role::Server && dhcp.is_none() && dhcp6.is_none() {
         return None;
     }
     Some(MemberConfig {
@@ -245,6 +272,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
         data_dir: identity.data_dir,
         role: identity.role,
         dhcp,
+        dhcp6,
         leasequery: leasequery.unwrap_or_default(),
         peer: peer?,
         admin: admin?,
@@ -301,15 +329,7 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
         .need("listen", "write for example listen = [\"192.0.2.1:67\"]")
         .map(|item| sockets(&item, dhcp_socket));
     let vrf = section.take("vrf").and_then(|item| item.parse(interface_name));
-    let interfaces = section.take("interfaces").map(|item| {
-        let names = item.parse_each(interface_name);
-        let twice = names.iter().enumerate().find(|(at, name)| names[..*at].contains(name));
-        if let Some((_, name)) = twice {
-            item.fail(format!("names {name} twice"));
-        }
-        names
-    });
-    let interfaces = interfaces.unwrap_or_default();
+    let interfaces = interfaces(&mut section);
     let trust_option_82 = section.take("trust_option_82").map(|item| {
         let names = item.parse_each(interface_name);
         if let Some(name) = names.iter().find(|name| !interfaces.contains(name)) {
@@ -341,23 +361,53 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
     })
 }
 
+fn read_dhcp6(item: &ConfigValue<'_>) -> Option<Dhcp6Config> {
+    let mut section = item.section()?;
+    let has_source = section
+        .entries()
+        .iter()
+        .any(|(key, list)| ["listen", "interfaces"].contains(key) && !list.items().is_empty());
+    if !has_source {
+        item.fail(
+            "receives no messages; write listen = [\"[2001:db8::1]:547\"] for relay agents, or \
+             interfaces = [\"eth1\"] for direct clients",
+        );
+    }
+    let listen = section.take("listen").map(|item| sockets(&item, dhcp6_socket));
+    let vrf = section.take("vrf").and_then(|item| item.parse(interface_name));
+    let interfaces = interfaces(&mut section);
+    let rates = section.section("rates").map(clients::rates).unwrap_or_default();
+    section.finish();
+    Some(Dhcp6Config { listen: listen.unwrap_or_default(), vrf, interfaces, rates })
+}
+
+fn interfaces(section: &mut Section<'_>) -> Vec<String> {
+    let Some(item) = section.take("interfaces") else { return Vec::new() };
+    let names = item.parse_each(interface_name);
+    let twice = names.iter().enumerate().find(|(at, name)| names[..*at].contains(name));
+    if let Some((_, name)) = twice {
+        item.fail(format!("names {name} twice"));
+    }
+    names
+}
+
 /// Reads addresses that can all be bound at once.
-fn sockets(
+fn sockets<S: Copy + Into<SocketAddr>>(
     item: &ConfigValue<'_>,
-    parse: fn(&str) -> Result<SocketAddrV4, String>,
-) -> Vec<SocketAddrV4> {
-    let all = item.parse_each(parse);
+    parse: fn(&str) -> Result<S, String>,
+) -> Vec<S> {
+    let read = item.parse_each(parse);
+    let all: Vec<SocketAddr> = read.iter().map(|socket| (*socket).into()).collect();
     for (at, socket) in all.iter().enumerate() {
-        if socket.ip().is_broadcast() || socket.ip().is_multicast() {
-            item.fail(format!(
-                "{socket} is not an address of one server; write its own, or 0.0.0.0"
-            ));
+        if socket.ip() == Ipv4Addr::BROADCAST || socket.ip().is_multicast() {
+            let any = if socket.is_ipv4() { "0.0.0.0" } else { "[::]" };
+            item.fail(format!("{socket} is not an address of one server; write its own, or {any}"));
         }
-        if let Some(other) = all[..at].iter().find(|it| overlap((**it).into(), (*socket).into())) {
+        if let Some(other) = all[..at].iter().find(|it| overlap(**it, *socket)) {
             item.fail(format!("{other} and {socket} cannot both be bound; remove one"));
         }
     }
-    all
+    read
 }
 
 /// True if two sockets of one protocol cannot have these addresses.
@@ -389,6 +439,21 @@ fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
     }
 }
 
+fn dhcp6_socket(text: &str) -> Result<SocketAddrV6, String> {
+    let socket: SocketAddrV6 = text.parse().map_err(|_| {
+        format!(
+            "`{text}` is not an IPv6 address with a port; write for example \"[2001:db8::1]:547\""
+        )
+    })?;
+    match socket.port() {
+        546 => Err(format!("`{text}` is the port of clients; a server has port 547")),
+        _ if socket.ip().is_unicast_link_local() && socket.scope_id() == 0 => {
+            Err(format!("`{text}` is link-local; name its interface in `interfaces`"))
+        }
+        _ => Ok(socket),
+    }
+}
+
 fn read_leasequery(mut section: Section<'_>, base: &Path) -> LeasequeryConfig {
     let listen_tcp = section.take("listen_tcp").map(|item| sockets(&item, leasequery_socket));
     let mut tls = section.section("tls");
@@ -402,10 +467,15 @@ fn read_leasequery(mut section: Section<'_>, base: &Path) -> LeasequeryConfig {
     }
 }
 
-/// Parses an address with or without a port. The default is 67 (RFC 6926 section 6.3).
-fn leasequery_socket(text: &str) -> Result<SocketAddrV4, String> {
-    let with_default = |address| Ok(SocketAddrV4::new(address, 67));
-    text.parse().map_or_else(|_| value::socket_v4(text), with_default)
+/// Parses an address with or without a port. The default is 67 (RFC 6926 section 6.3), or 547 for
+/// IPv6 (RFC 5460 section 5.6).
+fn leasequery_socket(text: &str) -> Result<SocketAddr, String> {
+    match text.parse() {
+        Ok(IpAddr::V4(address)) => Ok((address, server_wire::BOOTP_PORT_SERVER).into()),
+        Ok(IpAddr::V6(address)) => Ok((address, server_wire::v6::PORT_SERVER).into()),
+        Err(_) if text.starts_with('[') => value::socket(text),
+        Err(_) => value::socket_v4(text).map(SocketAddr::V4),
+    }
 }
 
 fn read_peer(mut section: Section<'_>, base: &Path) -> Option<PeerConfig> {
@@ -504,10 +574,11 @@ fn read_log(mut section: Section<'_>) -> LogConfig {
         })
     });
     let leases = section.take("leases").and_then(|item| item.boolean()).unwrap_or(usual.leases);
+    let leases6 = section.take("leases6").and_then(|item| item.boolean()).unwrap_or(usual.leases6);
     let dhcpd = section.take("dhcpd").and_then(|item| item.boolean()).unwrap_or(usual.dhcpd);
     section.finish();
     let (format, level) = (format.unwrap_or(usual.format), level.unwrap_or(usual.level));
-    LogConfig { format, level, leases, dhcpd }
+    LogConfig { format, level, leases, leases6, dhcpd }
 }
 
 pub(crate) fn path(item: &ConfigValue<'_>, base: &Path) -> Option<PathBuf> {

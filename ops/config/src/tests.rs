@@ -131,8 +131,10 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "\nsubnets = 1",
         &["n.toml:2: subnets: unknown key; did you mean `subnet`? known here: boot, class, \
-             clients, cluster, dns, history, hook, lease, leasequery, network, option_definition, options, subnet, \
-             vendor_class, when"],
+             clients, clients6, cluster, dns, former_server_duids, history, hook, lease, lease6, \
+             leasequery, network, option_definition, option_definition6, options, options6, \
+             prefix_pool, server_duid, subnet, subnet6, \
+             vendor_class, when, when6"],
     );
     check(
         "[cluster]\nauto_partner_down = { after = \"59s\" }",
@@ -295,7 +297,9 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
     );
     check(
         "[member]\nid = 1\ndata_dir = \"d\"\n[peer]\nlisten = \"127.0.0.1:1\"",
-        &["m.toml:1: dhcp: missing section; a server needs [dhcp] with listen and server_id"],
+        &[
+            "m.toml:1: dhcp: missing section; a server needs [dhcp] with listen and server_id, or [dhcp6]",
+        ],
     );
     let witness = "[member]\nid = 3\ndata_dir = \"d\"\nrole = \"witness\"\n";
     check(

@@ -1,5 +1,7 @@
 //! The forms of single values: short times, prefixes, ranges, hexadecimal.
 
+pub(crate) use crate::value6::routable_prefix6;
+pub use crate::value6::{address6, duid, is_ipv6, prefix6, range6};
 pub use ops_config_file::value::{address, display_duration, duration, socket, socket_v4};
 use replication_ledger::{AddressRange, HardwareAddress, Octets, Prefix};
 
@@ -21,6 +23,15 @@ pub fn short_wait_millis(text: &str) -> Result<u16, String> {
     };
     millis.filter(|millis| *millis <= SHORT_WAIT_MILLIS_MAX).ok_or_else(|| {
         format!("`{text}` is not a wait of at most \"3s\"; write for example \"300ms\"")
+    })
+}
+
+/// Parses one of at least two words.
+pub(crate) fn choice<T: Copy>(text: &str, words: &[(&str, T)]) -> Result<T, String> {
+    words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
+        let mut quoted: Vec<String> = words.iter().map(|(word, _)| format!("\"{word}\"")).collect();
+        let last = quoted.pop().unwrap_or_default();
+        format!("`{text}` is unknown; write {} or {last}", quoted.join(", "))
     })
 }
 

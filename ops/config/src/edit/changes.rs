@@ -4,7 +4,7 @@ use super::entries::{ClassEntry, PoolEntry, SubnetEntry, remove_nulls, table_of,
 use super::merge::Row;
 use super::objects::{NetworkObjects, SubnetName, unreadable};
 use super::text::NetworkText;
-use super::{label_limit, subnet_changes};
+use super::{Family, PrefixPoolEntry, label_limit, prefix_pools, subnet_changes};
 use crate::Problem;
 use serde::Serialize;
 use serde_json::Value;
@@ -31,6 +31,12 @@ pub enum Edit {
     PutClass(ClassEntry, Option<String>),
     /// Removes a class, or only this version of it.
     RemoveClass(String, Option<String>),
+    /// Adds a prefix pool.
+    AddPrefixPool(PrefixPoolEntry),
+    /// Replaces a prefix pool, or adds it.
+    PutPrefixPool(PrefixPoolEntry),
+    /// Removes a prefix pool, or only this version of it.
+    RemovePrefixPool(String, Option<String>),
     /// Sets or removes a global option.
     SetOption(String, Option<Value>),
 }
@@ -66,12 +72,12 @@ pub struct Edited {
     pub changed: Vec<String>,
     /// Those of the objects that are gone.
     pub removed: Vec<String>,
-    /// What the objects are: subnet, class or option.
+    /// What the objects are: subnet, subnet6, prefix_pool, class or option.
     pub kind: &'static str,
     /// The objects of this kind in the new text, and whether they are new or changed.
     pub(super) listed: Vec<(String, bool)>,
-    /// The subnets, if the objects are of another kind.
-    subnets: Vec<(String, bool)>,
+    /// The objects of the old text by their kind, for those kinds that are unchanged.
+    others: Vec<(&'static str, Vec<(String, bool)>)>,
 }
 
 impl Edit {
@@ -79,21 +85,30 @@ impl Edit {
     ///
     /// # Errors
     /// The change does not fit the objects in the text.
-    pub fn apply(&self, text: &str, label: Option<&str>) -> Result<Edited, EditError> {
+    pub fn apply(
+        &self,
+        text: &str,
+        family: Family,
+        label: Option<&str>,
+    ) -> Result<Edited, EditError> {
         let mut text = NetworkText::parse(text).map_err(unreadable)?;
-        let objects = NetworkObjects::of(&text)?;
+        let objects = NetworkObjects::of(&text, family)?;
         let mut edited = Edited::default();
         if let Some(plan) = subnet_changes::plan(self, &objects)? {
             label.map(|label| label_limit::check(&objects, &plan, label)).transpose()?;
-            edited.kind = "subnet";
+            edited.kind = family.subnets_key();
             let rows = edited.rows(&objects.subnets, plan, |it| objects.key(it).to_string());
-            text.rewrite_list("subnet", rows);
+            text.rewrite_list(edited.kind, rows);
         } else if label.is_some() {
-            let reason = "classes and global options count in all subnets";
+            let reason = "classes, prefix pools and global options count in all subnets";
             return Err(EditError::OutsideLabel(reason.to_owned()));
+        } else if let Some(plan) = prefix_pools::plan(self, &objects)? {
+            edited.kind = "prefix_pool";
+            let rows = edited.rows(&objects.prefix_pools, plan, |it| it.name.clone());
+            text.rewrite_list(edited.kind, rows);
         } else if let Edit::SetOption(name, value) = self {
             edited.kind = "option";
-            edited.set_option(&mut text, &objects, name, value.clone())?;
+            edited.set_option(&mut text, family, &objects, name, value.clone())?;
         } else {
             edited.kind = "class";
             let mut rows =
@@ -108,10 +123,17 @@ impl Edit {
             }
             text.rewrite_list("class", rows);
         }
-        if edited.kind != "subnet" {
-            let names = objects.subnets.iter().map(|it| (objects.key(it).to_string(), false));
-            edited.subnets = names.collect();
-        }
+        let subnets = |all: &[SubnetEntry]| {
+            all.iter().map(|it| (objects.key(it).to_string(), false)).collect()
+        };
+        edited.others = vec![
+            (family.subnets_key(), subnets(&objects.subnets)),
+            (family.other().subnets_key(), subnets(&objects.other_subnets)),
+            (
+                "prefix_pool",
+                objects.prefix_pools.iter().map(|it| (it.name.clone(), false)).collect(),
+            ),
+        ];
         edited.text = text.write();
         Ok(edited)
     }
@@ -142,7 +164,7 @@ impl Edit {
                 check_version(known, None, version.as_deref(), &class(name))?;
                 let uses =
                     |it: &&SubnetEntry| it.pool.iter().any(|pool| pool.classes.contains(name));
-                if let Some(subnet) = objects.subnets.iter().find(uses) {
+                if let Some(subnet) = objects.all_subnets().find(uses) {
                     return Err(EditError::Taken(format!(
                         "a pool of {} is for the class {name}; change that pool first",
                         objects.key(subnet)
@@ -243,7 +265,7 @@ impl Edited {
     pub fn concerns(&self, warning: &Problem) -> bool {
         match warning.key.strip_prefix(self.kind).and_then(|rest| at_index(&self.listed, rest)) {
             Some(((_, is_changed), _)) => *is_changed,
-            None if self.kind == "subnet" => warning.key.starts_with("leasequery"),
+            None if self.kind.starts_with("subnet") => warning.key.starts_with("leasequery"),
             None => self.kind == "option" && warning.key.starts_with("options"),
         }
     }
@@ -251,7 +273,8 @@ impl Edited {
     /// Describes a problem of the new text to somebody who does not see its lines and positions.
     pub fn explain(&self, problem: &Problem) -> String {
         let text = format!("{}: {}", problem.key, problem.reason);
-        with_names(&with_names(&text, self.kind, &self.listed), "subnet", &self.subnets)
+        let text = with_names(&text, self.kind, &self.listed);
+        self.others.iter().fold(text, |text, (kind, listed)| with_names(&text, kind, listed))
     }
 
     /// Notes what a plan does, and returns it for the text.
@@ -289,6 +312,7 @@ impl Edited {
     fn set_option(
         &mut self,
         text: &mut NetworkText<'_>,
+        family: Family,
         objects: &NetworkObjects,
         name: &str,
         mut value: Option<Value>,
@@ -303,7 +327,7 @@ impl Edited {
             (Some(_), None) => &mut self.removed,
         };
         list.push(name.to_owned());
-        text.set("options", name, value.as_ref());
+        text.set(family.options_key(), name, value.as_ref());
         Ok(())
     }
 }

@@ -1,7 +1,7 @@
 //! The JSON forms of subnets, pools and classes. They have the keys and values of network.toml.
 
 use crate::value;
-use replication_ledger::Octets;
+use replication_ledger::{Octets, Range6};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 use sha2::{Digest, Sha256};
@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 /// A table of network.toml.
 pub type Keys = Map<String, Value>;
 
-/// A `[[subnet]]` of network.toml.
+/// A `[[subnet]]` or `[[subnet6]]` of network.toml. IPv6 has no `allocation` or `boot`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetEntry {
@@ -45,6 +45,12 @@ pub struct SubnetEntry {
     /// Relay agents outside the prefix that select it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub relays: Vec<String>,
+    /// IPv6 only: Interface-Ids of relay agents that select it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub interface_ids: Vec<String>,
+    /// IPv6 only: the names of its prefix pools, the preferred one first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub prefix_pools: Vec<String>,
     /// Which free address a new client gets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub allocation: Option<String>,
@@ -124,6 +130,17 @@ pub struct ClassEntry {
     /// The expression that selects its clients; absent if only hosts are in it.
     #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
     pub expression: Option<String>,
+    /// The clients that can be in it: `ipv4`, `ipv6` or `all`. Absent for `ipv4`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub family: Option<String>,
+    /// DHCPv6 options by name.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    #[schema(value_type = Object)]
+    pub options6: Keys,
+    /// `preferred` and `valid` of `[lease6]`.
+    #[serde(default, skip_serializing_if = "Map::is_empty")]
+    #[schema(value_type = Object)]
+    pub lease6: Keys,
     /// Its clients get no answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignore: Option<bool>,
@@ -136,6 +153,18 @@ pub struct ClassEntry {
     /// The most addresses behind one Agent Circuit ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_circuit_id: Option<u16>,
+    /// The most IPv6 addresses that its clients have together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub addresses6: Option<u32>,
+    /// The most delegated prefixes that its clients have together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefixes: Option<u32>,
+    /// The most IPv6 addresses of one line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub addresses_per_line: Option<u16>,
+    /// The most delegated prefixes of one line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefixes_per_line: Option<u16>,
     /// Options by name.
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
@@ -206,7 +235,7 @@ impl SubnetEntry {
     pub fn all_pools(&self) -> Vec<PoolEntry> {
         let plain = self.pools.iter().cloned().map(PoolEntry::plain);
         let mut all: Vec<PoolEntry> = plain.chain(self.pool.iter().cloned()).collect();
-        all.sort_by_cached_key(|pool| value::range(&pool.range).ok());
+        all.sort_by_cached_key(|pool| any_range(&pool.range));
         all
     }
 
@@ -236,5 +265,14 @@ impl PoolEntry {
 }
 
 pub(super) fn is_same_range(one: &str, other: &str) -> bool {
-    one == other || value::range(one).is_ok_and(|range| value::range(other) == Ok(range))
+    one == other || any_range(one).is_some_and(|range| any_range(other) == Some(range))
+}
+
+/// Parses a range of either family, so that it can be compared with others of that family.
+pub(super) fn any_range(text: &str) -> Option<Range6> {
+    let mapped = value::range(text).map(|range| Range6 {
+        first: range.first.to_ipv6_mapped(),
+        last: range.last.to_ipv6_mapped(),
+    });
+    mapped.or_else(|_| value::range6(text)).ok()
 }

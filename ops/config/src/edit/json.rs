@@ -6,8 +6,27 @@ use toml_edit::{Array, InlineTable, Item, Table, TableLike, Value};
 
 /// The keys that come first in a new table. The others follow in the order of the alphabet.
 const FIRST_KEYS: &[&str] = &[
-    "prefix", "range", "name", "match", "vpn", "note", "vlan", "labels", "network", "pools",
-    "exclude", "relays", "classes", "mac", "address", "code", "value",
+    "prefix",
+    "range",
+    "length",
+    "name",
+    "family",
+    "match",
+    "vpn",
+    "note",
+    "vlan",
+    "labels",
+    "network",
+    "pools",
+    "exclude",
+    "prefix_pools",
+    "relays",
+    "classes",
+    "mac",
+    "duid",
+    "address",
+    "code",
+    "value",
 ];
 /// A new table that is longer than this gets a header, and a line for each key.
 const INLINE_LEN_MAX: usize = 90;

@@ -1,8 +1,10 @@
 //! Keeps the changes of a caller within the subnets that have its label.
 
+use super::PrefixPoolEntry;
 use super::changes::{EditError, Plan};
 use super::entries::SubnetEntry;
-use super::objects::NetworkObjects;
+use super::objects::{NetworkObjects, SubnetName};
+use crate::value;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,9 +18,9 @@ pub(super) fn check(
 ) -> Result<(), EditError> {
     let old = &objects.subnets;
     let is_own = |entry: &SubnetEntry| entry.labels.iter().any(|own| own == label);
-    let foreign_links: BTreeMap<&String, &SubnetEntry> = (old.iter().filter(|it| !is_own(it)))
-        .filter_map(|entry| Some((entry.network.as_ref()?, entry)))
-        .collect();
+    let foreign = objects.all_subnets().filter(|it| !is_own(it));
+    let foreign_links: BTreeMap<&String, &SubnetEntry> =
+        foreign.clone().filter_map(|entry| Some((entry.network.as_ref()?, entry))).collect();
     let vpns: BTreeSet<String> = old.iter().filter_map(|entry| objects.key(entry).vpn).collect();
     let outside = |entry: &SubnetEntry| {
         let key = objects.key(entry);
@@ -35,7 +37,6 @@ pub(super) fn check(
         .0
         .iter()
         .filter_map(|(origin, new)| Some((origin.map(|position| &old[position]), new.as_ref()?)));
-    let foreign = old.iter().filter(|it| !is_own(it));
     let foreign_labels: BTreeSet<&String> = foreign.clone().flat_map(|it| &it.labels).collect();
     let foreign_names: BTreeSet<&String> = foreign.filter_map(|it| it.name.as_ref()).collect();
     let borrowed = |known: Option<&SubnetEntry>, new: &SubnetEntry| {
@@ -48,7 +49,10 @@ pub(super) fn check(
     };
     let mut reasons = changed.filter_map(|(known, new)| {
         let reason = known.and_then(outside).or_else(|| outside(new));
-        reason.or_else(|| reach_in_dns(known, new)).or_else(|| borrowed(known, new))
+        reason
+            .or_else(|| reach_in_dns(known, new))
+            .or_else(|| borrowed(known, new))
+            .or_else(|| reach_in_ipv6(objects, label, known, new))
     });
     let reason = reasons.next().or_else(|| plan.removed(old).into_iter().find_map(outside));
     reason.map_or(Ok(()), |reason| Err(EditError::OutsideLabel(reason)))
@@ -74,4 +78,42 @@ fn reach_in_dns(known: Option<&SubnetEntry>, new: &SubnetEntry) -> Option<String
         return None;
     };
     Some(format!("{key} can reach the names of others in DNS"))
+}
+
+/// Returns a new setting by which an IPv6 subnet could take prefixes or clients from others.
+fn reach_in_ipv6(
+    objects: &NetworkObjects,
+    label: &str,
+    known: Option<&SubnetEntry>,
+    new: &SubnetEntry,
+) -> Option<String> {
+    let (prefix, vpn) = (value::prefix6(&new.prefix).ok()?, objects.key(new).vpn);
+    // In another VPN, the same values mean other prefixes and relay agents.
+    let none = SubnetEntry::default();
+    let known = known.filter(|known| objects.key(known).vpn == vpn).unwrap_or(&none);
+    let has_more = |new: &[String], known: &[String]| new.iter().any(|it| !known.contains(it));
+    if has_more(&new.relays, &known.relays) || has_more(&new.interface_ids, &known.interface_ids) {
+        return Some("`relays` and `interface_ids` can select the clients of others".to_owned());
+    }
+    let pools = objects
+        .prefix_pools
+        .iter()
+        .filter(|pool| SubnetName::new(&pool.prefix, pool.vpn.as_deref()).vpn == vpn);
+    let (own, foreign): (Vec<_>, Vec<_>) =
+        pools.partition(|pool| pool.labels.iter().any(|own| own == label));
+    let is_reached = |pool: &&PrefixPoolEntry| {
+        new.prefix_pools.contains(&pool.name) && !known.prefix_pools.contains(&pool.name)
+            || new.prefix != known.prefix && pool.whole().is_some_and(|it| it.overlaps(&prefix))
+    };
+    if let Some(pool) = foreign.into_iter().find(is_reached) {
+        return Some(format!("prefix pool {} does not have it", pool.name));
+    }
+    let reserved = |entry: &SubnetEntry| -> BTreeSet<_> {
+        let texts = entry.reservation.iter().filter_map(|it| it.get("prefix")?.as_str());
+        texts.filter_map(|text| value::prefix6(text).ok()).collect()
+    };
+    let own: Vec<_> = own.into_iter().filter_map(PrefixPoolEntry::whole).collect();
+    let mut added = (&reserved(new) - &reserved(known)).into_iter();
+    let outside = added.find(|prefix| !own.iter().any(|pool| pool.covers(prefix)))?;
+    Some(format!("{outside} is in no prefix pool that has it"))
 }

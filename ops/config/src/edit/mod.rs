@@ -5,11 +5,13 @@
 
 mod changes;
 mod entries;
+mod family;
 mod json;
 mod label_limit;
 mod merge;
 mod objects;
 mod pool_comments;
+mod prefix_pools;
 mod subnet_changes;
 #[cfg(test)]
 mod tests;
@@ -17,5 +19,7 @@ mod text;
 
 pub use changes::{Edit, EditError, Edited};
 pub use entries::{ClassEntry, Keys, PoolEntry, SubnetEntry};
+pub use family::Family;
 pub use json::of_toml;
 pub use objects::{NetworkObjects, SubnetName};
+pub use prefix_pools::PrefixPoolEntry;

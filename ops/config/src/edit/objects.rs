@@ -3,19 +3,24 @@
 use super::changes::EditError;
 use super::entries::{ClassEntry, Keys, SubnetEntry, version_of};
 use super::text::NetworkText;
+use super::{Family, PrefixPoolEntry};
 use crate::value;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// The subnets, classes and global options, in the order of the text.
+/// The objects in the order of the text, with the subnets and global options of one family.
 #[derive(Debug, Default)]
 pub struct NetworkObjects {
     /// The subnets.
     pub subnets: Vec<SubnetEntry>,
+    /// The subnets of the other family.
+    pub(super) other_subnets: Vec<SubnetEntry>,
+    /// The prefix pools.
+    pub prefix_pools: Vec<PrefixPoolEntry>,
     /// The classes.
     pub classes: Vec<ClassEntry>,
-    /// The options of `[options]`.
+    /// The options of `[options]` or `[options6]`.
     pub options: Keys,
     /// The VPNs of those `[[network]]` that have one.
     network_vpns: BTreeMap<String, String>,
@@ -33,7 +38,11 @@ pub struct SubnetName {
 impl SubnetName {
     /// Returns the one spelling that a prefix in a VPN has.
     pub fn new(text: &str, vpn: Option<&str>) -> SubnetName {
-        let text = value::prefix(text).map_or_else(|_| text.to_owned(), |it| it.to_string());
+        let text = value::prefix(text)
+            .map(|it| it.to_string())
+            .or_else(|_| value::prefix6(text).map(|it| it.to_string()))
+            .or_else(|_| value::address6(text).map(|it| it.to_string()))
+            .unwrap_or_else(|_| text.to_owned());
         let vpn = vpn.filter(|vpn| !vpn.is_empty()).map(|vpn| match vpn.starts_with("0x") {
             true => vpn.to_ascii_lowercase().replace(':', ""),
             false => vpn.to_owned(),
@@ -56,23 +65,32 @@ impl NetworkObjects {
     ///
     /// # Errors
     /// It is not valid.
-    pub fn read(text: &str) -> Result<NetworkObjects, EditError> {
-        let mut objects = NetworkObjects::of(&NetworkText::parse(text).map_err(unreadable)?)?;
+    pub fn read(text: &str, family: Family) -> Result<NetworkObjects, EditError> {
+        let mut objects =
+            NetworkObjects::of(&NetworkText::parse(text).map_err(unreadable)?, family)?;
         objects.subnets.iter_mut().for_each(|entry| entry.version = Some(version_of(entry)));
         objects.classes.iter_mut().for_each(|entry| entry.version = Some(version_of(entry)));
+        objects.prefix_pools.iter_mut().for_each(|entry| entry.version = Some(version_of(entry)));
         Ok(objects)
     }
 
-    pub(super) fn of(text: &NetworkText<'_>) -> Result<NetworkObjects, EditError> {
+    pub(super) fn of(text: &NetworkText<'_>, family: Family) -> Result<NetworkObjects, EditError> {
         let network_vpns = text.list("network").into_iter().filter_map(|network| {
             Some((network["name"].as_str()?.to_owned(), network["vpn"].as_str()?.to_owned()))
         });
         Ok(NetworkObjects {
-            subnets: entries(text, "subnet")?,
+            subnets: entries(text, family.subnets_key())?,
+            other_subnets: entries(text, family.other().subnets_key())?,
+            prefix_pools: entries(text, "prefix_pool")?,
             classes: entries(text, "class")?,
-            options: text.table("options"),
+            options: text.table(family.options_key()),
             network_vpns: network_vpns.collect(),
         })
+    }
+
+    /// Returns the subnets of both families.
+    pub(super) fn all_subnets(&self) -> impl Iterator<Item = &SubnetEntry> + Clone {
+        self.subnets.iter().chain(&self.other_subnets)
     }
 
     /// Returns the prefix and the VPN of a subnet, which no other has.
@@ -88,7 +106,8 @@ impl NetworkObjects {
         // A name that looks like an address must not stand in for another subnet.
         let is_name = entry.name.as_ref() == Some(&name.text)
             && value::prefix(&name.text).is_err()
-            && value::address(&name.text).is_err();
+            && value::address(&name.text).is_err()
+            && value::range6(&name.text).is_err();
         is_prefix && key.vpn == name.vpn || is_name && (name.vpn.is_none() || key.vpn == name.vpn)
     }
 

@@ -60,9 +60,7 @@ pub(super) fn plan(
             plan.set(old, Some(position), entry);
         }
         Edit::SyncSubnets(label, entries) => synchronise(&mut plan, objects, label, entries)?,
-        Edit::AddClass(..) | Edit::PutClass(..) | Edit::RemoveClass(..) | Edit::SetOption(..) => {
-            return Ok(None);
-        }
+        _ => return Ok(None),
     }
     Ok(Some(plan))
 }

@@ -43,7 +43,7 @@ fn entry<T: serde::de::DeserializeOwned>(json: Value) -> T {
 }
 
 fn objects(text: &str) -> NetworkObjects {
-    NetworkObjects::read(text).expect("it is valid")
+    NetworkObjects::read(text, Family::Ipv4).expect("it is valid")
 }
 
 fn changed(text: &str, subnet: &str, change: impl FnOnce(&mut SubnetEntry)) -> Edit {
@@ -56,13 +56,13 @@ fn changed(text: &str, subnet: &str, change: impl FnOnce(&mut SubnetEntry)) -> E
 
 /// Returns the new text, which must be valid.
 fn apply(text: &str, edit: &Edit) -> String {
-    let text = edit.apply(text, None).expect("it fits").text;
+    let text = edit.apply(text, Family::Ipv4, None).expect("it fits").text;
     network("network.toml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     text
 }
 
 fn refusal(text: &str, edit: &Edit, label: Option<&str>) -> String {
-    edit.apply(text, label).expect_err("it is refused").to_string()
+    edit.apply(text, Family::Ipv4, label).expect_err("it is refused").to_string()
 }
 
 #[test]
@@ -135,7 +135,9 @@ fn each_of_several_files_keeps_its_own_objects() {
 fn only_changes_of_the_same_subnet_conflict() {
     let vlan = |subnet, number| changed(TEXT, subnet, |it| it.vlan = Some(number));
     let text = apply(TEXT, &vlan("Lab", 2));
-    assert!(vlan("Lab", 2).apply(&text, None).expect("it is made already").is_empty());
+    assert!(
+        vlan("Lab", 2).apply(&text, Family::Ipv4, None).expect("it is made already").is_empty()
+    );
     assert_eq!(objects(&apply(&text, &vlan("10.1.0.0", 1))).subnets[1].vlan, Some(2));
     assert_eq!(
         refusal(&text, &vlan("Lab", 3), None),
@@ -164,7 +166,8 @@ fn classes_keep_their_order_unless_one_is_moved() {
     let text = apply(TEXT, &Edit::AddClass(class("last"), None));
     let text = apply(&text, &Edit::AddClass(class("first"), Some("phones".into())));
     assert_eq!(names(&text), ["first", "phones", "last"]);
-    let moved = Edit::PutClass(class("last"), Some("first".into())).apply(&text, None);
+    let moved =
+        Edit::PutClass(class("last"), Some("first".into())).apply(&text, Family::Ipv4, None);
     let moved = moved.expect("it fits");
     assert_eq!(names(&moved.text), ["last", "first", "phones"]);
     assert_eq!((moved.added.len(), moved.changed.len(), moved.removed.len()), (0, 1, 0));
@@ -224,13 +227,13 @@ fn a_synchronisation_touches_only_its_label_and_can_be_repeated() {
         let entries = prefixes.iter().map(|prefix| entry(json!({"prefix": prefix})));
         Edit::SyncSubnets("north".into(), entries.collect())
     };
-    let edited = sync(&["10.3.0.0/24"]).apply(TEXT, Some("north")).expect("it fits");
+    let edited = sync(&["10.3.0.0/24"]).apply(TEXT, Family::Ipv4, Some("north")).expect("it fits");
     assert_eq!(
         (edited.added.join(" "), edited.removed.join(" ")),
         ("10.3.0.0/24".into(), "10.1.0.0/24".into())
     );
     assert_eq!(objects(&edited.text).subnets[0], objects(TEXT).subnets[1]);
-    let again = sync(&["10.3.0.0/24"]).apply(&edited.text, None).expect("it fits");
+    let again = sync(&["10.3.0.0/24"]).apply(&edited.text, Family::Ipv4, None).expect("it fits");
     assert!(again.is_empty() && again.text == edited.text);
     assert!(refusal(TEXT, &sync(&["10.2.0.0/24"]), None).contains("does not have the label"));
     assert!(refusal(TEXT, &sync(&["10.3.0.0/24"; 2]), None).contains("stands twice"));
@@ -241,11 +244,11 @@ fn a_limited_caller_cannot_reach_other_subnets() {
     let text = apply(TEXT, &changed(TEXT, "Lab", |it| it.network = Some("lab".into())));
     let text = apply(&text, &changed(&text, "Lab", |it| it.labels.push("south".into())));
     let check = |edit: Edit, expected: &str| {
-        let error = edit.apply(&text, Some("north")).expect_err("it is refused");
+        let error = edit.apply(&text, Family::Ipv4, Some("north")).expect_err("it is refused");
         assert!(matches!(&error, EditError::OutsideLabel(it) if it.contains(expected)), "{error}");
     };
     let own = |change: fn(&mut SubnetEntry)| changed(&text, "10.1.0.0", change);
-    own(|it| it.vlan = Some(7)).apply(&text, Some("north")).expect("it is its own");
+    own(|it| it.vlan = Some(7)).apply(&text, Family::Ipv4, Some("north")).expect("it is its own");
     check(changed(&text, "Lab", |it| it.labels.push("north".into())), "10.2.0.0/24 does not");
     check(Edit::RemoveSubnet(name("Lab"), None), "10.2.0.0/24 does not");
     check(Edit::SetPool(name("Lab"), "10.2.0.10-10.2.0.19".into(), None), "10.2.0.0/24 does not");
@@ -266,7 +269,7 @@ fn a_limited_caller_cannot_reach_other_subnets() {
 #[test]
 fn problems_name_subnets_and_not_their_positions() {
     let wide = Edit::AddSubnet(entry(json!({"prefix": "10.2.0.0/25", "pools": ["10.9.0.1"]})));
-    let edited = wide.apply(TEXT, None).expect("it fits");
+    let edited = wide.apply(TEXT, Family::Ipv4, None).expect("it fits");
     let problems = network("", &edited.text).expect_err("it overlaps").problems;
     let texts: Vec<String> = problems.iter().map(|problem| edited.explain(problem)).collect();
     assert!(texts[0].contains("overlaps 10.2.0.0/24 of subnet 10.2.0.0/24;"), "{texts:?}");
@@ -321,8 +324,8 @@ proptest! {
             own.pools.resize(pools, "10.0.0.1".into());
             own.pool.resize(pools, PoolEntry { when: when.clone(), ..PoolEntry::default() });
             (own.options, own.when) = (options, when);
-            text = Edit::PutSubnet(name(&own.prefix), own.clone()).apply(&text, None)?.text;
-            let after = NetworkObjects::read(&text);
+            text = Edit::PutSubnet(name(&own.prefix), own.clone()).apply(&text, Family::Ipv4, None)?.text;
+            let after = NetworkObjects::read(&text, Family::Ipv4);
             prop_assert!(after.is_ok(), "{}", text);
             let mut after = after?;
             after.subnets[position].version = wanted[position].version.clone();

@@ -4,6 +4,7 @@ use super::Fault;
 use super::lexer::{Lexer, Token};
 use super::names::{Kind, MESSAGE_TYPES};
 use crate::value;
+use replication_ledger::Range6;
 
 /// A value for a comparison.
 pub(super) enum Literal {
@@ -11,6 +12,8 @@ pub(super) enum Literal {
     Octets(Vec<u8>),
     /// The numbers from the first to the last one.
     Span(u32, u32),
+    /// IPv6 addresses.
+    Range6(Range6),
 }
 
 /// Returns the numbers that are in an order relation with another one. `None` if there are none.
@@ -33,8 +36,11 @@ pub(super) fn read(lexer: &mut Lexer<'_>, kind: Kind) -> Result<Literal, Fault> 
         Token::Sign(_) | Token::End => return Err(fault()),
     };
     let fits = match (&literal, kind) {
-        (Literal::Octets(_), Kind::Number | Kind::MessageType | Kind::Address) => false,
-        (Literal::Span(..), Kind::Octets | Kind::Text) => false,
+        (
+            Literal::Octets(_),
+            Kind::Number | Kind::MessageType | Kind::Address | Kind::Address6 | Kind::EitherAddress,
+        ) => false,
+        (Literal::Span(..), Kind::Octets | Kind::Text | Kind::Address6) => false,
         (_, _) => true,
     };
     if !fits {
@@ -51,15 +57,14 @@ pub(super) fn octets(lexer: &mut Lexer<'_>, kind: Kind) -> Result<Vec<u8>, Fault
     let kind = if kind == Kind::Text { kind } else { Kind::Octets };
     match read(lexer, kind) {
         Ok(Literal::Octets(octets)) => Ok(octets),
-        Ok(Literal::Span(..)) => Err(fault),
-        Err(_) => Err(fault),
+        _ => Err(fault),
     }
 }
 
 /// Parses one number or address.
 pub(super) fn number(lexer: &mut Lexer<'_>, kind: Kind) -> Result<u32, Fault> {
     let fault = lexer.fault("expected a number or an address");
-    if matches!(kind, Kind::Octets | Kind::Text) {
+    if matches!(kind, Kind::Octets | Kind::Text | Kind::Address6) {
         return Err(lexer.fault("this field has no order; expected `=`, `in` or `starts-with`"));
     }
     match read(lexer, kind) {
@@ -83,13 +88,17 @@ fn in_word(word: &str, kind: Kind) -> Option<Literal> {
             _ => value::hex(digits).ok().map(|octets| Literal::Octets(octets.to_vec())),
         };
     }
+    if value::is_ipv6(word) && matches!(kind, Kind::Address6 | Kind::EitherAddress) {
+        return value::range6(word).ok().map(Literal::Range6);
+    }
     if word.contains(':') {
         let pairs = word.split(':').all(|pair| pair.len() == 2);
         return value::hex(word).ok().filter(|_| pairs).map(|o| Literal::Octets(o.to_vec()));
     }
     if word.bytes().all(|digit| digit.is_ascii_digit()) {
         let number = word.parse().ok()?;
-        return Some(Literal::Span(number, number)).filter(|_| kind != Kind::Address);
+        return Some(Literal::Span(number, number))
+            .filter(|_| !matches!(kind, Kind::Address | Kind::EitherAddress));
     }
     let is_address = word.starts_with(|c: char| c.is_ascii_digit()) && kind != Kind::Number;
     let range = is_address.then(|| value::range(word).ok())??;
@@ -102,7 +111,10 @@ fn wanted(kind: Kind) -> &'static str {
         Kind::MessageType => {
             "expected discover, request, decline, release, inform or the number of a type"
         }
-        Kind::Address => "expected an address, a range of addresses or a prefix",
+        Kind::Address6 => "expected an IPv6 address, a range of addresses or a prefix",
+        Kind::Address | Kind::EitherAddress => {
+            "expected an address, a range of addresses or a prefix"
+        }
         Kind::Octets => "expected octets: 00:16:3e, 0x00163e or text in quotes",
         Kind::Text => "expected text in quotes",
         Kind::Any => {
@@ -112,9 +124,9 @@ fn wanted(kind: Kind) -> &'static str {
 }
 
 /// Joins overlapping and adjacent spans. Returns them sorted.
-pub(super) fn joined(mut spans: Vec<(u32, u32)>) -> Vec<(u32, u32)> {
+pub(super) fn joined<T: Copy + Ord>(mut spans: Vec<(T, T)>) -> Vec<(T, T)> {
     spans.sort_unstable();
-    let mut apart: Vec<(u32, u32)> = Vec::new();
+    let mut apart: Vec<(T, T)> = Vec::new();
     for (first, last) in spans {
         match apart.last_mut() {
             Some((_, end)) if first <= *end => *end = last.max(*end),

@@ -20,7 +20,9 @@ use super::network::definitions::Definitions;
 use lexer::{Lexer, Token};
 use literal::Literal;
 use names::Kind;
-use replication_ledger::{Condition, FAILS, Field, HOLDS, Octets, Part, Question, Step, Test};
+use replication_ledger::{
+    ClassFamily, Condition, FAILS, Field, HOLDS, Octets, Part, Question, Range6, Step, Test,
+};
 
 /// A problem in an expression, and its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,6 +39,8 @@ pub(super) struct Names<'n> {
     pub(super) definitions: &'n Definitions,
     /// The classes that an expression may use, in their order.
     pub(super) classes: &'n [String],
+    /// The clients that the expression is for.
+    pub(super) family: ClassFamily,
 }
 
 /// Parses an expression.
@@ -164,6 +168,7 @@ impl Parser<'_, '_> {
             ));
         };
         let field = names::field(word, self.names.definitions)
+            .and_then(|field| names::of_family(field, self.names.family))
             .map_err(|reason| self.lexer.fault(&reason))?;
         self.lexer.step()?;
         Ok(field)
@@ -190,7 +195,7 @@ impl Parser<'_, '_> {
     }
 
     fn relation(&mut self, part: Part) -> Result<Tree, Fault> {
-        let kind = names::kind(part);
+        let kind = names::kind(part, self.names.family);
         for (sign, span) in literal::ORDERS {
             if self.lexer.takes_sign(sign)? {
                 let number = literal::number(&mut self.lexer, kind)?;
@@ -242,11 +247,12 @@ impl Parser<'_, '_> {
     /// Returns the test that a value is one of these. Octets and numbers in one list need two
     /// comparisons.
     fn among(&mut self, part: Part, list: Vec<Literal>) -> Result<Tree, Fault> {
-        let (mut octets, mut spans) = (Vec::new(), Vec::new());
+        let (mut octets, mut spans, mut spans6) = (Vec::new(), Vec::new(), Vec::new());
         for literal in list {
             match literal {
                 Literal::Octets(value) => octets.push(in_case_of(part, value)),
                 Literal::Span(first, last) => spans.push((first, last)),
+                Literal::Range6(range) => spans6.push((range.first, range.last)),
             }
         }
         octets.sort();
@@ -258,6 +264,11 @@ impl Parser<'_, '_> {
         if !spans.is_empty() {
             let spans = literal::joined(spans);
             questions.push(self.ask(Question::Value(part, Test::Within(spans)))?);
+        }
+        if !spans6.is_empty() {
+            let ranges =
+                literal::joined(spans6).into_iter().map(|(first, last)| Range6 { first, last });
+            questions.push(self.ask(Question::Value(part, Test::Within6(ranges.collect())))?);
         }
         Ok(Tree::Any(questions))
     }

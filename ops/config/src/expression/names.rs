@@ -1,8 +1,8 @@
 //! The names of the fields in expressions.
 
 use crate::network::definitions::{Definitions, Space};
-use replication_ledger::{Field, Part};
-use server_wire::{OptionCode, SubOptionCode};
+use replication_ledger::{ClassFamily, Field, Part};
+use server_wire::{OptionCode, SubOptionCode, v6};
 
 /// The type of the values of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,6 +13,10 @@ pub(super) enum Kind {
     MessageType,
     /// Addresses, ranges and prefixes.
     Address,
+    /// The same of IPv6.
+    Address6,
+    /// The same of both families.
+    EitherAddress,
     /// Octets.
     Octets,
     /// Text.
@@ -36,6 +40,8 @@ const FIELDS: &[(&str, Field, Kind)] = &[
     ("message-type", Field::MessageType, Kind::MessageType),
     ("subnet", Field::Subnet, Kind::Address),
     ("network", Field::Network, Kind::Text),
+    ("duid", Field::Option6(v6::OptionCode::CLIENT_ID.0), Kind::Octets),
+    ("link-address", Field::LinkAddress, Kind::Address6),
 ];
 
 /// The messages that a server receives, by their names and numbers.
@@ -43,10 +49,15 @@ pub(super) const MESSAGE_TYPES: &[(&str, u32)] =
     &[("discover", 1), ("request", 3), ("decline", 4), ("release", 7), ("inform", 8)];
 
 /// Returns the type of a part of a field. A part of a number is a string of octets.
-pub(super) fn kind(part: Part) -> Kind {
+pub(super) fn kind(part: Part, family: ClassFamily) -> Kind {
     let whole = part == Part::whole(part.field);
     let row = FIELDS.iter().find(|(_, field, _)| *field == part.field);
     match row {
+        Some((_, Field::Subnet, _)) if whole => match family {
+            ClassFamily::Ipv4 => Kind::Address,
+            ClassFamily::Ipv6 => Kind::Address6,
+            ClassFamily::All => Kind::EitherAddress,
+        },
         Some((_, _, kind)) if whole || matches!(kind, Kind::Octets | Kind::Text) => *kind,
         _ => Kind::Any,
     }
@@ -65,14 +76,48 @@ pub(super) fn field(word: &str, definitions: &Definitions) -> Result<Field, Stri
     let (inner, innermost, more) = (words.next(), words.next(), words.next());
     match (space, name, inner, innermost, more) {
         (Some("relay"), Some(name), None, ..) => relay(name),
+        (Some("option6"), Some(name), None, ..) => code6(name, definitions).map(Field::Option6),
+        (Some("relay6"), Some(name), None, ..) => code6(name, definitions).map(Field::Relay6),
         (Some("option"), Some(name), inner, innermost, None) => {
             option(name, inner, innermost, definitions)
         }
         _ => {
             let known: Vec<&str> = FIELDS.iter().map(|(name, ..)| *name).collect();
-            Err(format!("expected option.NAME, relay.NAME or one of {}", known.join(", ")))
+            Err(format!(
+                "expected option.NAME, relay.NAME, option6.NAME, relay6.NAME or one of {}",
+                known.join(", ")
+            ))
         }
     }
+}
+
+/// Refuses a field that no client of this family has.
+pub(super) fn of_family(field: Field, family: ClassFamily) -> Result<Field, String> {
+    const OF_LINE: [SubOptionCode; 4] = [
+        SubOptionCode::CIRCUIT_ID,
+        SubOptionCode::REMOTE_ID,
+        SubOptionCode::SUBSCRIBER_ID,
+        SubOptionCode::RELAY_ID,
+    ];
+    let (is_absent, reason) = match field {
+        Field::HardwareAddress | Field::Subnet | Field::Network => return Ok(field),
+        Field::RelaySubOption(code) if OF_LINE.contains(&SubOptionCode(code)) => return Ok(field),
+        Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress => (
+            !family.has_ipv6(),
+            "expected a DHCPv4 field, except in a class with family = \"ipv6\" or \"all\"",
+        ),
+        _ => (
+            !family.has_ipv4(),
+            "only DHCPv4 has this field; expected one such as duid or option6.NAME",
+        ),
+    };
+    if is_absent { Err(reason.to_owned()) } else { Ok(field) }
+}
+
+fn code6(name: &str, definitions: &Definitions) -> Result<u16, String> {
+    let known = definitions.ipv6.option(name).map(|(code, _)| code.0);
+    let wanted = || "expected the name or number of a DHCPv6 option after the dot".to_owned();
+    known.or_else(|| name.parse().ok()).ok_or_else(wanted)
 }
 
 fn code(name: &str) -> Option<u8> {

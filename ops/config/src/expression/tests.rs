@@ -9,7 +9,14 @@ const PAGE: &str = include_str!("../../../../docs/reference/classes.md");
 
 fn read(text: &str) -> Result<Condition, Fault> {
     let classes = ["first".to_owned(), "second".to_owned()];
-    parse(text, Names { definitions: &Definitions::default(), classes: &classes })
+    parse(
+        text,
+        Names {
+            definitions: &Definitions::default(),
+            classes: &classes,
+            family: ClassFamily::Ipv4,
+        },
+    )
 }
 
 fn datagram(options: &[(u8, &[u8])], change: impl FnOnce(&mut Header)) -> Vec<u8> {
@@ -207,7 +214,7 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "vendor = 1",
         0,
-        "expected option.NAME, relay.NAME or one of chaddr, htype, hlen, hops, secs, flags, xid, ciaddr, giaddr, sname, file, message-type, subnet, network; `vendor` is not it",
+        "expected option.NAME, relay.NAME, option6.NAME, relay6.NAME or one of chaddr, htype, hlen, hops, secs, flags, xid, ciaddr, giaddr, sname, file, message-type, subnet, network, duid, link-address; `vendor` is not it",
     );
     check("(htype = 1", 10, "expected `and`, `or` or `)`; it ends here");
     check(

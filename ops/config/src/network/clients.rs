@@ -39,19 +39,14 @@ impl ClientKeys {
     pub(super) fn take(section: &mut Section<'_>) -> ClientKeys {
         let mut boolean = |key| section.take(key).and_then(|item| item.boolean());
         let rapid_commit = boolean("rapid_commit");
-        let known_only = boolean("known_only");
         let ignore_client_id = boolean("ignore_client_id");
         let auto_configure = boolean("auto_configure");
         let always_broadcast = boolean("always_broadcast");
-        let fqdn = boolean("fqdn");
         let routers_with_routes = boolean("routers_with_routes");
         let unrequested_options =
             section.take("unrequested_options").map(|item| item.parse_each(option_code).into());
-        let name_suffix = section.take("name_suffix").and_then(|item| item.parse(domain_name));
         let ping_check_millis =
             section.take("ping_check").and_then(|item| item.parse(value::short_wait_millis));
-        let rates = section.section("rates").map(rates).unwrap_or_default();
-        let names = section.section("dns").map(NameKeys::read).unwrap_or_default();
         let bootp = section.take("bootp").and_then(|item| item.parse(bootp));
         let authoritative =
             section.take("authoritative").and_then(|item| item.parse(authoritative));
@@ -64,20 +59,28 @@ impl ClientKeys {
             rapid_commit,
             bootp,
             authoritative,
-            known_only,
             ignore_client_id,
             auto_configure,
             addresses_per_remote_id,
             addresses_per_circuit_id,
             addresses_per_mac,
             always_broadcast,
-            fqdn,
-            name_suffix,
             ping_check_millis,
-            rates,
-            names,
             unrequested_options,
             routers_with_routes,
+            ..ClientKeys::take_shared(section)
+        }
+    }
+
+    /// Reads the keys that `[clients6]` has too.
+    pub(super) fn take_shared(section: &mut Section<'_>) -> ClientKeys {
+        ClientKeys {
+            known_only: section.take("known_only").and_then(|item| item.boolean()),
+            fqdn: section.take("fqdn").and_then(|item| item.boolean()),
+            name_suffix: section.take("name_suffix").and_then(|item| item.parse(domain_name)),
+            rates: section.section("rates").map(rates).unwrap_or_default(),
+            names: section.section("dns").map(NameKeys::read).unwrap_or_default(),
+            ..ClientKeys::default()
         }
     }
 

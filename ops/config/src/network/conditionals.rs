@@ -4,8 +4,8 @@ use super::boot::BootKeys;
 use super::{classes, lease, options};
 use crate::expression::Names;
 use crate::limits::CONDITIONALS_MAX;
-use ops_config_file::Section;
-use replication_ledger::{Boot, Conditional, LeaseTimeOverrides, OptionValue, Sending};
+use ops_config_file::{ConfigValue, Section};
+use replication_ledger::{Boot, Condition, Conditional, LeaseTimeOverrides, OptionValue, Sending};
 
 const _: () = assert!(CONDITIONALS_MAX <= Conditional::LEN_MAX);
 
@@ -24,8 +24,28 @@ pub(super) fn read(
     fits_default: bool,
     outer: Vec<Conditional>,
 ) -> Vec<Conditional> {
+    read_list(section.take("when"), names, outer, |condition, when| {
+        let own = when.section("options").map(|keys| options::read(&keys, names.definitions));
+        let boot = when.section("boot").map(BootKeys::read).unwrap_or_default();
+        let lease = when.section("lease").map(|keys| lease::span(keys, fits_default));
+        Conditional {
+            condition,
+            options: own.unwrap_or_default(),
+            boot: boot.values,
+            lease: lease.unwrap_or_default(),
+        }
+    })
+}
+
+/// Reads a list of either family. `read_one` takes the keys beside `match`.
+pub(super) fn read_list<T>(
+    list: Option<ConfigValue<'_>>,
+    names: Names<'_>,
+    outer: Vec<T>,
+    read_one: impl Fn(Condition, &mut Section<'_>) -> T,
+) -> Vec<T> {
     let mut all = Vec::new();
-    for item in section.take("when").map(|item| item.items()).unwrap_or_default() {
+    for item in list.map(|item| item.items()).unwrap_or_default() {
         if all.len() + outer.len() >= CONDITIONALS_MAX {
             item.fail(format!(
                 "is one too many; a level may have {}, with those of the levels around it. Join \
@@ -38,16 +58,8 @@ pub(super) fn read(
         let condition = when
             .need("match", "write the expression that selects its clients")
             .and_then(|item| classes::condition(&item, names));
-        let own = when.section("options").map(|keys| options::read(&keys, names.definitions));
-        let boot = when.section("boot").map(BootKeys::read).unwrap_or_default();
-        let lease = when.section("lease").map(|keys| lease::span(keys, fits_default));
+        all.push(read_one(condition.unwrap_or_default(), &mut when));
         when.finish();
-        all.push(Conditional {
-            condition: condition.unwrap_or_default(),
-            options: own.unwrap_or_default(),
-            boot: boot.values,
-            lease: lease.unwrap_or_default(),
-        });
     }
     all.extend(outer);
     all

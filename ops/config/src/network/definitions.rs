@@ -1,6 +1,7 @@
 //! `[[option_definition]]`: options and vendor sub-options that the codec does not know, with a
 //! declared format.
 
+use super::v6::definitions::Definitions6;
 use ops_config_file::{ConfigValue, Section};
 use server_wire::{Format, OptionCode};
 
@@ -47,16 +48,19 @@ pub(crate) struct Definition {
 
 /// All definitions of the file.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Definitions(Vec<Definition>);
+pub(crate) struct Definitions {
+    ipv4: Vec<Definition>,
+    pub(crate) ipv6: Definitions6,
+}
 
 impl Definitions {
     /// Reads the list. A definition that conflicts with another one, or with an option that the
     /// codec knows, is reported and left out.
     pub(crate) fn read(root: &mut Section<'_>) -> Definitions {
-        let mut definitions = Definitions::default();
+        let mut definitions = Definitions { ipv4: Vec::new(), ipv6: Definitions6::read(root) };
         for item in root.take("option_definition").map(|item| item.items()).unwrap_or_default() {
             if let Some(definition) = read(&item).filter(|new| definitions.admits(new, &item)) {
-                definitions.0.push(definition);
+                definitions.ipv4.push(definition);
             }
         }
         definitions
@@ -64,16 +68,16 @@ impl Definitions {
 
     /// Returns the definitions that are not of sub-options.
     pub(crate) fn options(&self) -> impl Iterator<Item = &Definition> {
-        self.0.iter().filter(|known| known.space == Space::Options)
+        self.ipv4.iter().filter(|known| known.space == Space::Options)
     }
 
     pub(crate) fn by_name(&self, space: Space, name: &str) -> Option<&Definition> {
-        self.0.iter().find(|known| known.space == space && known.name == name)
+        self.ipv4.iter().find(|known| known.space == space && known.name == name)
     }
 
     /// Returns `None` if vendors use this code with different formats.
     pub(crate) fn by_code(&self, space: Space, code: u8) -> Option<&Definition> {
-        let mut all = self.0.iter().filter(|known| known.space == space && known.code == code);
+        let mut all = self.ipv4.iter().filter(|known| known.space == space && known.code == code);
         all.next().filter(|first| all.all(|other| other.format == first.format))
     }
 
@@ -102,15 +106,7 @@ impl Definitions {
 
 fn read(item: &ConfigValue<'_>) -> Option<Definition> {
     let mut section = item.section()?;
-    let name = section.need("name", "write the name that tables of options use").and_then(|item| {
-        let name = item.text()?;
-        let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(plain) {
-            item.fail("must be lower case letters, digits and hyphens, a letter first");
-            return None;
-        }
-        Some(name.to_owned())
-    });
+    let name = take_name(&mut section);
     let code = section.need("code", "write the number of the option, 1 to 254");
     let format = section
         .need("format", "write for example \"text\" or \"addresses\"")
@@ -138,5 +134,17 @@ pub(super) fn format(text: &str) -> Result<Format, String> {
     found.ok_or_else(|| {
         let known: Vec<&str> = FORMATS.iter().map(|(name, _)| *name).collect();
         format!("`{text}` is not a format; the formats are {}", known.join(", "))
+    })
+}
+
+pub(super) fn take_name(section: &mut Section<'_>) -> Option<String> {
+    section.need("name", "write the name that tables of options use").and_then(|item| {
+        let name = item.text()?;
+        let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(plain) {
+            item.fail("must be lower case letters, digits and hyphens, a letter first");
+            return None;
+        }
+        Some(name.to_owned())
     })
 }

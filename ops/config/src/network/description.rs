@@ -12,16 +12,20 @@ pub(super) fn read(section: &mut Section<'_>) -> SubnetDescription {
     let name = section.take("name").and_then(|item| item.parse(name));
     let note = section.take("note").and_then(|item| item.parse(note));
     let vlan = section.take("vlan").and_then(|item| item.integer(VLANS));
+    let vlan = vlan.and_then(|number| number.try_into().ok());
+    SubnetDescription { name, note, vlan, labels: take_labels(section) }
+}
+
+pub(super) fn take_labels(section: &mut Section<'_>) -> Vec<String> {
     let labels = section.take("labels").map(|item| {
         let all = item.parse_each(|text| Ok(text.to_owned()));
         labels::check_all(&all).unwrap_or_else(|reason| item.fail(reason));
         all
     });
-    let vlan = vlan.and_then(|number| number.try_into().ok());
-    SubnetDescription { name, note, vlan, labels: labels.unwrap_or_default() }
+    labels.unwrap_or_default()
 }
 
-fn name(text: &str) -> Result<String, String> {
+pub(super) fn name(text: &str) -> Result<String, String> {
     if text.trim() != text {
         return Err("must not begin or end with a space".to_owned());
     }

@@ -6,7 +6,7 @@ use crate::secrets::refuse_hidden;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{
-    DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, Octets, Prefix, TakeOver, VpnNumber,
+    DnsKey, DnsKeyAlgorithm, DnsSettings, DnsZone, IP6_ARPA, Octets, Prefix, TakeOver, VpnNumber,
 };
 use server_wire::Format;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -47,6 +47,14 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
             continue;
         }
         seen.push((zone.clone(), item.clone()));
+        let is_nibble = |label: &[u8]| matches!(label, [1, digit] if digit.is_ascii_hexdigit());
+        let labels = zone.name.strip_suffix(IP6_ARPA).unwrap_or_default();
+        if labels.len() >= 64 || !labels.chunks(2).all(is_nibble) {
+            item.fail(
+                "covers no IPv6 prefix; write its digits in reverse, for example \
+                 \"8.b.d.0.1.0.0.2.ip6.arpa\" for 2001:db8::/32",
+            );
+        }
         let prefix = match (classless, zone.name.strip_suffix(REVERSE_ROOT)) {
             (None, None) => {
                 settings.forward.push(zone);

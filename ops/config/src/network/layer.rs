@@ -6,12 +6,15 @@ use super::clients::ClientKeys;
 use super::conditionals::{self, Unconditional};
 use super::definitions::Definitions;
 use super::lease::LeaseKeys;
+use super::v6::layer::Layer6;
 use super::vpns::Vpns;
-use super::{SubnetDraft, options, pools};
+use super::{options, pools};
 use crate::expression::Names;
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{Allocation, Boot, Conditional, OptionValue, Settings, VendorClass, Vpn};
+use replication_ledger::{
+    Allocation, Boot, ClassFamily, Conditional, OptionValue, Settings, VendorClass, Vpn,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -33,7 +36,10 @@ pub(super) struct Layer<'a> {
     pub(super) definitions: Rc<Definitions>,
     /// The names of its classes, in their order.
     pub(super) class_names: Rc<Vec<String>>,
+    pub(super) class_families: Rc<[ClassFamily]>,
     pub(super) conditionals: Vec<Conditional>,
+    /// The settings for the IPv6 subnets of the cluster or network.
+    pub(super) ipv6: Rc<Layer6>,
 }
 
 /// A `[[network]]`: the common settings of the subnets on one link.
@@ -78,13 +84,19 @@ impl<'a> Layer<'a> {
             allocation: None,
             definitions: Rc::new(Definitions::read(root)),
             class_names: Rc::default(),
+            class_families: Rc::default(),
+            ipv6: Rc::new(Layer6::of_cluster(root, &mut settings.ipv6)),
             conditionals: Vec::new(),
         }
     }
 
     /// Returns the names that expressions can use.
     pub(super) fn names(&self) -> Names<'_> {
-        Names { definitions: &self.definitions, classes: &self.class_names }
+        Names {
+            definitions: &self.definitions,
+            classes: &self.class_names,
+            family: ClassFamily::Ipv4,
+        }
     }
 
     /// Returns the settings of a section inside this level. Missing keys come from this level.
@@ -121,6 +133,8 @@ impl<'a> Layer<'a> {
             allocation: allocation.or(self.allocation),
             definitions: Rc::clone(&self.definitions),
             class_names: Rc::clone(&self.class_names),
+            class_families: Rc::clone(&self.class_families),
+            ipv6: Rc::clone(&self.ipv6),
         }
     }
 }
@@ -136,7 +150,8 @@ pub(super) fn networks<'a>(
         let name = section
             .need("name", "write the name that its subnets give as their network")
             .and_then(|item| item.text());
-        let layer = cluster.with(&mut section);
+        let ipv6 = Rc::new(cluster.ipv6.of_network(&mut section, cluster.names()));
+        let layer = Layer { ipv6, ..cluster.with(&mut section) };
         section.finish();
         let Some(name) = name else { continue };
         if let Some(first) = networks.get(name) {
@@ -173,8 +188,10 @@ pub(super) fn vendor_classes(
 }
 
 /// Reports networks without subnets. Their names are probably misspelled.
-pub(super) fn check_used(networks: &BTreeMap<&str, NetworkKeys<'_>>, subnets: &[SubnetDraft<'_>]) {
-    let used: BTreeSet<&str> = subnets.iter().filter_map(|s| s.network.as_deref()).collect();
+pub(super) fn check_used(networks: &BTreeMap<&str, NetworkKeys<'_>>, settings: &Settings) {
+    let mut used: BTreeSet<&str> =
+        settings.subnets.iter().filter_map(|s| s.network.as_deref()).collect();
+    used.extend(settings.ipv6.subnets.iter().filter_map(|s| s.network.as_deref()));
     for (name, network) in networks {
         if !used.contains(name) {
             network.item.fail(format!(

@@ -46,7 +46,7 @@ fn bounds<'a>(section: &mut Section<'a>) -> (Given<'a>, Given<'a>, Given<'a>) {
 }
 
 /// Parses T1 or T2: a duration, or a part of the lease time.
-fn part(item: &ConfigValue<'_>) -> Option<LeasePart> {
+pub(super) fn part(item: &ConfigValue<'_>) -> Option<LeasePart> {
     if item.is_text() {
         return item.parse(value::duration).map(LeasePart::Seconds);
     }
@@ -136,23 +136,28 @@ impl<'a> LeaseKeys<'a> {
             let (default, max) = (shown(times.default_seconds), shown(times.max_seconds));
             item.fail(format!("default {default} is above max {max}; lower default or raise max"));
         }
-        let wrong = match (times.renew, times.rebind) {
-            (LeasePart::Permille(renew), LeasePart::Permille(rebind)) if renew >= rebind => {
-                Some("renew must be below rebind; usual are 0.5 and 0.875")
-            }
-            (LeasePart::Seconds(renew), LeasePart::Seconds(rebind)) if renew >= rebind => {
-                Some("renew must be below rebind; usual are half and 7/8 of the lease time")
-            }
-            (LeasePart::Permille(_), LeasePart::Seconds(_)) => {
-                Some("rebind is a duration, so renew must be one too; write for example \"30m\"")
-            }
-            _ => None,
-        };
+        let wrong = misordered(times.renew, times.rebind);
         if let (Some(reason), Some((_, item))) =
             (wrong, self.renew.as_ref().or(self.rebind.as_ref()))
         {
             item.fail(reason);
         }
         times
+    }
+}
+
+/// Returns the problem if T1 may not come before T2.
+pub(super) fn misordered(renew: LeasePart, rebind: LeasePart) -> Option<&'static str> {
+    match (renew, rebind) {
+        (LeasePart::Permille(renew), LeasePart::Permille(rebind)) if renew >= rebind => {
+            Some("renew must be below rebind; usual are 0.5 and 0.875")
+        }
+        (LeasePart::Seconds(renew), LeasePart::Seconds(rebind)) if renew >= rebind => {
+            Some("renew must be below rebind; usual are half and 7/8 of the lease time")
+        }
+        (LeasePart::Permille(_), LeasePart::Seconds(_)) => {
+            Some("rebind is a duration, so renew must be one too; write for example \"30m\"")
+        }
+        _ => None,
     }
 }

@@ -7,16 +7,20 @@ use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{
     ActiveLeasequerySettings, AuthenticationProtocol, LeasequeryDialect, LeasequeryKind,
-    LeasequerySecret, LeasequerySettings, Prefix, RequestorSettings, Subnet, VpnNumber,
+    LeasequerySecret, LeasequerySettings, Prefix, Prefix6, RequestorSettings, RequestorSettings6,
+    Settings, Settings6, Subnet, VpnNumber,
 };
 use server_wire::OptionCode;
 use std::collections::BTreeMap;
 
-pub(super) fn read(mut section: Section<'_>, subnets: &[Subnet]) -> LeasequerySettings {
+pub(super) fn read(mut section: Section<'_>, network: &Settings) -> LeasequerySettings {
     let mut settings = LeasequerySettings::default();
     let permitted = section.take("permitted").map(|item| item.items()).unwrap_or_default();
+    let (ipv6, ipv4): (Vec<_>, Vec<_>) = permitted.into_iter().partition(is_ipv6);
     settings.permitted =
-        permitted.iter().filter_map(|item| requestor_prefix(item, subnets)).collect();
+        ipv4.iter().filter_map(|item| requestor_prefix(item, &network.subnets)).collect();
+    settings.permitted6 =
+        ipv6.iter().filter_map(|item| requestor_prefix6(item, &network.ipv6)).collect();
     read_dialects(&mut section, &mut settings);
     read_limits(&mut section, &mut settings);
     set(&mut settings.without_giaddr, flag(&mut section, "answer_without_giaddr"));
@@ -28,7 +32,7 @@ pub(super) fn read(mut section: Section<'_>, subnets: &[Subnet]) -> LeasequerySe
         settings.active = read_active(active);
     }
     settings.secrets = read_secrets(section.take("secret"));
-    settings.requestors = read_requestors(section.take("requestor"), &settings, subnets);
+    read_requestors(section.take("requestor"), &mut settings, network);
     if let Some(required) = section.take("authentication_required") {
         settings.authentication_required = required.boolean().unwrap_or_default();
         if settings.authentication_required && settings.secrets.is_empty() {
@@ -54,6 +58,27 @@ fn requestor_prefix(item: &ConfigValue<'_>, subnets: &[Subnet]) -> Option<Prefix
             "{prefix} has addresses of the pool {pool}, so clients can ask for the MAC address, \
              line and host name of everybody; write only the addresses of requestors, such as \
              \"192.0.2.1/32\""
+        ));
+    }
+    Some(prefix)
+}
+
+fn is_ipv6(item: &ConfigValue<'_>) -> bool {
+    item.is_text() && item.text().is_some_and(value::is_ipv6)
+}
+
+fn requestor_prefix6(item: &ConfigValue<'_>, network: &Settings6) -> Option<Prefix6> {
+    let prefix = item.parse(value::prefix6)?;
+    let subnets = network.subnets_near(VpnNumber::GLOBAL, prefix).iter();
+    let delegated = network.prefix_pools_near(VpnNumber::GLOBAL, prefix).iter();
+    let mut pools = subnets
+        .flat_map(|subnet| &subnet.pools)
+        .map(|pool| &pool.range)
+        .chain(delegated.flat_map(|pool| &pool.ranges));
+    if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
+        item.warn(format!(
+            "{prefix} has addresses of the pool {pool}, so clients can ask for the DUID and line \
+             of everybody; write only the addresses of requestors, and exclude them from pools"
         ));
     }
     Some(prefix)
@@ -204,29 +229,43 @@ fn secret(text: &str) -> Result<replication_ledger::Octets, String> {
 
 fn read_requestors(
     list: Option<ConfigValue<'_>>,
-    settings: &LeasequerySettings,
-    subnets: &[Subnet],
-) -> Vec<RequestorSettings> {
-    let mut requestors: Vec<(RequestorSettings, ConfigValue<'_>)> = Vec::new();
+    settings: &mut LeasequerySettings,
+    network: &Settings,
+) {
+    let mut places = BTreeMap::new();
     for item in list.map(|list| list.items()).unwrap_or_default() {
-        let Some(requestor) = read_requestor(&item, settings, subnets) else { continue };
-        let same = requestors.iter().find(|(other, _)| other.prefix == requestor.prefix);
-        if let Some((_, first)) = same {
-            let prefix = requestor.prefix;
-            item.fail(format!("{prefix} is already that of {}; join the two", first.path));
-            continue;
+        let Some(mut section) = item.section() else { continue };
+        let prefix;
+        if section.take("prefix").as_ref().is_some_and(is_ipv6) {
+            let Some(requestor) = read_requestor6(section, &network.ipv6) else { continue };
+            prefix = requestor.prefix.to_string();
+            settings.requestors6.push(requestor);
+        } else {
+            let Some(requestor) = read_requestor(section, settings, &network.subnets) else {
+                continue;
+            };
+            prefix = requestor.prefix.to_string();
+            settings.requestors.push(requestor);
         }
-        requestors.push((requestor, item));
+        if let Some(first) = places.insert(prefix.clone(), item.path.clone()) {
+            item.fail(format!("{prefix} is already that of {first}; join the two"));
+        }
     }
-    requestors.into_iter().map(|(requestor, _)| requestor).collect()
+}
+
+fn read_requestor6(mut section: Section<'_>, network: &Settings6) -> Option<RequestorSettings6> {
+    let prefix = requestor_prefix6(&section.take("prefix")?, network);
+    let queries = take_queries(&mut section);
+    let certificate_name = take_certificate_name(&mut section);
+    section.finish();
+    Some(RequestorSettings6 { prefix: prefix?, queries, certificate_name })
 }
 
 fn read_requestor(
-    item: &ConfigValue<'_>,
+    mut section: Section<'_>,
     settings: &LeasequerySettings,
     subnets: &[Subnet],
 ) -> Option<RequestorSettings> {
-    let mut section = item.section()?;
     let prefix = section
         .need("prefix", "write for example prefix = \"192.0.2.7/32\"")
         .and_then(|item| requestor_prefix(&item, subnets));
@@ -241,20 +280,9 @@ fn read_requestor(
         }
         Some(dialect)
     });
-    let queries = section.take("queries").map(|item| {
-        if item.items().is_empty() {
-            item.fail("names no query; remove it to permit all");
-        }
-        item.parse_each(query)
-    });
+    let queries = take_queries(&mut section);
     let secret_ids = section.take("secret_ids").map(|item| known_secrets(&item, settings));
-    let certificate_name = section.take("certificate_name").and_then(|item| {
-        let name = item.text()?;
-        if name.is_empty() {
-            item.fail("must not be empty; remove it to take any name");
-        }
-        Some(name.to_owned())
-    });
+    let certificate_name = take_certificate_name(&mut section);
     section.finish();
     Some(RequestorSettings {
         prefix: prefix?,
@@ -262,6 +290,25 @@ fn read_requestor(
         queries,
         secret_ids: secret_ids.unwrap_or_default(),
         certificate_name,
+    })
+}
+
+fn take_queries(section: &mut Section<'_>) -> Option<Vec<LeasequeryKind>> {
+    section.take("queries").map(|item| {
+        if item.items().is_empty() {
+            item.fail("names no query; remove it to permit all");
+        }
+        item.parse_each(query)
+    })
+}
+
+fn take_certificate_name(section: &mut Section<'_>) -> Option<String> {
+    section.take("certificate_name").and_then(|item| {
+        let name = item.text()?;
+        if name.is_empty() {
+            item.fail("must not be empty; remove it to take any name");
+        }
+        Some(name.to_owned())
     })
 }
 

@@ -18,6 +18,7 @@ mod names;
 pub(crate) mod option_names;
 pub(crate) mod options;
 mod pools;
+pub(crate) mod v6;
 mod validate;
 pub(crate) mod vpns;
 
@@ -29,8 +30,8 @@ use ops_config_file::{ConfigValue, InvalidFile, Problem, Problems, Section, pars
 use pools::Pools;
 use replication_ledger::{
     Allocation, AutoPartnerDown, Boot, ClientRules, Conditional, LeaseTimes, MemberId, OptionValue,
-    Prefix, Reservation, ReservationKey, Settings, Subnet, SubnetDescription, Vpn, VpnAddress,
-    VpnNumber,
+    Prefix, Prefix6, Reservation, ReservationKey, Settings, Subnet, SubnetDescription, Vpn,
+    VpnAddress, VpnNumber,
 };
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -79,7 +80,7 @@ pub fn network_with_warnings(
     file: &str,
     text: &str,
 ) -> Result<(Settings, Vec<Problem>), InvalidFile> {
-    let none = BTreeMap::new();
+    let none = RefusedReservations::default();
     ops_config_file::check_beginning(file, text, |root| drop(read(root, &none)))?;
     let problems = Problems::new(text);
     let table = parse(text, &problems);
@@ -88,9 +89,17 @@ pub fn network_with_warnings(
     problems.conclude(file, settings)
 }
 
-/// Returns these problems of reservations with their lines. `reasons` has them by the address of
-/// the reservation. `text` is valid except for them.
-pub fn reservation_problems(text: &str, reasons: &BTreeMap<VpnAddress, String>) -> Vec<Problem> {
+/// Problems of reservations that only a cluster can find, by what they reserve.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct RefusedReservations {
+    /// Those of `[[subnet.reservation]]`.
+    pub ipv4: BTreeMap<VpnAddress, String>,
+    /// Those of `[[subnet6.reservation]]`.
+    pub ipv6: BTreeMap<(VpnNumber, Prefix6), String>,
+}
+
+/// Returns these problems of reservations with their lines. `text` is valid except for them.
+pub fn reservation_problems(text: &str, reasons: &RefusedReservations) -> Vec<Problem> {
     let problems = Problems::new(text);
     let table = parse(text, &problems);
     let read = table.as_ref().map(|table| read(Section::root(table, &problems), reasons));
@@ -98,15 +107,16 @@ pub fn reservation_problems(text: &str, reasons: &BTreeMap<VpnAddress, String>) 
     let invalid = problems.conclude("", read).err();
     let mut found = invalid.map(|invalid| invalid.problems).unwrap_or_default();
     // An encrypted secret is a problem, too.
-    let is_asked = |problem: &Problem| reasons.values().any(|reason| *reason == problem.reason);
+    let is_asked = |problem: &Problem| {
+        reasons.ipv4.values().chain(reasons.ipv6.values()).any(|reason| *reason == problem.reason)
+    };
     let has_asked = found.iter().any(is_asked);
     // The entry without a key says that more follow.
     found.retain(|problem| is_asked(problem) || has_asked && problem.key.is_empty());
     found
 }
 
-/// Reads a file. `refused` has the problems of reservations by their addresses.
-fn read(mut root: Section<'_>, refused: &BTreeMap<VpnAddress, String>) -> Settings {
+fn read(mut root: Section<'_>, refused: &RefusedReservations) -> Settings {
     let mut settings = Settings::default();
     if let Some(cluster) = root.section("cluster") {
         read_cluster(cluster, &mut settings);
@@ -118,17 +128,19 @@ fn read(mut root: Section<'_>, refused: &BTreeMap<VpnAddress, String>) -> Settin
     settings.vendor_classes = layer::vendor_classes(&mut root, &cluster.definitions);
     settings.classes = classes::read(&mut root, &cluster);
     cluster.class_names = Rc::new(settings.classes.iter().map(|c| c.name.clone()).collect());
+    cluster.class_families = settings.classes.iter().map(|class| class.family).collect();
     let fits_default = cluster.lease.fits_default();
     cluster.conditionals = conditionals::read(&mut root, cluster.names(), fits_default, Vec::new());
+    cluster.ipv6 =
+        Rc::new((*cluster.ipv6).clone().with_conditionals(root.take("when6"), cluster.names()));
     let networks = layer::networks(&mut root, &cluster);
     let subnets = root.take("subnet").map(|item| item.items()).unwrap_or_default();
     let mut drafts: Vec<SubnetDraft<'_>> =
         subnets.into_iter().filter_map(|item| read_subnet(item, &cluster, &networks)).collect();
-    layer::check_used(&networks, &drafts);
     validate::subnets(&mut drafts);
     mistakes::warn(&drafts, &settings);
     for (reservation, item, vpn) in drafts.iter().flat_map(SubnetDraft::reservations) {
-        if let Some(reason) = refused.get(&VpnAddress { vpn, ip: reservation.address }) {
+        if let Some(reason) = refused.ipv4.get(&VpnAddress { vpn, ip: reservation.address }) {
             item.fail(reason);
         }
     }
@@ -136,8 +148,10 @@ fn read(mut root: Section<'_>, refused: &BTreeMap<VpnAddress, String>) -> Settin
     // They are sorted by the number of their VPN, and the global one has the lowest.
     let last = settings.subnets.last();
     settings.packet_rules.vss = last.is_some_and(|s| s.vpn.number() != VpnNumber::GLOBAL);
+    v6::read(&mut root, &cluster, &networks, &refused.ipv6, &mut settings);
+    layer::check_used(&networks, &settings);
     if let Some(section) = root.section("leasequery") {
-        settings.leasequery = leasequery::read(section, &settings.subnets);
+        settings.leasequery = leasequery::read(section, &settings);
     }
     if let Some(mut section) = root.section("history") {
         if let Some(seconds) = section.take("keep").and_then(|item| item.parse(value::duration)) {
@@ -216,7 +230,7 @@ fn read_subnet<'a>(
     let mut section = item.section()?;
     let prefix = section
         .need("prefix", "write for example prefix = \"10.20.0.0/16\"")
-        .and_then(|item| item.parse(value::prefix));
+        .and_then(|item| item.parse(subnet_prefix));
     let description = description::read(&mut section);
     let network = section.take("network").and_then(|item| item.text().map(str::to_owned));
     let listed = |item: Option<ConfigValue<'a>>| item.map(|item| item.items()).unwrap_or_default();
@@ -249,6 +263,13 @@ fn read_subnet<'a>(
     })
 }
 
+fn subnet_prefix(text: &str) -> Result<Prefix, String> {
+    match value::prefix6(text) {
+        Ok(_) => Err(format!("`{text}` is not an IPv4 prefix; an IPv6 subnet is a [[subnet6]]")),
+        Err(_) => value::prefix(text),
+    }
+}
+
 fn read_reservation<'a>(
     item: ConfigValue<'a>,
     names: Names<'_>,
@@ -260,18 +281,9 @@ fn read_reservation<'a>(
     let host_name = section.take("hostname").and_then(|item| item.text().map(str::to_owned));
     let options = section.section("options").map(|keys| options::read(&keys, names.definitions));
     let boot = section.section("boot").map(|section| BootKeys::read(section).values);
-    let mut keys = Vec::new();
-    let mut key = |name, read: fn(&str) -> Result<ReservationKey, String>| {
-        if let Some(item) = section.take(name) {
-            keys.push(item.parse(read));
-        }
-    };
-    key("mac", |text| value::mac(text).map(ReservationKey::Hardware));
-    key("client-id", |text| value::hex(text).map(ReservationKey::ClientIdentifier));
-    key("circuit-id", |text| value::identifier(text).map(ReservationKey::CircuitId));
-    key("remote-id", |text| value::identifier(text).map(ReservationKey::RemoteId));
-    key("subscriber-id", |text| value::identifier(text).map(ReservationKey::SubscriberId));
-    key("relay-id", |text| value::identifier(text).map(ReservationKey::RelayId));
+    let client_id: ReadKey = |text| value::hex(text).map(ReservationKey::ClientIdentifier);
+    let mut keys = take_keys(&mut section);
+    keys.extend(section.take("client-id").map(|item| item.parse(client_id)));
     let expression = section.take("match");
     let condition = expression.as_ref().and_then(|item| classes::condition(item, names));
     if let Some(item) = &expression {
@@ -291,6 +303,24 @@ fn read_reservation<'a>(
     let boot = boot.unwrap_or_default();
     let condition = condition.map(Box::new);
     Some((Reservation { key, address: address?, host_name, options, boot, condition }, item))
+}
+
+type ReadKey = fn(&str) -> Result<ReservationKey, String>;
+
+/// Reads the keys by which reservations of both families name a client. Wrong ones are `None`.
+fn take_keys(section: &mut Section<'_>) -> Vec<Option<ReservationKey>> {
+    let mut keys = Vec::new();
+    let mut key = |name, read: ReadKey| {
+        if let Some(item) = section.take(name) {
+            keys.push(item.parse(read));
+        }
+    };
+    key("mac", |text| value::mac(text).map(ReservationKey::Hardware));
+    key("circuit-id", |text| value::identifier(text).map(ReservationKey::CircuitId));
+    key("remote-id", |text| value::identifier(text).map(ReservationKey::RemoteId));
+    key("subscriber-id", |text| value::identifier(text).map(ReservationKey::SubscriberId));
+    key("relay-id", |text| value::identifier(text).map(ReservationKey::RelayId));
+    keys
 }
 
 fn finish_subnet(draft: SubnetDraft<'_>) -> Subnet {

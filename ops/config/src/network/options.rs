@@ -5,7 +5,7 @@ use crate::value;
 use ops_config_file::{ConfigValue, Section};
 use replication_ledger::{Octets, OptionValue, Sending};
 use server_wire::options::registry;
-use server_wire::{Format, OptionCode, PART_LEN_MAX, VendorBlocks};
+use server_wire::{Format, OptionCode, PART_LEN_MAX, TextError, VendorBlocks};
 use std::collections::BTreeMap;
 
 /// Reads a table of options. Wrong ones are reported and left out. The result is sorted by code.
@@ -150,7 +150,7 @@ fn in_long_form(
     Some(OptionValue { sending, ..option })
 }
 
-fn sending(text: &str) -> Result<Sending, String> {
+pub(super) fn sending(text: &str) -> Result<Sending, String> {
     match text {
         "usual" => Ok(Sending::Usual),
         "always" => Ok(Sending::Always),
@@ -165,7 +165,13 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
     }
     let Some(code) = OptionCode::by_name(name) else {
         let names = registry::definitions().iter().map(|known| known.name);
-        let suggestion = item.suggestion(name, names);
+        let mut suggestion = match name {
+            "dns-servers" => "did you mean `domain-name-servers`? ".to_owned(),
+            _ => item.suggestion(name, names),
+        };
+        if server_wire::v6::OptionCode::by_name(name).is_some() {
+            suggestion += "DHCPv6 has this name: see options6, --family ipv6 and --option6; ";
+        }
         item.fail(format!(
             "unknown option; {suggestion}write {name} = {{ code = N, value = \"0x…\" }} if you know its code"
         ));
@@ -222,11 +228,20 @@ fn encode(code: OptionCode, item: &ConfigValue<'_>) -> Option<Vec<u8>> {
 }
 
 fn encode_as(format: Format, name: &str, item: &ConfigValue<'_>) -> Option<Vec<u8>> {
+    encode_with(|texts| format.parse_text(texts), format == Format::Flag, name, item)
+}
+
+pub(super) fn encode_with(
+    parse: impl Fn(&[&str]) -> Result<Vec<u8>, TextError>,
+    is_flag: bool,
+    name: &str,
+    item: &ConfigValue<'_>,
+) -> Option<Vec<u8>> {
     let texts = item.texts()?;
     let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     // A flag has no value.
-    let values = if format == Format::Flag && texts == ["true"] { &[][..] } else { &texts[..] };
-    match format.parse_text(values) {
+    let values = if is_flag && texts == ["true"] { &[][..] } else { &texts[..] };
+    match parse(values) {
         Ok(octets) => Some(octets),
         Err(error) => {
             item.fail(format!("not a value of option {name}: {error}"));

@@ -5,7 +5,7 @@ use super::layer::Layer;
 use super::{conditionals, lease, options};
 use crate::value;
 use ops_config_file::{ConfigValue, Section};
-use replication_ledger::{AddressRange, Allocation, PoolRules};
+use replication_ledger::{AddressRange, Allocation, ClassFamily, PoolRules};
 use std::net::Ipv4Addr;
 
 /// The pools of one subnet, with their positions in the file.
@@ -40,8 +40,7 @@ impl<'a> Pools<'a> {
             .need("range", "write for example range = \"10.20.1.0-10.20.1.99\"")
             .and_then(|item| Some((item.parse(value::range)?, item)));
         self.excluded.append(&mut ranges(table.take("exclude")));
-        let classes = table.take("classes").map(|item| item.items()).unwrap_or_default();
-        let classes = classes.iter().filter_map(|item| place_of_class(item, layer)).collect();
+        let classes = classes_of(&mut table, layer, ClassFamily::Ipv4);
         let own = table.section("options").map(|keys| options::read(&keys, &layer.definitions));
         let fits_default = layer.lease.fits_default();
         let lease = table.section("lease").map(|keys| lease::span(keys, fits_default));
@@ -97,13 +96,27 @@ fn ranges(list: Option<ConfigValue<'_>>) -> Vec<(AddressRange, ConfigValue<'_>)>
     items.filter_map(|item| Some((item.parse(value::range)?, item))).collect()
 }
 
-fn place_of_class(item: &ConfigValue<'_>, layer: &Layer<'_>) -> Option<u16> {
-    let name = item.text()?;
-    let place = layer.class_names.iter().position(|known| known == name);
-    if place.is_none() {
-        item.fail(format!("no [[class]] has the name {name}"));
-    }
-    place.and_then(|place| u16::try_from(place).ok())
+/// Reads the `classes` of a pool of this family.
+pub(super) fn classes_of(
+    table: &mut Section<'_>,
+    layer: &Layer<'_>,
+    family: ClassFamily,
+) -> Vec<u16> {
+    let place_of = |item: &ConfigValue<'_>| {
+        let name = item.text()?;
+        let Some(place) = layer.class_names.iter().position(|known| known == name) else {
+            item.fail(format!("no [[class]] has the name {name}"));
+            return None;
+        };
+        if ![family, ClassFamily::All].contains(&layer.class_families[place]) {
+            item.fail(format!(
+                "class {name} has only clients of the other family; give it family = \"all\""
+            ));
+        }
+        u16::try_from(place).ok()
+    };
+    let names = table.take("classes").map(|item| item.items()).unwrap_or_default();
+    names.iter().filter_map(place_of).collect()
 }
 
 /// Parses the method to choose a new address.

@@ -44,7 +44,10 @@ impl<'a> Vpns<'a> {
     /// Reports the VPNs without a subnet. Their names are probably misspelled.
     pub(super) fn check_used(&self, settings: &Settings) {
         for (number, (vpn, item)) in self.0.borrow().iter() {
-            if settings.vpn(*number).is_none() {
+            let mut pools = settings.ipv6.prefix_pools.iter();
+            if settings.vpn(*number).or(settings.ipv6.vpn(*number)).is_none()
+                && !pools.any(|pool| pool.vpn == *vpn)
+            {
                 let name = vpn_text(vpn).unwrap_or_default();
                 item.fail(format!("no subnet is in the VPN {name}; give one this vpn"));
             }
@@ -115,6 +118,8 @@ pub fn number_of_vpn(globals: &Globals, text: &str) -> Result<VpnNumber, Unknown
         return Ok(vpn.number());
     }
     let number = text.strip_prefix(NUMBER_MARK).and_then(digits);
+    // The number of an IPv6 space would lead IPv4 calls to its leases.
+    let number = number.filter(|number| !globals.spaces.is_ipv6(*number));
     number.ok_or_else(|| UnknownVpn { text: text.to_owned() })
 }
 

@@ -223,3 +223,16 @@ fn zones_of_rfc_2317_know_their_addresses() {
     check("65/26.2.0.192.in-addr.arpa", "", Err("name its addresses with `prefix`"));
     check("rev.example.net", "prefix = '192.0.0.0/23'", Err("more than 256 addresses"));
 }
+
+#[test]
+fn a_zone_in_ip6_arpa_has_pointers_and_no_names_of_clients() {
+    let with_zone =
+        |name| format!("{DNS}[[dns.zone]]\nname = '{name}'\nservers = ['2001:db8::53']");
+    let dns = read(&with_zone("8.B.d.0.1.0.0.2.ip6.arpa")).dns.expect("it has zones");
+    let zone_of = |ip: &str| dns.pointer_zone(VpnNumber::GLOBAL, ip.parse().expect(ip));
+    let zone = zone_of("2001:db8:ffff::1").expect("it is covered");
+    assert_eq!(zone_of("2001:db9::1"), None);
+    assert_eq!(dns.forward_zone(VpnNumber::GLOBAL, &[b"\x01a", &zone.name[..]].concat()), None);
+    let refused = network("n.toml", &with_zone("db8.2001.ip6.arpa")).expect_err("no nibbles");
+    assert!(refused.to_string().contains("covers no IPv6 prefix"), "{refused}");
+}

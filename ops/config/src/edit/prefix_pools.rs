@@ -1,0 +1,109 @@
+//! The JSON form of a prefix pool, and the changes of the list of them.
+
+use super::changes::{Edit, EditError, Plan, check_version, differ, exists};
+use super::entries::Keys;
+use super::objects::NetworkObjects;
+use crate::value;
+use replication_ledger::Prefix6;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A `[[prefix_pool]]` of network.toml.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PrefixPoolEntry {
+    /// The name that subnets list in `prefix_pools`.
+    #[schema(example = "homes")]
+    pub name: String,
+    /// The whole pool.
+    #[schema(example = "2001:db8:100::/40")]
+    pub prefix: String,
+    /// The length of the prefix that each client gets.
+    #[schema(example = 56, minimum = 16, maximum = 64)]
+    pub length: u8,
+    /// Its VPN; absent for the global one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub vpn: Option<String>,
+    /// Parts of it that are delegated only by reservation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exclude: Vec<String>,
+    /// The number of the /64 in each delegated prefix that is for the client's link (RFC 6603).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub link_subnet: Option<u64>,
+    /// Only clients of one of these classes get its prefixes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub classes: Vec<String>,
+    /// Tokens that are limited to one of these labels may use it for their subnets and hosts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub labels: Vec<String>,
+    /// DHCPv6 options by name.
+    #[serde(default, skip_serializing_if = "Keys::is_empty")]
+    #[schema(value_type = Object)]
+    pub options: Keys,
+    /// `preferred` and `valid` of `[lease6]`.
+    #[serde(default, skip_serializing_if = "Keys::is_empty")]
+    #[schema(value_type = Object)]
+    pub lease: Keys,
+    /// Its `[[prefix_pool.when]]`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    pub when: Vec<Keys>,
+    /// The version that was read. If a change has one, it replaces that version only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+}
+
+impl PrefixPoolEntry {
+    pub(super) fn whole(&self) -> Option<Prefix6> {
+        value::prefix6(&self.prefix).ok()
+    }
+}
+
+impl NetworkObjects {
+    /// Returns the position of a prefix pool.
+    ///
+    /// # Errors
+    /// There is none with this name.
+    pub fn find_prefix_pool(&self, name: &str) -> Result<usize, EditError> {
+        let position = self.prefix_pools.iter().position(|pool| pool.name == name);
+        position.ok_or_else(|| EditError::NotFound(described(name)))
+    }
+}
+
+/// Returns the prefix pools after a change. `None` if it is about something else.
+pub(super) fn plan(
+    edit: &Edit,
+    objects: &NetworkObjects,
+) -> Result<Option<Plan<PrefixPoolEntry>>, EditError> {
+    let old = &objects.prefix_pools;
+    let mut plan = Plan::keeping(old);
+    match edit {
+        Edit::AddPrefixPool(entry) | Edit::PutPrefixPool(entry) => {
+            let (position, what) =
+                (objects.find_prefix_pool(&entry.name).ok(), described(&entry.name));
+            let known = position.map(|position| &old[position]);
+            if matches!(edit, Edit::AddPrefixPool(_)) && known.is_some_and(|it| differ(it, entry)) {
+                return Err(exists(&what));
+            }
+            check_version(known, Some(entry), entry.version.as_deref(), &what)?;
+            plan.set(old, position, entry.clone());
+        }
+        Edit::RemovePrefixPool(name, version) => {
+            let position = objects.find_prefix_pool(name)?;
+            check_version(Some(&old[position]), None, version.as_deref(), &described(name))?;
+            if let Some(subnet) = objects.all_subnets().find(|it| it.prefix_pools.contains(name)) {
+                return Err(EditError::Taken(format!(
+                    "subnet {} has the prefix pool {name}; change that subnet first",
+                    objects.key(subnet)
+                )));
+            }
+            plan.0.remove(position);
+        }
+        _ => return Ok(None),
+    }
+    Ok(Some(plan))
+}
+
+fn described(name: &str) -> String {
+    format!("prefix pool {name}")
+}

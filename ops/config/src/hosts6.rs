@@ -1,0 +1,119 @@
+//! Converts the IPv6 part of a host between its JSON form and the ledger's record.
+
+use crate::host_entry::HostEntry6;
+use crate::hosts::{options_source, read_options};
+use crate::limits::HOST_PREFIXES_MAX;
+use crate::network::v6::{lifetimes, options, reservations};
+use crate::value;
+use replication_ledger::{Host, Host6, Prefix6, ReservationKey, Settings, Subnet6, VpnAddress};
+use std::net::Ipv6Addr;
+
+/// Parses everything but the DUIDs, which are among the keys of `host`. `None` if nothing is left.
+pub(crate) fn read(
+    entry: &HostEntry6,
+    host: &Host,
+    settings: &Settings,
+) -> Result<Option<Box<Host6>>, String> {
+    let subnet = entry.subnet.as_deref().map(|text| named_subnet(text, host, settings)).transpose();
+    let subnet = subnet.map_err(|reason| format!("ipv6.subnet: {reason}"))?;
+    let counts =
+        |it: &Subnet6| subnet.map_or_else(|| counts_in(host, it, settings), |own| own == it.prefix);
+    if let Some(subnet) = host.subnet.filter(|_| *entry != HostEntry6::default())
+        && !settings.ipv6.subnets.iter().any(counts)
+    {
+        return Err(format!(
+            "ipv6: the host counts only on the link of {subnet}, which has no IPv6 subnet; give \
+             both subnets the same network, or set ipv6.subnet"
+        ));
+    }
+    let options =
+        read_options(&entry.options, "ipv6.options", &settings.source, |section, known| {
+            options::read(Some(section), &known.ipv6)
+        });
+    let valid_seconds = entry.lease.as_deref().map(lifetimes::lifetime).transpose();
+    let part = Host6 {
+        subnet,
+        valid_seconds: valid_seconds.map_err(|reason| format!("ipv6.lease: {reason}"))?,
+        addresses: addresses(&entry.address, host, settings, counts)
+            .map_err(|reason| format!("ipv6.address: {reason}"))?,
+        prefixes: prefixes(&entry.prefix).map_err(|reason| format!("ipv6.prefix: {reason}"))?,
+        options: options?.into(),
+        options_source: options_source(&entry.options),
+        ..Host6::default()
+    };
+    let mut leases: Vec<_> = part.addresses.iter().copied().map(Prefix6::single).collect();
+    leases.extend(&part.prefixes);
+    let is_of_ipv4 = |key: &ReservationKey| matches!(key, ReservationKey::ClientIdentifier(_));
+    if !leases.is_empty() && host.keys.iter().all(is_of_ipv4) {
+        return Err("ipv6: no DHCPv6 client sends a client-id; add a mac or a duid".into());
+    }
+    leases.sort_unstable();
+    if let Some([one, other]) = leases.windows(2).find(|pair| pair[0].overlaps(&pair[1])) {
+        return Err(format!("ipv6.prefix: {one} overlaps {other}; remove one"));
+    }
+    match leases.iter().find_map(|lease| reservations::obstacle(&settings.ipv6, host.vpn, *lease)) {
+        Some(reason) => Err(format!("ipv6: {reason}")),
+        None => Ok((part != Host6::default()).then(|| Box::new(part))),
+    }
+}
+
+fn named_subnet(text: &str, host: &Host, settings: &Settings) -> Result<Prefix6, String> {
+    let prefix = value::prefix6(text)?;
+    match settings.ipv6.subnet_of(host.vpn, prefix.address) {
+        Some(subnet) if subnet.prefix == prefix => Ok(prefix),
+        _ => Err(format!("{prefix} is not in network.toml")),
+    }
+}
+
+/// True unless the host names an IPv4 subnet of another link.
+fn counts_in(host: &Host, subnet: &Subnet6, settings: &Settings) -> bool {
+    host.subnet.is_none_or(|own| {
+        let own = settings.subnet_of(VpnAddress { vpn: host.vpn, ip: own.address });
+        subnet.network.is_some() && own.is_some_and(|own| own.network == subnet.network)
+    })
+}
+
+fn addresses(
+    texts: &[String],
+    host: &Host,
+    settings: &Settings,
+    counts: impl Fn(&Subnet6) -> bool,
+) -> Result<Box<[Ipv6Addr]>, String> {
+    let mut addresses = Vec::new();
+    for text in texts {
+        let address = reservations::address(text)?;
+        let subnet = settings.ipv6.subnet_of(host.vpn, address);
+        let Some(subnet) = subnet.filter(|subnet| counts(subnet)) else {
+            return Err(format!("{address} is in no subnet of this host"));
+        };
+        if addresses.iter().any(|other| subnet.prefix.contains(*other)) {
+            return Err(format!("{address} is the second one in {}", subnet.prefix));
+        }
+        addresses.push(address);
+    }
+    Ok(addresses.into())
+}
+
+fn prefixes(texts: &[String]) -> Result<Box<[Prefix6]>, String> {
+    if texts.len() > HOST_PREFIXES_MAX {
+        return Err(format!("{} are too many; a host may have {HOST_PREFIXES_MAX}", texts.len()));
+    }
+    texts.iter().map(|text| reservations::prefix(text)).collect()
+}
+
+/// Returns the JSON form, which is empty if the host has nothing for DHCPv6.
+pub(crate) fn entry(host: &Host) -> HostEntry6 {
+    let duids = host.keys.iter().filter_map(|key| match key {
+        ReservationKey::Duid(octets) => Some(octets.to_string()),
+        _ => None,
+    });
+    let mut entry = HostEntry6 { duid: duids.collect(), ..HostEntry6::default() };
+    if let Some(part) = &host.ipv6 {
+        entry.subnet = part.subnet.map(|subnet| subnet.to_string());
+        entry.lease = part.valid_seconds.map(value::display_lease_time);
+        entry.address = part.addresses.iter().map(Ipv6Addr::to_string).collect();
+        entry.prefix = part.prefixes.iter().map(Prefix6::to_string).collect();
+        entry.options = serde_json::from_str(&part.options_source).unwrap_or_default();
+    }
+    entry
+}

@@ -1,0 +1,86 @@
+//! `[clients6]`: the rules for DHCPv6 clients. Each level of the file can have them.
+
+use super::lifetimes::bounded;
+use crate::network::clients::{ClientKeys, addresses};
+use crate::value;
+use ops_config_file::Section;
+use replication_ledger::{ClientRules6, IdentifyBy, MacSource};
+
+const IDENTITIES: &[(&str, IdentifyBy)] = &[
+    ("duid", IdentifyBy::Duid),
+    ("mac", IdentifyBy::Mac),
+    ("remote-id", IdentifyBy::RemoteId),
+    ("subscriber-id", IdentifyBy::SubscriberId),
+    ("interface-id", IdentifyBy::InterfaceId),
+];
+
+const MAC_SOURCES: &[(&str, MacSource)] = &[
+    ("relay", MacSource::Relay),
+    ("frame", MacSource::Frame),
+    ("link-local", MacSource::LinkLocal),
+    ("duid", MacSource::Duid),
+];
+
+/// The keys of a section and of the levels around it.
+#[derive(Clone, Default)]
+pub(super) struct ClientKeys6 {
+    /// The keys whose defaults are those of `[clients]`.
+    shared: ClientKeys,
+    /// The values of all other keys.
+    own: ClientRules6,
+}
+
+impl ClientKeys6 {
+    /// Reads a section inside this level.
+    pub(super) fn with(&self, mut section: Section<'_>) -> ClientKeys6 {
+        let mut own = self.own.clone();
+        let mut set = |key, rule: &mut bool| {
+            *rule = section.take(key).and_then(|item| item.boolean()).unwrap_or(*rule);
+        };
+        set("rapid_commit", &mut own.rapid_commit);
+        set("reconfigure", &mut own.reconfigure);
+        set("address_registration", &mut own.address_registration);
+        if let Some(item) = section.take("identify_by") {
+            own.identify_by =
+                item.parse(|text| value::choice(text, IDENTITIES)).unwrap_or_default();
+        }
+        if let Some(item) = section.take("mac_from") {
+            own.mac_from = item.parse_each(|text| value::choice(text, MAC_SOURCES));
+        }
+        if let Some(item) = section.take("hold") {
+            own.hold_seconds = item.parse(|text| bounded(value::duration(text)?)).unwrap_or(0);
+            if own.hold_seconds > 0 && !own.identify_by.is_line() {
+                item.fail(
+                    "keeps a prefix for a line; add identify_by = \"remote-id\", \"subscriber-id\" \
+                     or \"interface-id\"",
+                );
+            }
+        }
+        if let Some(number) = section.take("preference").and_then(|item| item.integer(0..=255)) {
+            // The upper bound is that of an octet.
+            own.preference = number as u8;
+        }
+        own.addresses_per_line_max =
+            addresses(&mut section, "addresses_per_line").or(own.addresses_per_line_max);
+        own.prefixes_per_line_max =
+            addresses(&mut section, "prefixes_per_line").or(own.prefixes_per_line_max);
+        let shared = ClientKeys::take_shared(&mut section).within(&self.shared);
+        section.finish();
+        ClientKeys6 { shared, own }
+    }
+
+    pub(super) fn rules(&self, ipv4: &ClientKeys, quarantine_seconds: Option<u32>) -> ClientRules6 {
+        let shared = self.shared.clone().within(ipv4).rules(quarantine_seconds);
+        ClientRules6 {
+            // An inner level may have gone back to the DUID.
+            hold_seconds: if self.own.identify_by.is_line() { self.own.hold_seconds } else { 0 },
+            known_only: shared.known_only,
+            quarantine_seconds: shared.quarantine_seconds,
+            rates: shared.rates,
+            fqdn: shared.fqdn,
+            name_suffix: shared.name_suffix,
+            names: shared.names,
+            ..self.own.clone()
+        }
+    }
+}

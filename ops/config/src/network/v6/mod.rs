@@ -1,0 +1,122 @@
+//! The DHCPv6 part of network.toml: `[[subnet6]]`, `[[prefix_pool]]` and the sections whose names
+//! end in 6.
+
+mod clients;
+mod conditionals;
+pub(crate) mod definitions;
+pub(super) mod layer;
+pub(crate) mod lifetimes;
+pub(crate) mod options;
+mod pools;
+mod prefix_pools;
+pub(crate) mod reservations;
+mod validate;
+
+use super::description;
+use super::layer::{Layer, NetworkKeys};
+use crate::value;
+use ops_config_file::{ConfigValue, Section};
+use prefix_pools::PrefixPools;
+use replication_ledger::{Octets, Prefix6, Reservation6, Settings, Subnet6, VpnNumber};
+use std::collections::BTreeMap;
+use std::net::Ipv6Addr;
+
+/// Values with their positions in the file.
+type Placed<'a, T> = Vec<(T, ConfigValue<'a>)>;
+
+/// The positions of those values of a subnet that may conflict with other parts of the file.
+struct Places<'a> {
+    subnet: ConfigValue<'a>,
+    relays: Placed<'a, Ipv6Addr>,
+    interface_ids: Placed<'a, Octets>,
+    reservations: Placed<'a, Reservation6>,
+}
+
+/// Reads everything for `settings.ipv6`, after the IPv4 subnets. `refused` has further problems of
+/// reservations, by what they reserve.
+pub(super) fn read<'a>(
+    root: &mut Section<'a>,
+    cluster: &Layer<'a>,
+    networks: &BTreeMap<&str, NetworkKeys<'a>>,
+    refused: &BTreeMap<(VpnNumber, Prefix6), String>,
+    settings: &mut Settings,
+) {
+    let own = &mut settings.ipv6;
+    own.server_duid = root.take("server_duid").and_then(|item| item.parse(value::duid));
+    own.former_server_duids = values(&placed(root.take("former_server_duids"), value::duid));
+    own.options = options::read(root.section("options6"), &cluster.definitions.ipv6);
+    let prefix_pools = PrefixPools::read(root.take("prefix_pool"), cluster);
+    let subnets = listed(root.take("subnet6"));
+    let mut subnets: Vec<_> =
+        subnets.filter_map(|item| read_subnet(item, cluster, networks, &prefix_pools)).collect();
+    subnets.sort_by_key(|(subnet, _)| (subnet.vpn.number(), subnet.prefix));
+    let places: Vec<Places<'_>>;
+    (own.subnets, places) = subnets.into_iter().unzip();
+    own.prefix_pools = values(&prefix_pools.sorted);
+    prefix_pools.check(own);
+    reservations::check(own, &places, refused);
+    validate::subnets(settings, &places);
+}
+
+fn read_subnet<'a>(
+    item: ConfigValue<'a>,
+    cluster: &Layer<'a>,
+    networks: &BTreeMap<&str, NetworkKeys<'a>>,
+    prefix_pools: &PrefixPools<'a>,
+) -> Option<(Subnet6, Places<'a>)> {
+    let mut section = item.section()?;
+    let prefix = section
+        .need("prefix", "write for example prefix = \"2001:db8:1::/64\"")
+        .and_then(|item| item.parse(value::routable_prefix6));
+    let description = description::read(&mut section);
+    let network = section.take("network").and_then(|item| item.text());
+    let outer = network.and_then(|name| networks.get(name)).map_or(cluster, |known| &known.layer);
+    let vpn = section.take("vpn").and_then(|item| outer.vpns.read(&item));
+    let vpn = vpn.unwrap_or_else(|| outer.vpn.clone());
+    let layer = outer.ipv6.of_subnet(&mut section, outer.names());
+    let pools = pools::read(&mut section, prefix, outer);
+    let prefix_pools = prefix_pools.positions(section.take("prefix_pools"), &vpn);
+    let reservations = listed(section.take("reservation"))
+        .filter_map(|item| Some((reservations::read(&item, &outer.definitions.ipv6)?, item)));
+    let places = Places {
+        subnet: item,
+        relays: placed(section.take("relays"), value::address6),
+        interface_ids: placed(section.take("interface_ids"), value::identifier),
+        reservations: reservations.collect(),
+    };
+    section.finish();
+    let mut reservations = values(&places.reservations);
+    reservations.sort_by_key(|reservation| (reservation.address, reservation.prefix));
+    let subnet = Subnet6 {
+        prefix: prefix?,
+        vpn,
+        network: network.map(str::to_owned),
+        pools,
+        prefix_pools,
+        relays: values(&places.relays),
+        interface_ids: values(&places.interface_ids),
+        lifetimes: layer.lifetimes.active(),
+        clients: layer.client_rules(&outer.clients),
+        options: layer.options,
+        conditionals: layer.conditionals,
+        reservations,
+        description,
+    };
+    Some((subnet, places))
+}
+
+fn listed(list: Option<ConfigValue<'_>>) -> std::vec::IntoIter<ConfigValue<'_>> {
+    list.map(|list| list.items()).unwrap_or_default().into_iter()
+}
+
+/// Parses every string of a list. Strings with an error are reported and left out.
+fn placed<T>(list: Option<ConfigValue<'_>>, parse: fn(&str) -> Result<T, String>) -> Placed<'_, T> {
+    listed(list).filter_map(|item| Some((item.parse(parse)?, item))).collect()
+}
+
+fn values<T: Clone>(placed: &Placed<'_, T>) -> Vec<T> {
+    placed.iter().map(|(value, _)| value.clone()).collect()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,201 @@
+//! The DHCPv6 options in the configuration, by name or by code.
+
+use super::definitions::{self, Definitions6};
+use crate::limits::OPTION6_LEN_MAX;
+use crate::network::options::{encode_with, sending};
+use crate::value;
+use ops_config_file::{ConfigValue, Section};
+use replication_ledger::{OptionValue6, Sending};
+use server_wire::v6::options::registry;
+use server_wire::v6::{Format, OptionCode};
+use std::collections::BTreeMap;
+
+/// The values of one key. Only option 17 has several: one for each enterprise.
+type Values = Vec<Vec<u8>>;
+
+/// Reads a table of options. Wrong ones are reported and left out. The result is sorted by code.
+pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<OptionValue6> {
+    let mut options = Vec::new();
+    let mut places = BTreeMap::new();
+    for (name, item) in section.iter().flat_map(Section::entries) {
+        let read = match is_long_form(name, &item) {
+            true => in_long_form(name, &item, known),
+            false => by_name(name, &item, known),
+        };
+        let Some((code, values, sending)) = read else { continue };
+        for data in values {
+            if data.len() > OPTION6_LEN_MAX {
+                item.fail(format!(
+                    "{} octets are too many; {OPTION6_LEN_MAX} are allowed",
+                    data.len()
+                ));
+            }
+            let option = OptionValue6 { sending, ..OptionValue6::new(code.0, data) };
+            // [V-43] Each enterprise has at most one option 17.
+            if let Some(first) = places.insert(identity(&option), item.path.clone()) {
+                item.fail(format!("option {} is already given by {first}", code.0));
+            }
+            options.push(option);
+        }
+    }
+    options.sort_by_key(identity);
+    options
+}
+
+/// Returns these options, and those of `outer` that none of them replaces.
+pub(super) fn within(mut own: Vec<OptionValue6>, outer: &[OptionValue6]) -> Vec<OptionValue6> {
+    own.extend(Vec::from_iter(outer.iter().filter(|option| !replace(&own, option)).cloned()));
+    own.sort_by_key(identity);
+    own
+}
+
+/// True if one of these options replaces that of an outer level.
+pub(super) fn replace(own: &[OptionValue6], outer: &OptionValue6) -> bool {
+    own.iter().any(|it| [identity(outer), (outer.code, None)].contains(&identity(it)))
+}
+
+/// Returns the code, and the enterprise number of an option 17.
+fn identity(option: &OptionValue6) -> (u16, Option<[u8; 4]>) {
+    let is_of_vendor = option.code == OptionCode::VENDOR_OPTS.0;
+    (option.code, option.data.first_chunk().copied().filter(|_| is_of_vendor))
+}
+
+/// True for a table, unless it has the enterprises of option 17.
+fn is_long_form(name: &str, item: &ConfigValue<'_>) -> bool {
+    let has_keyword = |table: Section<'_>| {
+        table.entries().iter().any(|(key, _)| matches!(*key, "value" | "send"))
+    };
+    let is_of_vendor = OptionCode::by_name(name) == Some(OptionCode::VENDOR_OPTS);
+    item.is_table() && (!is_of_vendor || item.section().is_some_and(has_keyword))
+}
+
+fn by_name(
+    name: &str,
+    item: &ConfigValue<'_>,
+    known: &Definitions6,
+) -> Option<(OptionCode, Values, Sending)> {
+    let Some((code, format)) = known.option(name) else {
+        let names = registry::definitions().iter().map(|known| known.name);
+        let suggestion = match name {
+            "routers" => "IPv6 clients learn routers from router advertisements; ".to_owned(),
+            "domain-name-servers" | "name-servers" => "did you mean `dns-servers`? ".to_owned(),
+            "ntp-servers" => "did you mean `ntp-server`? ".to_owned(),
+            "domain-name" | "domain-search" => "did you mean `domain-list`? ".to_owned(),
+            _ => item.suggestion(name, names),
+        };
+        item.fail(format!(
+            "unknown DHCPv6 option; {suggestion}write {name} = {{ code = N, value = \"0x…\" }} if \
+             you know its code"
+        ));
+        return None;
+    };
+    refuse_set_by_server(code, item)?;
+    Some((code, encode(Some(format), name, item, known)?, Sending::Usual))
+}
+
+/// Reads `{ code = …, value = …, format = …, send = … }`.
+fn in_long_form(
+    name: &str,
+    item: &ConfigValue<'_>,
+    known: &Definitions6,
+) -> Option<(OptionCode, Values, Sending)> {
+    let mut section = item.section()?;
+    let named = known.option(name);
+    let number = match named {
+        Some(_) => section.take("code"),
+        None => section.need("code", "write the number of the option, 1 to 65535"),
+    };
+    let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
+    let content = (sending != Sending::Never).then(|| {
+        (section.need("value", "write text, or hexadecimal after \"0x\""), section.take("format"))
+    });
+    section.finish();
+    let code = number.as_ref().map_or(named.map(|(code, _)| code), definitions::code)?;
+    refuse_set_by_server(code, item)?;
+    let Some((value, format)) = content else { return Some((code, vec![Vec::new()], sending)) };
+    let value = value?;
+    let format = match (format, number) {
+        (Some(format), _) => Some(format.parse(definitions::format)?),
+        (None, Some(_)) => known.format_of(None, code).filter(|_| !is_raw(&value)),
+        (None, None) => named.map(|(_, format)| format),
+    };
+    Some((code, encode(format, name, &value, known)?, sending))
+}
+
+fn is_raw(item: &ConfigValue<'_>) -> bool {
+    item.is_text() && item.text().is_some_and(|text| text.starts_with("0x"))
+}
+
+fn encode(
+    format: Option<Format>,
+    name: &str,
+    item: &ConfigValue<'_>,
+    known: &Definitions6,
+) -> Option<Values> {
+    if format != Some(Format::VendorOptions) || !item.is_table() {
+        return Some(vec![encode_one(format, name, item)?]);
+    }
+    let enterprises = item.section()?.entries();
+    if enterprises.is_empty() {
+        item.fail("must not be empty");
+    }
+    Some(enterprises.iter().filter_map(|(number, item)| enterprise(number, item, known)).collect())
+}
+
+/// Without a format, a value is text, or hexadecimal after "0x".
+fn encode_one(format: Option<Format>, name: &str, item: &ConfigValue<'_>) -> Option<Vec<u8>> {
+    match format {
+        Some(format) => {
+            encode_with(|texts| format.parse_text(texts), format == Format::Flag, name, item)
+        }
+        None => item.parse(value::identifier).map(|octets| octets.to_vec()),
+    }
+}
+
+/// Reads the sub-options of one enterprise, by the names of their definitions or by number.
+fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Option<Vec<u8>> {
+    let Ok(enterprise) = number.parse::<u32>() else {
+        table.fail(format!("`{number}` is not an enterprise number; write for example 4491"));
+        return None;
+    };
+    let mut found = BTreeMap::new();
+    for (name, item) in table.section()?.entries() {
+        let (code, format) = match (known.own(Some(enterprise), name), name.parse().map(OptionCode))
+        {
+            (Some((code, format)), _) => (code, Some(format)),
+            (None, Ok(code)) => {
+                (code, known.format_of(Some(enterprise), code).filter(|_| !is_raw(&item)))
+            }
+            (None, Err(_)) => {
+                item.fail(format!(
+                    "unknown here; write its number, or an [[option_definition6]] of {name}"
+                ));
+                continue;
+            }
+        };
+        if encode_one(format, name, &item).and_then(|data| found.insert(code.0, data)).is_some() {
+            item.fail(format!("sub-option {} is given twice; remove one", code.0));
+        }
+    }
+    let mut data = enterprise.to_be_bytes().to_vec();
+    for (code, value) in found {
+        // A longer value makes the whole option too long, which the caller reports.
+        let len = u16::try_from(value.len()).unwrap_or(u16::MAX);
+        data.extend([code, len].into_iter().flat_map(u16::to_be_bytes).chain(value));
+    }
+    Some(data)
+}
+
+fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> {
+    let instead = match code {
+        OptionCode::SERVER_ID => "use the key server_duid",
+        OptionCode::PREFERENCE => "use the key preference of [clients6]",
+        OptionCode::RAPID_COMMIT => "use the key rapid_commit of [clients6]",
+        OptionCode::CLIENT_FQDN => "use the key hostname of a reservation",
+        OptionCode::PREFIX_EXCLUDE => "use the key link_subnet of a prefix pool",
+        _ if code.is_configurable() => return Some(()),
+        _ => "it is written by the protocol itself; remove it",
+    };
+    item.fail(format!("option {code} cannot be configured; {instead}"));
+    None
+}

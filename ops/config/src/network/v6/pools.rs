@@ -1,0 +1,93 @@
+//! The address pools of a `[[subnet6]]`, and what prefix pools have in common with them.
+
+use super::validate::overlaps;
+use super::{Placed, conditionals, lifetimes, listed, options, placed, values};
+use crate::network::layer::Layer;
+use crate::network::pools::classes_of;
+use crate::value;
+use ops_config_file::Section;
+use replication_ledger::{AddressPool6, ClassFamily, PoolRules6, Prefix6, Range6, VpnNumber};
+
+/// Reads `pools`, `exclude` and every `[[subnet6.pool]]`. Returns the pools without the excluded
+/// ranges, ascending.
+pub(super) fn read<'a>(
+    section: &mut Section<'a>,
+    prefix: Option<Prefix6>,
+    layer: &Layer<'a>,
+) -> Vec<AddressPool6> {
+    let mut pools = placed(section.take("pools"), |text| range(text).map(AddressPool6::new));
+    let mut excluded = placed(section.take("exclude"), value::range6);
+    for mut table in listed(section.take("pool")).filter_map(|item| item.section()) {
+        let item = table.need("range", "write for example range = \"2001:db8:1::/80\"");
+        excluded.append(&mut placed(table.take("exclude"), value::range6));
+        let rules = take_rules(&mut table, layer);
+        table.finish();
+        pools.extend(
+            item.and_then(|item| Some((AddressPool6 { range: item.parse(range)?, rules }, item))),
+        );
+    }
+    pools.sort_by_key(|(pool, _)| pool.range);
+    if let Some(prefix) = prefix {
+        check(prefix, &pools, &excluded);
+    }
+    let mut cuts = values(&excluded);
+    cuts.sort_unstable();
+    let parts = pools.iter().flat_map(|(pool, _)| {
+        let left = without(pool.range, &cuts).into_iter();
+        left.map(|range| AddressPool6 { range, rules: pool.rules.clone() })
+    });
+    parts.collect()
+}
+
+fn range(text: &str) -> Result<Range6, String> {
+    let range = value::range6(text)?;
+    let link = Prefix6::new(range.first, 64);
+    match link.contains(range.last) {
+        true => Ok(range),
+        false => Err(format!(
+            "{range} is not inside one /64; write for example \"{link}\", or a [[prefix_pool]] to \
+             delegate prefixes"
+        )),
+    }
+}
+
+fn check(prefix: Prefix6, pools: &Placed<'_, AddressPool6>, excluded: &Placed<'_, Range6>) {
+    for (pool, item) in pools.iter().filter(|(pool, _)| !prefix.range().covers(&pool.range)) {
+        item.fail(format!("{} is not inside {prefix}; correct one of them", pool.range));
+    }
+    overlaps(
+        pools.iter().map(|(pool, item)| (VpnNumber::GLOBAL, pool.range, item)),
+        "join the two",
+    );
+    for (range, item) in excluded {
+        let next = pools.get(pools.partition_point(|(pool, _)| pool.range.last < range.first));
+        if next.is_none_or(|(pool, _)| range.last < pool.range.first) {
+            item.fail(format!("{range} is in no pool of {prefix}; remove it"));
+        }
+    }
+}
+
+pub(super) fn take_rules(table: &mut Section<'_>, layer: &Layer<'_>) -> PoolRules6 {
+    PoolRules6 {
+        classes: classes_of(table, layer, ClassFamily::Ipv6),
+        options: options::read(table.section("options"), &layer.definitions.ipv6),
+        lifetimes: lifetimes::overrides(table.section("lease")),
+        conditionals: conditionals::read(table.take("when"), layer.names(), Vec::new()),
+    }
+}
+
+/// Returns the parts of a pool that are in none of the sorted `cuts`.
+pub(super) fn without(pool: Range6, cuts: &[Range6]) -> Vec<Range6> {
+    let (mut left, mut first) = (Vec::new(), pool.first);
+    for cut in cuts.iter().filter_map(|cut| cut.intersection(&pool)) {
+        if first < cut.first {
+            left.push(Range6 { first, last: (cut.first.to_bits() - 1).into() });
+        }
+        if cut.last == pool.last {
+            return left;
+        }
+        first = first.max((cut.last.to_bits() + 1).into());
+    }
+    left.push(Range6 { first, last: pool.last });
+    left
+}

@@ -1,0 +1,115 @@
+//! `[[subnet6.reservation]]`, and the checks that the reservations of hosts share with it.
+
+use super::definitions::Definitions6;
+use super::validate::{on_link, overlaps};
+use super::{Places, options};
+use crate::network::{ReadKey, take_keys};
+use crate::value;
+use ops_config_file::ConfigValue;
+use replication_ledger::{Prefix6, PrefixPool, Reservation6, ReservationKey, Settings6, VpnNumber};
+use std::collections::BTreeMap;
+use std::net::Ipv6Addr;
+
+pub(super) fn read(item: &ConfigValue<'_>, known: &Definitions6) -> Option<Reservation6> {
+    let mut section = item.section()?;
+    let (own_address, own_prefix) = (section.take("address"), section.take("prefix"));
+    let host_name = section.take("hostname").and_then(|item| item.text().map(str::to_owned));
+    let options = options::read(section.section("options"), known);
+    let duid: ReadKey = |text| value::duid(text).map(ReservationKey::Duid);
+    let mut keys = take_keys(&mut section);
+    keys.extend(section.take("duid").map(|item| item.parse(duid)));
+    section.finish();
+    if own_address.is_none() && own_prefix.is_none() {
+        item.fail("reserves nothing; write address, prefix or both");
+    }
+    if keys.len() != 1 {
+        item.fail(format!(
+            "names its client {} times; give exactly one of mac, duid, circuit-id, remote-id, \
+             subscriber-id, relay-id",
+            keys.len()
+        ));
+    }
+    Some(Reservation6 {
+        address: own_address.and_then(|item| item.parse(address)),
+        prefix: own_prefix.and_then(|item| item.parse(prefix)),
+        key: keys.pop().flatten()?,
+        host_name,
+        options,
+    })
+}
+
+/// Parses an address that a client may have.
+pub(crate) fn address(text: &str) -> Result<Ipv6Addr, String> {
+    let address = value::address6(text)?;
+    // [V-09] Subnet-Router anycast, the block of IANA, and subnet anycast.
+    match address.segments()[4..] {
+        [0, 0, 0, 0]
+        | [0x200, 0x5eff, 0xfe00..=0xfeff, _]
+        | [0xfdff, 0xffff, 0xffff, 0xff80..=0xffff] => {
+            Err(format!("{address} has a reserved interface identifier (RFC 5453); choose another"))
+        }
+        _ => Ok(address),
+    }
+}
+
+/// Parses a prefix that can be delegated.
+pub(crate) fn prefix(text: &str) -> Result<Prefix6, String> {
+    let (prefix, lengths) = (value::routable_prefix6(text)?, PrefixPool::LENGTHS);
+    match lengths.contains(&prefix.len) {
+        true => Ok(prefix),
+        false => Err(format!(
+            "{prefix} cannot be delegated; write a /{} to /{}",
+            lengths.start(),
+            lengths.end()
+        )),
+    }
+}
+
+/// Returns the reason why a pool or subnet keeps this address or prefix from being reserved.
+pub fn obstacle(settings: &Settings6, vpn: VpnNumber, lease: Prefix6) -> Option<String> {
+    let mut pools = settings.prefix_pools_near(vpn, lease).iter();
+    if let Some(pool) = pools.find(|pool| pool.length != lease.len && pool.overlaps(lease.range()))
+    {
+        return Some(format!(
+            "{lease} overlaps the prefix pool {}, which delegates /{}; exclude it from that pool",
+            pool.name, pool.length
+        ));
+    }
+    if lease.is_address() {
+        return None;
+    }
+    let link = on_link(settings, vpn, lease).next()?;
+    Some(format!("{lease} overlaps {link}, which has the addresses of a subnet; choose another"))
+}
+
+/// Reports conflicts between reservations, and with pools and subnets.
+pub(super) fn check(
+    settings: &Settings6,
+    places: &[Places<'_>],
+    refused: &BTreeMap<(VpnNumber, Prefix6), String>,
+) {
+    let mut all = Vec::new();
+    for (subnet, places) in settings.subnets.iter().zip(places) {
+        let (vpn, mut by_key) = (subnet.vpn.number(), BTreeMap::new());
+        for (reservation, item) in &places.reservations {
+            if let Some(address) = reservation.address.filter(|it| !subnet.prefix.contains(*it)) {
+                item.fail(format!("{address} is not inside {}; correct it", subnet.prefix));
+            }
+            if let Some(first) = by_key.insert(&reservation.key, &item.path) {
+                item.fail(format!(
+                    "{} already has a reservation in this subnet, {first}; join the two",
+                    reservation.key
+                ));
+            }
+            for lease in reservation.leases() {
+                let given = refused.get(&(vpn, lease)).cloned();
+                if let Some(reason) = given.or_else(|| obstacle(settings, vpn, lease)) {
+                    item.fail(reason);
+                }
+                all.push((vpn, lease, item));
+            }
+        }
+    }
+    all.sort_by_key(|(vpn, lease, _)| (*vpn, *lease));
+    overlaps(all.into_iter().map(|(vpn, lease, item)| (vpn, lease.range(), item)), "remove one");
+}
