@@ -73,10 +73,18 @@ pub struct ConfigEffect {
     /// The number of leases that are not renewed, because their addresses are reserved for other
     /// clients now.
     pub leases_not_renewed: u64,
-    /// The number of addresses that new clients can get now, and could not get before.
+    /// The number of IPv4 addresses that new clients can get now, and could not get before.
     pub addresses_freed: u64,
     /// The effect on each pool with such leases.
     pub pools: Vec<PoolEffect>,
+    /// The same for IPv6, whose leases the totals include. For a prefix pool, `pool` is its name and
+    /// `subnet` its prefix.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pools6: Vec<PoolEffect>,
+    /// The seconds until the last lease of another length expires that overlaps a new IPv6 pool or
+    /// reservation. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prefixes_wait_seconds: Option<u32>,
 }
 
 /// The effect of a configuration on the clients of one pool.

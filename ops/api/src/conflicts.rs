@@ -18,7 +18,7 @@ pub struct Conflicts {
     pub items: Vec<Conflict>,
     /// Always null: older ones are not kept.
     pub next: Option<String>,
-    /// The number of all conflicts since the cluster exists.
+    /// The number of all conflicts of both families since the cluster exists.
     pub total: u64,
 }
 

@@ -1,6 +1,7 @@
 //! The JSON shape of events.
 
 use crate::history::HeldLease;
+use crate::leases6::HeldLease6;
 use replication_ledger::{Event, EventId, Globals, Holding, LeaseEnd};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -16,13 +17,17 @@ pub struct EventEntry {
     pub id: String,
     /// The kind: lease_began, lease_ended, conflict, host_changed, host_removed, config_changed,
     /// member_lost, member_back, partner_down or gap. A gap means that events before the next one
-    /// are missing, so read all leases once.
+    /// are missing, so read all leases once. Listeners get lease6_began, lease6_ended, conflict6
+    /// and address_registered only if they name them.
     pub kind: String,
     /// The time, in seconds since 1970.
     pub at: u64,
     /// The lease. Its end is that of the first promise, or the real one if the lease has ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<HeldLease>,
+    /// The same for an IPv6 address or prefix.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lease6: Option<HeldLease6>,
     /// The reason why the lease ended: released, expired, declined, reset (by an operator, a new
     /// configuration or a partner-down), moved (to another line, or to another client of the same
     /// host).
@@ -57,11 +62,16 @@ impl EventEntry {
             at: globals.wall_clock.wall_of(id.at).seconds(),
             ..EventEntry::default()
         };
-        let lease = |holding: &Holding| Some(HeldLease::from_holding(holding, globals));
+        let mut show = |holding: &Holding| match HeldLease6::from_holding(holding, globals) {
+            None => entry.lease = Some(HeldLease::from_holding(holding, globals)),
+            lease6 => entry.lease6 = lease6,
+        };
         match event {
-            Event::LeaseBegan(holding) | Event::Conflict(holding) => entry.lease = lease(holding),
+            Event::LeaseBegan(holding)
+            | Event::Conflict(holding)
+            | Event::AddressRegistered(holding) => show(holding),
             Event::LeaseEnded(holding, why) => {
-                entry.lease = lease(holding);
+                show(holding);
                 entry.reason = Some(reason(*why).to_owned());
             }
             Event::HostChanged(name) | Event::HostRemoved(name) => {

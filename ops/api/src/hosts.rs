@@ -46,6 +46,24 @@ pub struct HostOutcome {
     /// Reserved addresses that their hosts cannot get yet; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied: Vec<OccupiedAddress>,
+    /// The same for IPv6 addresses and prefixes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub occupied6: Vec<OccupiedLease6>,
+}
+
+/// A reserved IPv6 address or prefix that overlaps a lease which a client may still use.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OccupiedLease6 {
+    /// The name of the host that waits.
+    pub host: String,
+    /// The address or prefix of that lease. Of several, it is the one that ends last.
+    pub prefix: String,
+    /// The DUID of its client.
+    pub duid: String,
+    /// The end of the lease, in seconds since 1970.
+    pub until: u64,
+    /// The consequence and the next step, as text.
+    pub detail: String,
 }
 
 /// A reserved address that another client has, or may still use.

@@ -121,16 +121,16 @@ impl Lease {
             state: binding.state.into(),
             client_id: binding.client.identifier().map(hex),
             mac: binding.hardware.to_string(),
-            hostname: client_text(&binding.host_name),
-            hostname_text: readable_text(&binding.host_name),
+            hostname: client_text(binding.details.host_name()),
+            hostname_text: readable_text(binding.details.host_name()),
             expires: mortal.then_some(expires),
             starts: shown(binding.state_since),
             cltt: shown(binding.cltt),
             remaining: (mortal || remaining == 0).then_some(remaining),
             giaddr: Some(binding.giaddr).filter(|giaddr| !giaddr.is_unspecified()),
-            relay_agent_information: Some(&binding.relay_agent_information)
+            relay_agent_information: Some(binding.details.relay_agent_information())
                 .filter(|octets| !octets.is_empty())
-                .map(Octets::to_string),
+                .map(|octets| Octets::from(octets).to_string()),
             circuit_id: sub_option(1),
             remote_id: sub_option(2),
             subscriber_id: sub_option(6),

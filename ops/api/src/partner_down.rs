@@ -22,6 +22,9 @@ pub struct PartnerDownCase {
     /// The seconds for which the addresses of the others, and the leases that they may have
     /// extended, stay unused.
     pub wait_seconds: u64,
+    /// The same for IPv6 addresses and prefixes. Missing unless it is longer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ipv6_wait_seconds: Option<u64>,
 }
 
 /// A member that does not answer.
@@ -47,6 +50,7 @@ impl PartnerDownCase {
             authority_over: case.authority_over,
             entries_behind: case.entries_behind,
             wait_seconds: case.wait_seconds,
+            ipv6_wait_seconds: case.ipv6_wait_seconds,
         }
     }
 }

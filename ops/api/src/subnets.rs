@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 /// The subnets with the use of their pools.
 pub const SUBNETS_PATH: &str = "/v1/subnets";
 
-/// Answer of `GET /v1/subnets`.
+/// Answer of `GET /v1/subnets` and `GET /v1/subnets6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubnetPage {
     /// The subnets.
@@ -17,7 +17,7 @@ pub struct SubnetPage {
 }
 
 /// The use of all pools of a subnet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subnet {
     /// The VPN in network.toml; null for the global one.
     pub vpn: Option<String>,
@@ -38,6 +38,9 @@ pub struct Subnet {
     pub reservations: u64,
     /// Its pools.
     pub pools: Vec<Pool>,
+    /// IPv6 only: the names of its prefix pools.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub prefix_pools: Vec<String>,
     /// Its table in network.toml, if the call asks for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<SubnetEntry>,
@@ -46,9 +49,9 @@ pub struct Subnet {
 /// One pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Pool {
-    /// First and last address.
+    /// First and last address, or an IPv6 prefix.
     pub range: String,
-    /// The number of its addresses.
+    /// The number of its addresses. An IPv6 pool leases at most 2^32 of them at once.
     pub size: u64,
     /// The number of bindings in each state.
     pub states: std::collections::BTreeMap<String, u64>,

@@ -29,6 +29,9 @@ pub struct ServiceProblem {
     pub severity: Severity,
     /// The member that it concerns, if there is one.
     pub member: Option<u64>,
+    /// `ipv6` if it concerns only DHCPv6; absent otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub family: Option<String>,
     /// The prefix of the subnet that it concerns; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
@@ -90,18 +93,20 @@ open_enum! {
         DefaultLimit = "default_limit",
         /// Clients got no address lately, for a reason that the operator did not configure.
         Unserved = "unserved",
-        /// A server does not serve an interface, or lacks an address of `dhcp.listen`.
+        /// A server does not serve an interface, or lacks an address of `listen`.
         Link = "link",
         /// The kernel dropped messages lately, because a socket was full.
         Buffer = "buffer",
         /// A certificate has ended, or ends within two weeks.
         Certificate = "certificate",
+        /// A server lacks `[dhcp]` or `[dhcp6]`, and the configuration has subnets of that family.
+        MissingFamily = "missing_family",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 16] = [
+    pub const ALL: [ProblemKind; 17] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -118,5 +123,6 @@ impl ProblemKind {
         ProblemKind::Link,
         ProblemKind::Buffer,
         ProblemKind::Certificate,
+        ProblemKind::MissingFamily,
     ];
 }

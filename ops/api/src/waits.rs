@@ -1,13 +1,19 @@
 //! The JSON shapes of `/v1/waits`, and of the calls that end waits.
 
+use crate::leases6::lease_text;
 use crate::open_enum::open_enum;
 use ops_config::vpn_of_number;
-use replication_ledger::{self as ledger, Globals, LedgerView, Timestamp, VpnAddress, wait_of};
+use replication_ledger::{
+    self as ledger, BindingState, Globals, KeyRange, LedgerView, Timestamp, VpnAddress,
+    overlapping_bindings, unseen_until, wait_of,
+};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
 use utoipa::ToSchema;
 
-/// All waits.
+/// The waits of IPv6.
+pub const WAITS6_PATH: &str = "/v1/waits6";
+/// The waits of IPv4.
 pub const WAITS_PATH: &str = "/v1/waits";
 /// Ends the waits for lost servers and after a restore.
 pub const RESUME_PATH: &str = "/v1/cluster/resume";
@@ -27,6 +33,9 @@ pub struct Wait {
     /// The address; null if the wait concerns many.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub ip: Option<Ipv4Addr>,
+    /// The IPv6 address or prefix; absent unless the wait concerns one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<String>,
     /// The VPN of the address; null for the global one.
     pub vpn: Option<String>,
     /// The server that it concerns, if there is one.
@@ -56,6 +65,10 @@ open_enum! {
         Isolation = "isolation",
         /// A server has no quorum, and may promise nothing.
         NoAuthority = "no_authority",
+        /// IPv6 leases may be missing since a restore or a lossy partner-down.
+        UnseenLeases6 = "unseen_leases6",
+        /// An ended prefix is kept for its line, as `hold` demands.
+        Hold = "hold",
     }
 }
 
@@ -77,6 +90,7 @@ impl Wait {
             kind,
             scope,
             ip: None,
+            prefix: None,
             vpn: None,
             member,
             until: wall_seconds(wait.until, globals),
@@ -85,11 +99,42 @@ impl Wait {
         }
     }
 
+    /// Returns the wait of IPv6 after a restore or a lossy partner-down [AV-S8].
+    pub fn for_unseen6(globals: &Globals) -> Option<Wait> {
+        let wait = ledger::Wait {
+            kind: ledger::WaitKind::UnseenLeases,
+            until: unseen_until(globals, true)?,
+        };
+        let scope = "IPv6 addresses and prefixes whose leases this cluster may lack".to_owned();
+        Some(Wait { kind: WaitKind::UnseenLeases6, scope, ..Wait::of_cluster(wait, globals) })
+    }
+
+    /// True unless the wait concerns many addresses.
+    pub fn is_of_one_lease(&self) -> bool {
+        self.ip.is_some() || self.prefix.is_some()
+    }
+
     /// Returns the wait that keeps this address back.
     pub fn of_address(view: &impl LedgerView, address: VpnAddress) -> Option<Wait> {
         let (wait, globals) = (wait_of(view, address)?, view.globals());
-        let (ip, vpn) = (address.ip, vpn_of_number(globals, address.vpn));
+        let binding = view.binding(address);
+        let ipv6 = binding.and_then(|binding| binding.ipv6());
+        let prefix = ipv6.map(|details| lease_text(details.prefix));
+        let ip = prefix.clone().unwrap_or_else(|| address.ip.to_string());
+        let vpn = vpn_of_number(globals, ipv6.map_or(address.vpn, |details| details.vpn()));
+        let is_reset = binding.is_some_and(|binding| binding.state == BindingState::Reset);
         let (kind, flag, statement) = match wait.kind {
+            ledger::WaitKind::UnseenLeases if globals.spaces.is_ipv6(address.vpn) => {
+                return Wait::for_unseen6(globals);
+            }
+            // [AV-S3] The operator must end the wait of the overlapping prefix.
+            ledger::WaitKind::EndedLease if view.is_free(address) => {
+                let overlapping = overlapping_bindings(view, KeyRange::one(address));
+                return Wait::of_address(view, overlapping.max_by_key(|it| it.until)?.address);
+            }
+            ledger::WaitKind::EndedLease if ipv6.is_some() && !is_reset => {
+                (WaitKind::Hold, " --now", "its line need not get it back")
+            }
             ledger::WaitKind::EndedLease => {
                 (WaitKind::EndedLease, " --now", "the device no longer uses the address")
             }
@@ -102,8 +147,9 @@ impl Wait {
         let of_vpn = vpn.as_ref().map(quoted).unwrap_or_default();
         Some(Wait {
             kind,
-            scope: vpn.as_ref().map_or(ip.to_string(), |vpn| format!("{ip} in VPN {vpn}")),
-            ip: Some(ip),
+            scope: vpn.as_ref().map_or(ip.clone(), |vpn| format!("{ip} in VPN {vpn}")),
+            ip: ipv6.is_none().then_some(address.ip),
+            prefix,
             vpn,
             member: None,
             until: wall_seconds(wait.until, globals),

@@ -20,8 +20,9 @@ pub(crate) fn answer(
     tokens: &TokenStore,
 ) -> Vec<u8> {
     match encoding::decode(question, "a question") {
-        Ok(ServerQuestion::Why(question)) => {
-            why::answer(&question, running.member.member_id(), &path.recent, running)
+        Ok(ServerQuestion::Why(question)) => why::answer(&question, &path.recent, running),
+        Ok(ServerQuestion::Why6(question)) => {
+            why::v6::answer(&question, path.recent6.as_deref(), running)
         }
         Ok(ServerQuestion::History(question)) => {
             history::copy::answer(&question, running).unwrap_or_default()
@@ -32,6 +33,10 @@ pub(crate) fn answer(
         Ok(ServerQuestion::Findings) => path.answer(running),
         Ok(ServerQuestion::RelaySources) => {
             path.recent.relay_sources.all().iter().flat_map(|source| source.octets()).collect()
+        }
+        Ok(ServerQuestion::RelaySources6) => {
+            let sources = path.recent6.iter().flat_map(|recent| recent.relay_sources.all());
+            sources.flat_map(|source| source.octets()).collect()
         }
         Err(_) => Vec::new(),
     }

@@ -199,10 +199,10 @@ pub enum ServeError {
     #[error("the data directory cannot be opened; check `member.data_dir` and the disk")]
     Storage(#[source] StorageError),
     /// DHCP does not start.
-    #[error("DHCP cannot be served; check `dhcp.listen`")]
+    #[error("DHCP cannot be served; check `dhcp.listen` and `dhcp6.listen`")]
     Dhcp(#[source] ListenError),
     /// Clients on the links of this machine cannot be served.
-    #[error("direct clients cannot be served; see `dhcp.interfaces`")]
+    #[error("direct clients cannot be served; see `dhcp.interfaces` and `dhcp6.interfaces`")]
     Interfaces(#[source] ListenError),
     /// Leasequery over TCP does not start.
     #[error("leasequery cannot be served over TCP; check `leasequery.listen_tcp`")]

@@ -10,6 +10,7 @@
 
 mod answers;
 pub mod data_directory;
+mod dhcp;
 mod disk_space;
 pub mod error;
 mod feed;
@@ -27,6 +28,7 @@ pub mod secrets;
 pub mod serve;
 pub mod tls;
 mod usage;
+mod usage6;
 mod verdict;
 mod waits;
 

@@ -21,4 +21,8 @@ pub(crate) enum ServerQuestion {
     Findings,
     /// The addresses from which relay agents send, four octets each.
     RelaySources,
+    /// The same as `Why`, about a DHCPv6 client.
+    Why6(Vec<u8>),
+    /// The same as `RelaySources` for DHCPv6, sixteen octets each.
+    RelaySources6,
 }

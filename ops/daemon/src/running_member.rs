@@ -12,7 +12,7 @@ use replication_member::{MemberView, Mode, PartnerDownCase};
 use replication_raft::{
     ClusterKey, ClusterStatus, HandedOver, ProductionMember, ProposeError, ReplicationError,
 };
-use storage::{BackupOrigin, EventPage, HistoryKey, IndexKey, Journaled, encoding};
+use storage::{BackupOrigin, EventPage, HistoryFamily, HistoryKey, IndexKey, Journaled, encoding};
 use tokio::runtime::Handle;
 
 /// A member of a cluster, or of none yet.
@@ -116,13 +116,14 @@ impl RunningMember {
     /// If the disk fails.
     pub(crate) fn holdings(
         &self,
+        family: HistoryFamily,
         key: &HistoryKey,
         from: Timestamp,
         limit: usize,
     ) -> Result<(Vec<Holding>, Timestamp), ReplicationError> {
         let history = self.member.ledger().store().history()?;
         Ok(history.with(|it| {
-            Ok((it.find(key, from, limit)?, it.complete_since()?.unwrap_or_default()))
+            Ok((it.find_in(family, key, from, limit)?, it.complete_since()?.unwrap_or_default()))
         })?)
     }
 
@@ -315,15 +316,6 @@ impl RunningMember {
         self.call(move |this| async move { this.redirect(member, &address).await }).await
     }
 
-    /// Sends every server the same question, including this one. Returns the answer of each, or the
-    /// reason why there is none. [`crate::http::handlers::why::answer`] makes the answers.
-    pub(crate) async fn ask_servers(
-        &self,
-        question: Vec<u8>,
-    ) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
-        self.ask_all(&ServerQuestion::Why(question)).await
-    }
-
     /// Requests the replies of the last day from every server, including this one.
     /// [`crate::http::handlers::console::data::answer`] makes the answers.
     pub(crate) async fn replies_of_servers(&self) -> Vec<(MemberId, Result<Vec<u8>, String>)> {
@@ -410,3 +402,6 @@ impl RelaySubOption {
         }
     }
 }
+
+/// The ledger as [`RunningMember::read`] shows it.
+pub(crate) type View<'a> = MemberView<'a, storage::Table>;

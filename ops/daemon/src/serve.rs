@@ -9,7 +9,7 @@ use crate::data_directory::DataDirectory;
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
 use crate::feed::console_records::{self, ConsoleRecords};
-use crate::feed::{dhcpd_log, lease_log, webhooks};
+use crate::feed::{lease_log, webhooks};
 use crate::http::auth::callers::Callers;
 use crate::http::auth::oidc::SingleSignOn;
 use crate::http::auth::token_keeper;
@@ -27,24 +27,19 @@ use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
-use crate::verdict::findings::PacketPath;
-use crate::{answers, history, restore};
+use crate::{answers, dhcp, history, restore};
 use metrics_exporter_prometheus::PrometheusHandle;
-use ops_config::{DhcpConfig, LeasequeryConfig, MemberConfig};
+use ops_config::{LeasequeryConfig, MemberConfig};
 use replication_ledger::Version;
 use replication_raft::{
     DiskLedger, MemberHandle, MemberOptions, MemberResources, ReplicationError, SystemClock,
     TransportError,
 };
 use server_link::ReservedPort;
-use server_net::{
-    LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError, Listeners, NetConfig,
-    OfferTable, Rates, Service,
-};
+use server_net::{LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError};
 use server_rules::leasequery::AnsweringMember;
-use server_rules::{MemberFacts, OfferLimits};
 use std::future::Future;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -96,7 +91,7 @@ pub async fn serve(
     let admin_places = descriptors::reserve();
     let admin = ReservedPort::bind(config.admin.listen).map_err(admin_port(&config))?;
     let admin_tls = config.admin.tls.as_ref().map(pem::admin_server).transpose()?;
-    let listeners = config.dhcp.as_ref().map(bind_dhcp).transpose()?;
+    let listeners = dhcp::bind(&config)?;
     let leasequery = Leasequery::open(&config.leasequery)?;
     let certificates = Certificates::default();
     certificates.read(&config);
@@ -123,14 +118,14 @@ pub async fn serve(
     let running = RunningMember::new(cluster, renewal.clone());
     let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
     let records = Arc::new(ConsoleRecords::new(replies));
-    let (packets, requestors) = match (listeners, &config.dhcp) {
-        (Some(listeners), Some(dhcp)) => {
-            let packets = serve_dhcp(&config, dhcp, listeners, &running, &records, &tokens)?;
-            let me = AnsweringMember { id: config.id, server_identifier: dhcp.server_id };
+    let (packets, requestors) = match listeners {
+        Some(listeners) => {
+            let packets = dhcp::serve(&config, listeners, &running, &records, &tokens)?;
+            let me = AnsweringMember { id: config.id, server_identifier: dhcp::server_id(&config) };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
         }
-        _ => {
+        None => {
             let tokens = Arc::clone(&tokens);
             running.member.on_question(Arc::new(move |question| {
                 answers::answer_as_witness(&question, &tokens).into()
@@ -147,6 +142,7 @@ pub async fn serve(
         records: records.clone(),
         pools: PoolGauges::default(),
         members: MemberGauges::default(),
+        reconfigurer: packets.as_ref().map(|it| it.reconfigurer()).unwrap_or_default(),
         network: Arc::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
@@ -176,7 +172,7 @@ pub async fn serve(
         admin_runtime.spawn(history::repair::run(running.clone())),
         admin_runtime.spawn(console_records::count(running.clone(), records.clone())),
         admin_runtime.spawn(console_records::follow(running.clone(), records)),
-        admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases)),
+        admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases, config.log.leases6)),
         tokio::spawn(watch_disk(config.data_dir.clone())),
         tokio::spawn(watch_leader(running.clone())),
         tokio::spawn(names.run()),
@@ -236,26 +232,6 @@ fn open_tokens(
     TokenStore::open(directory.path(), token_file, Arc::new(SystemClock)).map(Arc::new)
 }
 
-fn bind_dhcp(dhcp: &DhcpConfig) -> Result<Listeners, ServeError> {
-    server_net::describe();
-    let net = NetConfig {
-        listen: dhcp.listen.clone(),
-        vrf: dhcp.vrf.clone(),
-        interfaces: dhcp.interfaces.clone(),
-        trust_option_82: dhcp.trust_option_82.clone(),
-        ..NetConfig::default()
-    };
-    Listeners::bind(&net).map_err(|error| match error {
-        ListenError::Bind { address, source } => {
-            ServeError::Listen { key: "dhcp.listen", address: SocketAddr::V4(address), source }
-        }
-        ListenError::PacketSocket { .. } | ListenError::Interfaces { .. } => {
-            ServeError::Interfaces(error)
-        }
-        other => ServeError::Dhcp(other),
-    })
-}
-
 /// The sockets of leasequery over TCP, before they are served.
 struct Leasequery {
     listeners: LeasequeryListeners,
@@ -274,8 +250,7 @@ impl Leasequery {
         let bound = LeasequeryListeners::bind(&config.listen_tcp);
         let listeners = bound.map_err(|error| match error {
             ListenError::Bind { address, source } => {
-                let (key, address) = ("leasequery.listen_tcp", SocketAddr::V4(address));
-                ServeError::Listen { key, address, source }
+                ServeError::Listen { key: "leasequery.listen_tcp", address, source }
             }
             other => ServeError::Leasequery(other),
         })?;
@@ -338,37 +313,6 @@ fn peer_port(error: ReplicationError) -> ServeError {
         return ServeError::Listen { key: "peer.listen", address, source };
     }
     ServeError::Replication(error)
-}
-
-fn serve_dhcp(
-    config: &MemberConfig,
-    dhcp: &DhcpConfig,
-    listeners: Listeners,
-    running: &RunningMember,
-    records: &Arc<ConsoleRecords>,
-    tokens: &Arc<TokenStore>,
-) -> Result<server_net::PacketThreads, ServeError> {
-    let me = MemberFacts {
-        id: config.id,
-        server_identifier: dhcp.server_id,
-        addresses: listeners.addresses().iter().map(|address| *address.ip()).collect(),
-    };
-    let offers = Arc::new(OfferTable::new(OfferLimits::default()));
-    let (held, clock) = (Arc::clone(&offers), running.clone());
-    running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
-    let rates = Rates::default().within(dhcp.rates);
-    let service = Service::new(running.member.clone(), me, offers).with_rates(rates);
-    let log = dhcpd_log::start(&config.log).map_err(ServeError::DhcpdLog)?;
-    let service = service.with_dhcpd_log(log);
-    let (recent, health) = (service.recent_clients(), service.socket_health());
-    let listen = dhcp.listen.iter().filter(|_| dhcp.vrf.is_none()).map(|address| *address.ip());
-    let path = PacketPath { recent, health, listen: listen.collect() };
-    let (backend, records) = (running.clone(), Arc::clone(records));
-    let (console_url, tokens) = (config.console_url(), Arc::clone(tokens));
-    running.member.on_question(Arc::new(move |question| {
-        answers::answer(&question, &path, &backend, &records, &console_url, &tokens).into()
-    }));
-    server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
 }
 
 async fn stopped(mut stopping: watch::Receiver<bool>) {

@@ -2,11 +2,16 @@
 
 use crate::running_member::RunningMember;
 use ops_config::vpn_text;
-use replication_ledger::{BindingState, LedgerView, MemberId, Prefix, VpnAddress, VpnRange};
+use replication_ledger::{
+    Binding, BindingState, KeyRange, LeaseKey, LedgerView, MemberId, Prefix, VpnAddress, VpnRange,
+};
 use std::collections::BTreeMap;
 
 /// The most bindings that are read under one lock. No log entry is applied meanwhile.
 pub(crate) const SCAN_LEN: usize = 2048;
+
+/// Bindings in each state, in the order of [`BindingState::ALL`].
+pub(crate) type StateCounts = [u64; BindingState::ALL.len()];
 
 /// The use of one pool.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,8 +22,8 @@ pub(crate) struct PoolUsage {
     pub(crate) subnet: Prefix,
     /// The pool.
     pub(crate) pool: VpnRange,
-    /// Bindings in each state, in the order of [`BindingState::ALL`].
-    pub(crate) states: [u64; BindingState::ALL.len()],
+    /// Bindings in each state.
+    pub(crate) states: StateCounts,
     /// Addresses that each server can give to new clients.
     pub(crate) free: BTreeMap<MemberId, u64>,
 }
@@ -42,14 +47,20 @@ pub(crate) fn usage(backend: &RunningMember) -> Vec<PoolUsage> {
         pools
     });
     for pool in &mut pools {
-        count(backend, pool);
+        count_states(backend, pool.pool, |_| true, &mut pool.states);
     }
     pools
 }
 
-fn count(backend: &RunningMember, usage: &mut PoolUsage) {
-    let mut next = Some(usage.pool.first_address());
-    let end = usage.pool.last_address();
+/// Adds the bindings of these keys that `counts` accepts.
+pub(crate) fn count_states(
+    backend: &RunningMember,
+    keys: KeyRange,
+    counts: impl Fn(&Binding) -> bool,
+    states: &mut StateCounts,
+) {
+    let mut next = Some(keys.first_address());
+    let end = keys.last_address();
     while let Some(first) = next {
         next = backend.read(|view| {
             let mut last = None;
@@ -57,7 +68,7 @@ fn count(backend: &RunningMember, usage: &mut PoolUsage) {
             for (position, binding) in inside.take(SCAN_LEN).enumerate() {
                 let state = BindingState::ALL.iter().position(|state| *state == binding.state);
                 // `ALL` has every state.
-                usage.states[state.unwrap_or_default()] += 1;
+                states[state.unwrap_or_default()] += u64::from(counts(binding));
                 last = (position + 1 == SCAN_LEN).then_some(binding.address);
             }
             last.and_then(following)
@@ -68,4 +79,9 @@ fn count(backend: &RunningMember, usage: &mut PoolUsage) {
 /// Returns the next address. After the last address of a VPN comes the first one of the next VPN.
 pub(crate) fn following(address: VpnAddress) -> Option<VpnAddress> {
     address.to_bits().checked_add(1).map(VpnAddress::from_bits)
+}
+
+/// Returns the first key after the VPN or the IPv6 space of this one.
+pub(crate) fn next_space(key: LeaseKey) -> Option<LeaseKey> {
+    following(LeaseKey::new(key.vpn, u32::MAX))
 }

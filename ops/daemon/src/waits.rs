@@ -2,16 +2,18 @@
 
 use ops_api::waits::{RESUME_COMMAND, Wait, WaitKind};
 use replication_ledger::{
-    Globals, HostKey, LedgerView, MemberId, ReservationKey, Role, Subnet, VpnAddress, cluster_waits,
+    Globals, HostKey, LedgerView, MemberId, Prefix6, ReservationKey, Role, Subnet, VpnAddress,
+    cluster_waits, ipv6_wait,
 };
 use replication_member::{Mode, Repair, SilentReason};
 use replication_raft::ClusterStatus;
-use server_rules::{ClientFacts, Exchange, IdentifierKind};
+use server_rules::{ClientFacts, Exchange, Family, IdentifierKind, V6};
 
 /// The reasons that a client gets if a wait for many addresses keeps one from it.
-const OF_WAITS: [&str; 7] = [
+const OF_WAITS: [&str; 8] = [
     "addresses_elsewhere",
     "addresses_wait",
+    "lease_uncertain",
     "no_authority",
     "not_while_isolated",
     "silent_no_quorum",
@@ -22,7 +24,8 @@ const OF_WAITS: [&str; 7] = [
 /// Returns the waits of this member, and then those of the ledger that concern many addresses.
 pub(crate) fn of_cluster(status: &ClusterStatus, globals: &Globals) -> Vec<Wait> {
     let of_ledger = cluster_waits(globals).map(|wait| Wait::of_cluster(wait, globals));
-    of_member(status, globals).into_iter().chain(of_ledger).collect()
+    let of_ipv6 = ipv6_wait(globals).and_then(|_| Wait::for_unseen6(globals));
+    of_member(status, globals).into_iter().chain(of_ledger).chain(of_ipv6).collect()
 }
 
 fn of_member(status: &ClusterStatus, globals: &Globals) -> Option<Wait> {
@@ -57,6 +60,7 @@ fn without_quorum(kind: WaitKind, scope: String, member: MemberId) -> Wait {
         kind,
         scope,
         ip: None,
+        prefix: None,
         vpn: None,
         member: Some(member.0),
         until: None,
@@ -81,20 +85,65 @@ pub(crate) fn of_client(
         let mut addresses = reserved(facts, subnet, view).into_iter().chain(refused);
         addresses.find_map(|address| Wait::of_address(view, address))
     });
-    let explains = || of_cluster(status, view.globals()).into_iter().next();
-    of_address.or_else(|| OF_WAITS.contains(&exchange.reason).then(explains).flatten())
+    of_address.or_else(|| {
+        explaining(exchange.reason, status, view.globals())
+            .find(|it| it.kind != WaitKind::UnseenLeases6)
+    })
 }
 
-/// Returns the addresses that are reserved for a client on the link of this subnet.
-fn reserved(facts: &ClientFacts, subnet: &Subnet, view: &impl LedgerView) -> Vec<VpnAddress> {
+/// The same for a DHCPv6 client.
+pub(crate) fn of_client6(
+    facts: &ClientFacts<V6>,
+    exchange: &Exchange<V6>,
+    status: &ClusterStatus,
+    view: &impl LedgerView,
+) -> Option<Wait> {
+    let globals = view.globals();
+    let of_lease = facts.subnet().and_then(|(vpn, prefix)| {
+        let keys = host_keys(facts, HostKey::Duid);
+        let reservations =
+            globals.settings.ipv6.subnet_of(vpn, prefix.address)?.reservations.iter();
+        let of_file = reservations.filter(|it| is_among(&it.key, &keys)).flat_map(|it| it.leases());
+        let host = view.hosts().find(vpn, &keys, std::iter::once(prefix));
+        let named = [exchange.address.address.map(Prefix6::single), exchange.address.prefix];
+        let refused = named.into_iter().flatten().filter(|_| !exchange.reason.is_empty());
+        let mut leases = of_file.chain(host.into_iter().flat_map(|it| it.leases6())).chain(refused);
+        leases.find_map(|lease| Wait::of_address(view, globals.spaces.key_of(vpn, lease)?))
+    });
+    of_lease.or_else(|| explaining(exchange.reason, status, globals).next())
+}
+
+/// Returns the waits that may be the cause of this reason.
+fn explaining(
+    reason: &str,
+    status: &ClusterStatus,
+    globals: &Globals,
+) -> impl Iterator<Item = Wait> {
+    OF_WAITS.contains(&reason).then(|| of_cluster(status, globals)).into_iter().flatten()
+}
+
+/// Returns the keys of a client. `identifier` makes that of its client identifier or DUID.
+fn host_keys<'f, F: Family>(
+    facts: &'f ClientFacts<F>,
+    identifier: fn(&'f [u8]) -> HostKey<'f>,
+) -> [Option<HostKey<'f>>; 5] {
     let whole = |kind| facts.identifier(kind).filter(|it| it.is_whole).map(|it| it.octets);
-    let keys = [
-        whole(IdentifierKind::ClientId).map(HostKey::ClientIdentifier),
+    [
+        whole(IdentifierKind::ClientId).map(identifier),
         Some(HostKey::Hardware(&facts.hardware)),
         whole(IdentifierKind::CircuitId).map(HostKey::CircuitId),
         whole(IdentifierKind::RemoteId).map(HostKey::RemoteId),
         whole(IdentifierKind::SubscriberId).map(HostKey::SubscriberId),
-    ];
+    ]
+}
+
+fn is_among(key: &ReservationKey, keys: &[Option<HostKey<'_>>]) -> bool {
+    HostKey::of(key).is_some_and(|key| keys.contains(&Some(key)))
+}
+
+/// Returns the addresses that are reserved for a client on the link of this subnet.
+fn reserved(facts: &ClientFacts, subnet: &Subnet, view: &impl LedgerView) -> Vec<VpnAddress> {
+    let keys = host_keys(facts, HostKey::ClientIdentifier);
     let is_on_link = |other: &&Subnet| {
         let shares = other.network.is_some() && other.network == subnet.network;
         other.vpn == subnet.vpn && (shares || other.prefix == subnet.prefix)
@@ -102,10 +151,9 @@ fn reserved(facts: &ClientFacts, subnet: &Subnet, view: &impl LedgerView) -> Vec
     let link: Vec<&Subnet> = view.globals().settings.subnets.iter().filter(is_on_link).collect();
     let host = view.hosts().find(subnet.vpn.number(), &keys, link.iter().map(|it| it.prefix));
     let of_host = host.into_iter().flat_map(|host| host.vpn_addresses());
-    let is_meant =
-        |key: &ReservationKey| HostKey::of(key).is_some_and(|key| keys.contains(&Some(key)));
     let reservations = link.iter().flat_map(|subnet| &subnet.reservations);
-    let of_file = reservations.filter(|it| is_meant(&it.key)).map(|it| subnet.at(it.address));
+    let of_file =
+        reservations.filter(|it| is_among(&it.key, &keys)).map(|it| subnet.at(it.address));
     let is_here = |address: &VpnAddress| link.iter().any(|it| it.prefix.contains(address.ip));
     of_file.chain(of_host.filter(is_here)).collect()
 }

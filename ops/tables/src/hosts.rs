@@ -2,7 +2,11 @@
 
 use crate::powershell::WindowsClient;
 use crate::records::{Record, RowReader};
-use ops_config::{HostBoot, HostEntry, host_keys, value};
+use ops_config::edit::Keys;
+use ops_config::{HostBoot, HostEntry, HostEntry6, host_keys, value};
+
+/// The number of columns before those of IPv6.
+pub const IPV4_HOST_COLUMNS_LEN: usize = 22;
 
 impl Record for HostEntry {
     const COLUMNS: &'static [&'static str] = &[
@@ -28,11 +32,19 @@ impl Record for HostEntry {
         "boot.script",
         "boot.without",
         "labels",
+        "duid",
+        "address6",
+        "prefix",
+        "options6",
+        "subnet6",
+        "lease6",
     ];
     const ALIASES: &'static [(&'static str, &'static str)] = &[
         ("macaddress", "mac"),
         ("ip", "address"),
         ("ipaddress", "address"),
+        ("ipv6", "address6"),
+        ("ipv6address", "address6"),
         ("file", "boot.file"),
         ("class", "classes"),
         ("comment", "note"),
@@ -43,10 +55,7 @@ impl Record for HostEntry {
     fn cells(&self) -> Vec<String> {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
         let HostBoot { next_server, server_name, file, script, without } = &self.boot;
-        let options = match self.options.is_empty() {
-            true => String::new(),
-            false => serde_json::Value::Object(self.options.clone()).to_string(),
-        };
+        let ipv6 = self.ipv6().cloned().unwrap_or_default();
         vec![
             self.name.clone(),
             text(&self.vpn),
@@ -62,7 +71,7 @@ impl Record for HostEntry {
             text(next_server),
             text(server_name),
             text(file),
-            options,
+            object_text(&self.options),
             joined(&self.classes),
             if self.blocked { "true".to_owned() } else { String::new() },
             text(&self.note),
@@ -70,14 +79,17 @@ impl Record for HostEntry {
             text(script),
             joined(without),
             joined(&self.labels),
+            joined(&ipv6.duid),
+            joined(&ipv6.address),
+            joined(&ipv6.prefix),
+            object_text(&ipv6.options),
+            text(&ipv6.subnet),
+            text(&ipv6.lease),
         ]
     }
 
     fn from_row(row: &mut RowReader<'_>) -> Option<HostEntry> {
-        let options = row.one("options").map(serde_json::from_str).transpose();
-        if options.is_err() {
-            row.fail("options", "expected a JSON object such as {\"routers\":[\"10.0.0.1\"]}");
-        }
+        let options = object(row, "options", r#"{"routers":["10.0.0.1"]}"#);
         let blocked = row.one("blocked").map_or(Some(false), boolean);
         if blocked.is_none() {
             row.fail("blocked", "expected true or false");
@@ -102,13 +114,15 @@ impl Record for HostEntry {
                 script: row.text("boot.script"),
                 without: list(row, "boot.without"),
             },
-            options: options.ok().flatten().unwrap_or_default(),
+            options,
             classes: list(row, "classes"),
             blocked: blocked.unwrap_or_default(),
             note: row.text("note"),
             labels: list(row, "labels"),
+            ipv6: None,
             version: None,
         };
+        read_ipv6(row, &mut entry);
         if row.is_powershell
             && let [written] = &entry.client_id[..]
             && let Ok(client) = WindowsClient::parse(written)
@@ -124,20 +138,62 @@ impl Record for HostEntry {
         let keys = match host_keys(self) {
             Ok(keys) if keys.is_empty() => Some(
                 "the host has no key; give it a mac, client-id, circuit-id, remote-id, \
-                 subscriber-id or relay-id"
+                 subscriber-id, relay-id or duid"
                     .to_owned(),
             ),
             keys => keys.err(),
         };
         let named = |column: &str, cause: Option<String>| Some(format!("{column}: {}", cause?));
         let next_server = self.boot.next_server.as_deref();
+        let (address6, prefix) =
+            self.ipv6().map(|it| (&it.address[..], &it.prefix[..])).unwrap_or_default();
+        let (subnet6, lease6) =
+            self.ipv6().map(|it| (it.subnet.as_deref(), it.lease.as_deref())).unwrap_or_default();
         let others = [
             named("address", self.address.iter().find_map(|text| value::address(text).err())),
+            named("address6", address6.iter().find_map(|text| value::address6(text).err())),
+            named("prefix", prefix.iter().find_map(|text| value::prefix6(text).err())),
             named("subnet", self.subnet.as_deref().and_then(|text| value::prefix(text).err())),
             named("lease", self.lease.as_deref().and_then(|text| value::lease_time(text).err())),
+            named("subnet6", subnet6.and_then(|text| value::prefix6(text).err())),
+            named("lease6", lease6.and_then(|text| value::lease_time(text).err())),
             named("boot.next_server", next_server.and_then(|text| value::address(text).err())),
         ];
         keys.into_iter().chain(others.into_iter().flatten()).collect()
+    }
+}
+
+/// Empty cells remove the IPv6 part of a host. A file without such columns keeps it.
+fn read_ipv6(row: &mut RowReader<'_>, entry: &mut HostEntry) {
+    let has_columns =
+        HostEntry::COLUMNS[IPV4_HOST_COLUMNS_LEN..].iter().any(|it| row.has_column(it));
+    entry.ipv6 = has_columns.then_some(None);
+    let mut address = addresses(row, "address6");
+    // People also write both families into one column.
+    address.extend(entry.address.extract_if(.., |text| value::address6(text).is_ok()));
+    let subnet = row.text("subnet6").or_else(|| entry.subnet.take_if(|it| value::is_ipv6(it)));
+    entry.set_ipv6(HostEntry6 {
+        subnet,
+        lease: row.text("lease6"),
+        duid: addresses(row, "duid"),
+        address,
+        prefix: addresses(row, "prefix"),
+        options: object(row, "options6", r#"{"dns-servers":["2001:db8::53"]}"#),
+    });
+}
+
+fn object(row: &mut RowReader<'_>, column: &'static str, example: &str) -> Keys {
+    row.one(column).map_or(Ok(Keys::new()), serde_json::from_str).unwrap_or_else(|_| {
+        row.fail(column, &format!("expected a JSON object such as {example}"));
+        Keys::new()
+    })
+}
+
+fn object_text(keys: &Keys) -> String {
+    if keys.is_empty() {
+        String::new()
+    } else {
+        serde_json::Value::Object(keys.clone()).to_string()
     }
 }
 

@@ -26,9 +26,6 @@ impl Record for LeaseRecord {
         &[("leaseexpirytime", "expires"), ("addressstate", "state"), ("description", "")];
 
     fn cells(&self) -> Vec<String> {
-        fn text(value: Option<&impl ToString>) -> String {
-            value.map(ToString::to_string).unwrap_or_default()
-        }
         vec![
             self.ip.to_string(),
             text(self.vpn.as_ref()),
@@ -47,9 +44,7 @@ impl Record for LeaseRecord {
         if row.one("ip").is_none() {
             row.fail("ip", "is missing");
         }
-        if row.lacks("expires") {
-            row.fail("expires", "the row ends before this column; write `never` if that is meant");
-        }
+        check_length(row);
         let ip = address(row, "ip");
         let mut record = LeaseRecord {
             ip: ip.unwrap_or(Ipv4Addr::UNSPECIFIED),
@@ -83,10 +78,6 @@ impl Record for LeaseRecord {
             text.as_deref().filter(|text| !text.is_empty())
         }
         let hex = |text| given(text).and_then(|text| value::hex(text).err());
-        let time = |seconds: Option<u64>| {
-            let seconds = seconds.filter(|seconds| *seconds >= SECONDS_MAX)?;
-            Some(format!("`{seconds}` {}", TimeError::Milliseconds))
-        };
         let state = given(&self.state).unwrap_or("active");
         let is_anonymous = given(&self.mac).or(given(&self.client_id)).is_none();
         let state = match state {
@@ -100,8 +91,8 @@ impl Record for LeaseRecord {
             ("mac", given(&self.mac).and_then(|text| value::mac(text).err())),
             ("client_id", hex(&self.client_id)),
             ("relay_agent_information", hex(&self.relay_agent_information)),
-            ("expires", time(self.expires)),
-            ("cltt", time(self.cltt)),
+            ("expires", wrong_unit(self.expires)),
+            ("cltt", wrong_unit(self.cltt)),
             ("state", state),
         ];
         causes
@@ -117,12 +108,30 @@ impl Record for LeaseRecord {
     }
 }
 
+/// Returns the cell of a value that may be absent.
+pub(crate) fn text(value: Option<&impl ToString>) -> String {
+    value.map(ToString::to_string).unwrap_or_default()
+}
+
+/// Returns the mistake of a time that is too large for seconds since 1970.
+pub(crate) fn wrong_unit(seconds: Option<u64>) -> Option<String> {
+    let seconds = seconds.filter(|seconds| *seconds >= SECONDS_MAX)?;
+    Some(format!("`{seconds}` {}", TimeError::Milliseconds))
+}
+
+/// Reports a row that is cut off before `expires`. Its lease would never end.
+pub(crate) fn check_length(row: &mut RowReader<'_>) {
+    if row.lacks("expires") {
+        row.fail("expires", "the row ends before this column; write `never` if that is meant");
+    }
+}
+
 fn address(row: &mut RowReader<'_>, column: &'static str) -> Option<Ipv4Addr> {
     value::address(row.one(column)?).inspect_err(|cause| row.fail(column, cause)).ok()
 }
 
 /// Returns a moment in seconds since 1970. `None` for never.
-fn moment(row: &mut RowReader<'_>, column: &'static str) -> Option<u64> {
+pub(crate) fn moment(row: &mut RowReader<'_>, column: &'static str) -> Option<u64> {
     let text = row.one(column)?;
     if ["never", "infinite", "forever"].iter().any(|word| text.eq_ignore_ascii_case(word)) {
         return None;

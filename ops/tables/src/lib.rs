@@ -13,6 +13,7 @@
 mod formula;
 mod hosts;
 mod leases;
+mod leases6;
 pub mod limits;
 pub mod powershell;
 mod problems;
@@ -24,6 +25,8 @@ mod text;
 mod times;
 mod writer;
 
+pub use hosts::IPV4_HOST_COLUMNS_LEN;
+pub use leases6::has_ipv6_leases;
 pub use problems::{Problem, Problems};
 pub use records::{Checked, Record, RowReader, check, read_all, records};
 pub use table::{Row, Table};

@@ -7,6 +7,7 @@ use crate::table::{Row, Table};
 use crate::text::{decoded, text_of};
 use crate::times::Times;
 use serde::de::DeserializeOwned;
+use serde_json::{Deserializer, Map};
 use std::io::{BufRead, BufReader, Cursor, Read};
 
 /// The form of a file is known after so many octets.
@@ -140,9 +141,25 @@ pub fn read_all<T: Record>(file: &[u8], times: Times, len_max: usize) -> Result<
     records(file, &checked)?.take(len_max).map(|read| read.map(|(_, record)| record)).collect()
 }
 
+/// Returns the keys of the first JSON object of a file, or those of its heading. Empty if they cannot
+/// be read.
+pub(crate) fn first_keys<T: Record>(file: impl Read) -> Vec<String> {
+    let mut start = Vec::new();
+    let read = decoded(file).and_then(|file| file.take(ROW_LEN_MAX as u64).read_to_end(&mut start));
+    let keys = read.ok().and_then(|_| match start.trim_ascii_start().first() {
+        Some(b'{') => {
+            let text = text_of(&start);
+            let object: Map<_, _> = Deserializer::from_str(&text).into_iter().next()?.ok()?;
+            Some(object.keys().cloned().collect())
+        }
+        _ => Table::open(&start[..], is_known::<T>).ok().map(|table| table.heading),
+    });
+    keys.iter().flatten().map(|name| Table::key(name)).collect()
+}
+
 enum Form<'f> {
-    /// The file, and the number of lines that were read.
-    Json(Box<dyn BufRead + 'f>, u64),
+    /// The file, the number of lines that were read, and the octet that ends a line.
+    Json(Box<dyn BufRead + 'f>, u64, u8),
     Table {
         table: Box<Table<'f>>,
         columns: Vec<&'static str>,
@@ -164,6 +181,7 @@ impl<'f, T: Record> Reader<'f, T> {
         file.by_ref().take(START_LEN).read_to_end(&mut start).map_err(unreadable)?;
         let first = start.trim_ascii_start().first().copied();
         let is_list = first == Some(b'[') && start.contains(&b'{');
+        let ending = if start.contains(&b'\r') && !start.contains(&b'\n') { b'\r' } else { b'\n' };
         let file = Cursor::new(start).chain(file);
         let mut warnings = Vec::new();
         let form = match first {
@@ -172,7 +190,7 @@ impl<'f, T: Record> Reader<'f, T> {
                     "this is a JSON array; write one object on each line, as `jq -c '.[]'` does";
                 return Err(Problem::new(1, cause).into());
             }
-            None | Some(b'{') => Form::Json(Box::new(BufReader::new(file)), 0),
+            None | Some(b'{') => Form::Json(Box::new(BufReader::new(file)), 0, ending),
             Some(_) => {
                 let table = Table::open(file, is_known::<T>)?;
                 let (columns, is_powershell) = columns::<T>(&table, &mut warnings)?;
@@ -197,11 +215,11 @@ impl<'f, T: Record> Reader<'f, T> {
                     Some((row.line, record, reader.problems))
                 }
             },
-            Form::Json(file, line) => loop {
+            Form::Json(file, line, ending) => loop {
                 *line += 1;
                 let mut octets = Vec::with_capacity(256);
                 let cause =
-                    match file.by_ref().take(ROW_LEN_MAX as u64).read_until(b'\n', &mut octets) {
+                    match file.by_ref().take(ROW_LEN_MAX as u64).read_until(*ending, &mut octets) {
                         Ok(0) => return None,
                         Ok(ROW_LEN_MAX) => format!("this line has more than {ROW_LEN_MAX} octets"),
                         Ok(_) if octets.trim_ascii().is_empty() => continue,

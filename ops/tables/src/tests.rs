@@ -61,6 +61,17 @@ fn every_way_to_save_a_table_gives_the_same() {
 }
 
 #[test]
+fn only_a_table_with_ipv6_columns_changes_that_part() {
+    assert_eq!(host(format!("mac\n{MAC}")).get("ipv6"), None);
+    assert_eq!(host(format!("mac,duid\n{MAC},")).get("ipv6"), Some(&Value::Null));
+    let ipv6 = json!({"duid": ["00-02-01"], "address": ["fd00::7"], "prefix": ["fd01::/48"]});
+    let both = host("name;DUID;ip;prefix\ndesk;00-02-01;192.0.2.7, fd00::7;fd01::/48");
+    assert_eq!(both, json!({"name": "desk", "address": ["192.0.2.7"], "ipv6": ipv6}));
+    let cells = serde_json::from_value::<HostEntry>(both.clone()).expect("a host").cells();
+    assert_eq!(host(format!("{}\n{}", HostEntry::COLUMNS.join(","), cells.join(","))), both);
+}
+
+#[test]
 fn hosts_get_the_values_that_are_meant() {
     let file = format!("\u{feff}{{\"name\":\"desk\",\"mac\":\"{MAC}\"}}\r\n");
     assert_eq!(host(file), json!({"name": "desk", "mac": [MAC]}));
@@ -139,6 +150,7 @@ proptest! {
         let entry: HostEntry = serde_json::from_value(json!({
             "name": text, "mac": [MAC], "circuit-id": [circuit, "b"], "classes": [text], "note": text,
             "boot": {"file": text, "without": ["script"]}, "options": {"domain-name": text},
+            "ipv6": {"options": {"new-posix-timezone": text}, "subnet": "fd00::/64", "lease": "7d"},
         }))
         .expect("it is a host");
         let mut file = Vec::new();

@@ -18,7 +18,7 @@ const COPY_PATIENCE: Duration = Duration::from_secs(5);
 /// A listener. It reads the disk at its own speed, so it never delays clients or other listeners.
 pub(crate) struct EventReader {
     backend: RunningMember,
-    /// The selected kinds. Empty for all.
+    /// The selected kinds. Empty for the default ones.
     kinds: Vec<EventKind>,
     last: EventId,
     /// Since when the reader has been waiting for missing events.
@@ -79,7 +79,8 @@ impl EventReader {
             let leases = self.kinds.is_empty() || self.kinds.iter().any(|kind| kind.is_of_lease());
             let page = self.read_page(leases).await?;
             let kinds = &self.kinds;
-            let is_wanted = |kind| kinds.is_empty() || kinds.contains(&kind);
+            let is_wanted =
+                |kind: EventKind| kinds.is_empty() && kind.is_default() || kinds.contains(&kind);
             let entries = self.backend.read(|view| {
                 let gap = page.missing.map(EventEntry::gap);
                 let wanted = page.events.iter().filter(|(_, event)| is_wanted(event.kind()));

@@ -3,21 +3,29 @@
 use super::event_reader::EventReader;
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
+use ops_api::leases6::{Assignment6, HeldLease6};
 use replication_ledger::EventKind;
 
 /// Writes the lines as long as the member runs, if member.toml enables them.
 ///
 /// While a member is stopped, it writes nothing. All members write the same lines with the same
 /// ids. So an archive with the lines of two members is complete.
-pub(crate) async fn run(backend: RunningMember, is_wanted: bool) {
-    if !is_wanted {
+pub(crate) async fn run(backend: RunningMember, ipv4: bool, ipv6: bool) {
+    let kinds = [
+        ipv4.then_some([EventKind::LeaseBegan, EventKind::LeaseEnded]),
+        ipv6.then_some([EventKind::Lease6Began, EventKind::Lease6Ended]),
+    ];
+    let kinds: Vec<EventKind> = kinds.into_iter().flatten().flatten().collect();
+    if kinds.is_empty() {
         return;
     }
-    let kinds = vec![EventKind::LeaseBegan, EventKind::LeaseEnded];
     let mut reader = EventReader::new(backend, kinds, None);
     // The member stops after a failure of its disk.
     while let Ok(entries) = reader.next().await {
         for entry in entries {
+            if let Some(lease) = entry.lease6 {
+                write6(&entry.id, lease, entry.reason.as_deref());
+            }
             let Some(lease) = entry.lease else { continue };
             let (id, ip, mac, begin, end) = (entry.id, lease.ip, lease.mac, lease.begin, lease.end);
             let (vpn, client_id, hostname) = (lease.vpn, lease.client_id, lease.hostname);
@@ -37,5 +45,21 @@ pub(crate) async fn run(backend: RunningMember, is_wanted: bool) {
                 ),
             }
         }
+    }
+}
+
+fn write6(id: &str, HeldLease6 { assignment, begin, end, .. }: HeldLease6, reason: Option<&str>) {
+    let link_address = assignment.link_address.map(tracing::field::display);
+    let Assignment6 { prefix, vpn, duid, iaid, mac, hostname, circuit_id, remote_id, .. } =
+        assignment;
+    match reason {
+        None => tracing::info!(
+            target: targets::LEASE_LOG, event = events::LEASE6_BEGAN, id, %prefix, vpn, duid, iaid,
+            mac, hostname, circuit_id, remote_id, link_address, begin, end
+        ),
+        Some(reason) => tracing::info!(
+            target: targets::LEASE_LOG, event = events::LEASE6_ENDED, id, %prefix, vpn, duid, iaid,
+            mac, hostname, circuit_id, remote_id, link_address, begin, end, reason
+        ),
     }
 }

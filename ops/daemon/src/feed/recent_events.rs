@@ -41,7 +41,9 @@ impl RecentEvents {
             }
             _ => {}
         }
-        self.add(show());
+        if !event.kind().is_of_lease() {
+            self.add(show());
+        }
     }
 
     /// Adds an event that is not about a single lease. Hosts that were changed together are one
@@ -121,6 +123,7 @@ mod tests {
             giaddr: Ipv4Addr::UNSPECIFIED,
             relay_agent_information: Octets::default(),
             host_name: Octets::default(),
+            ipv6: None,
             member: MemberId(member),
         }
     }

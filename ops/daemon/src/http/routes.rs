@@ -3,9 +3,11 @@
 use super::openapi::Operation;
 use super::router::BODY_LEN_MAX;
 use super::state::Api;
+use axum::Extension;
 use axum::handler::Handler;
 use axum::routing::{self, MethodRouter};
 use ops_api::tokens::Permission;
+use ops_config::edit::Family;
 use utoipa::openapi::HttpMethod;
 
 /// The longest body with hosts or leases in bytes.
@@ -50,6 +52,11 @@ impl Route {
     /// Admits callers that are limited to a label. Without this, they can only read.
     pub(super) fn checking_label(self) -> Route {
         Route { checks_label: true, ..self }
+    }
+
+    /// Tells a handler that serves both families which one this route is for.
+    pub(super) fn of_family(self, family: Family) -> Route {
+        Route { handler: self.handler.route_layer(Extension(family)), ..self }
     }
 
     /// Sets the most bytes of a body.

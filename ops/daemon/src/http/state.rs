@@ -10,8 +10,9 @@ use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::tls::certificates::Certificates;
 use metrics_exporter_prometheus::PrometheusHandle;
-use replication_ledger::{Command, LedgerView, Outcome, Timestamp, Version};
-use replication_raft::{ProposeError, ReplicationError};
+use replication_ledger::{Command, LedgerView, Outcome, Salt, Timestamp, Version};
+use replication_raft::{Entropy, ProposeError, ReplicationError, SystemClock};
+use server_net::Reconfigurer;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
@@ -40,6 +41,8 @@ pub(crate) struct Api {
     pub(crate) stopping: watch::Receiver<bool>,
     /// The steps by which this member gets a new id.
     pub(crate) rejoin: Rejoin,
+    /// Tells DHCPv6 clients to renew.
+    pub(crate) reconfigurer: Reconfigurer,
 }
 
 impl Api {
@@ -82,7 +85,15 @@ pub(crate) async fn commit(api: &Api, command: Command) -> Result<Outcome, ApiEr
     if api.backend.status().cluster.is_none() {
         return Err(ApiError::Replication(ReplicationError::NotInitialized));
     }
-    let outcomes = api.backend.propose(vec![command]).await;
+    let mut commands = Vec::new();
+    if command.configures_ipv6() && api.backend.read(|view| view.globals().spaces.needs_salt()) {
+        let random = SystemClock.draw().map_err(|error| {
+            ApiError::Replication(ReplicationError::Stopped { reason: error.to_string() })
+        })?;
+        commands.push(Command::SetSalt(Salt(random)));
+    }
+    commands.push(command);
+    let outcomes = api.backend.propose(commands).await;
     let mut outcomes =
         outcomes.map_err(|error| ApiError::not_proposed(error, &api.backend.status()))?;
     // `propose` returns one outcome for each command.

@@ -18,8 +18,9 @@ use ops_api::leases::LeasePage;
 use ops_api::problem::ProblemDocument;
 use ops_api::tokens::Permission;
 use replication_ledger::{
-    ClientKey, Command, HardwareAddress, JournalKind, JournalRecord, LedgerView, MemberId, Merge,
-    Outcome, RequestedNames, RunningTime, Session, Settings, Timestamp, VpnAddress, VpnNumber,
+    ClientKey, Command, Details, HardwareAddress, JournalKind, JournalRecord, LedgerView, MemberId,
+    Merge, Outcome, RequestedNames, RunningTime, Session, Settings, Timestamp, VpnAddress,
+    VpnNumber,
 };
 use replication_member::Mode;
 use replication_raft::{ProposeError, ReplicationError, SystemClock};
@@ -36,9 +37,12 @@ mod history;
 mod hosts;
 mod labels;
 mod leases;
+mod leases6;
 mod limits;
 mod member;
 mod network;
+mod network6;
+mod no_leak;
 mod openapi;
 mod search;
 mod sign_in;
@@ -70,6 +74,7 @@ impl Called {
         let secret = read_secret(&member.directory().join(AUTHORIZATION)).expect("it was made");
         let (_running, stopping) = tokio::sync::watch::channel(false);
         let api = Api {
+            reconfigurer: Default::default(),
             backend: member.running.clone(),
             metrics: PrometheusBuilder::new().build_recorder().handle(),
             records: member.records.clone(),
@@ -178,9 +183,7 @@ fn promise_to_another(address: VpnAddress) -> Command {
         base_index: 0,
         reservation: None,
         giaddr: Ipv4Addr::UNSPECIFIED,
-        relay_agent_information: Vec::new().into(),
-        host_name: Vec::new().into(),
-        vendor_class_identifier: Vec::new().into(),
+        details: Details::default(),
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };

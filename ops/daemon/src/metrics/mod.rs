@@ -11,6 +11,7 @@ use crate::error::ServeError;
 use crate::measurements::own_settled_index;
 use crate::running_member::RunningMember;
 use crate::usage::usage;
+use crate::usage6::usage6;
 use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
 use member_gauges::MemberGauges;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
@@ -145,6 +146,13 @@ fn describe() {
     gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
     gauge("leasehold_addresses", "Bindings of a pool by state.");
     gauge("leasehold_free_addresses", "Addresses of a pool that a server can give out.");
+    gauge("leasehold_leases6", "IPv6 addresses or delegated prefixes of a pool by state.");
+    gauge("leasehold_free_addresses6", "Addresses of an IPv6 pool that a server can give out.");
+    gauge("leasehold_free_prefixes", "Prefixes of a pool that a server can delegate.");
+    gauge(
+        "leasehold_waiting_prefixes",
+        "Prefixes of a pool that wait until overlapping prefixes of another length are free.",
+    );
     // The exporter keeps one text for each name, whatever the kind of the metric.
     for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {
         describe_gauge!(*name, *text);
@@ -176,7 +184,7 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges, members: &Mem
     members.show(&status);
     // The count is committed. So it is the same on every member, even after a restart.
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
-    pools.show(usage(backend));
+    pools.show(usage(backend), usage6(backend));
 }
 
 /// Shows the verdict on the service.

@@ -5,6 +5,7 @@
 //! to zero.
 
 use crate::usage::PoolUsage;
+use crate::usage6::{Pool6, PoolUsage6};
 use metrics::{Gauge, gauge};
 use replication_ledger::{BindingState, MemberId, Prefix, VpnRange};
 use std::collections::BTreeMap;
@@ -17,9 +18,18 @@ enum Count {
     Bindings(usize),
     /// Free addresses of this server.
     Free(MemberId),
+    /// Prefixes that wait for those of another length.
+    Waiting,
 }
 
-type Gauges = BTreeMap<(Prefix, VpnRange, Count), Gauge>;
+/// A pool with its subnet or VPN.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Pool {
+    Ipv4(Prefix, VpnRange),
+    Ipv6(String, Pool6),
+}
+
+type Gauges = BTreeMap<(Pool, Count), Gauge>;
 
 /// The gauges that were set last. Clones share them.
 #[derive(Clone, Default)]
@@ -27,7 +37,7 @@ pub(crate) struct PoolGauges(Arc<Mutex<Gauges>>);
 
 impl PoolGauges {
     /// Shows the use of all pools.
-    pub(crate) fn show(&self, pools: Vec<PoolUsage>) {
+    pub(crate) fn show(&self, pools: Vec<PoolUsage>, pools6: Vec<PoolUsage6>) {
         let mut present = Gauges::new();
         for PoolUsage { vpn, subnet, pool, states, free } in pools {
             let (prefix, range) = (subnet.to_string(), pool.addresses().to_string());
@@ -39,20 +49,55 @@ impl PoolGauges {
                 let (vpn, prefix, range) = (vpn.clone(), prefix.clone(), range.clone());
                 let gauge = gauge!("leasehold_addresses", "vpn" => vpn, "subnet" => prefix, "pool" => range, "state" => state);
                 gauge.set(count as f64);
-                present.insert((subnet, pool, Count::Bindings(place)), gauge);
+                present.insert((Pool::Ipv4(subnet, pool), Count::Bindings(place)), gauge);
             }
             for (owner, count) in free {
                 let label = owner.to_string();
                 let (vpn, prefix, range) = (vpn.clone(), prefix.clone(), range.clone());
                 let gauge = gauge!("leasehold_free_addresses", "vpn" => vpn, "subnet" => prefix, "pool" => range, "owner" => label);
                 gauge.set(count as f64);
-                present.insert((subnet, pool, Count::Free(owner)), gauge);
+                present.insert((Pool::Ipv4(subnet, pool), Count::Free(owner)), gauge);
             }
         }
+        pools6.into_iter().for_each(|usage| show6(usage, &mut present));
         let mut shown = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let earlier = std::mem::replace(&mut *shown, present);
         let gone = earlier.into_iter().filter(|(count, _)| !shown.contains_key(count));
         gone.for_each(|(_, gauge)| gauge.set(0.0));
+    }
+}
+
+fn show6(PoolUsage6 { vpn, pool, states, free, waiting, .. }: PoolUsage6, present: &mut Gauges) {
+    let vpn = vpn.unwrap_or_default();
+    let (kind, subnet, name) = match &pool {
+        Pool6::Addresses { subnet, range } => ("address", subnet.to_string(), range.to_string()),
+        Pool6::Prefixes(name) => ("prefix", String::new(), name.clone()),
+    };
+    let mut set = |which, gauge: Gauge, count: u64| {
+        gauge.set(count as f64);
+        present.insert((Pool::Ipv6(vpn.clone(), pool.clone()), which), gauge);
+    };
+    for (place, (state, count)) in BindingState::ALL.iter().zip(states).enumerate() {
+        let (vpn, subnet, name, state) =
+            (vpn.clone(), subnet.clone(), name.clone(), state.as_str());
+        let gauge = gauge!("leasehold_leases6", "vpn" => vpn, "kind" => kind, "subnet" => subnet, "pool" => name, "state" => state);
+        set(Count::Bindings(place), gauge, count);
+    }
+    let is_delegated = matches!(pool, Pool6::Prefixes(_));
+    for (owner, count) in free {
+        let (vpn, subnet, name, id) =
+            (vpn.clone(), subnet.clone(), name.clone(), owner.to_string());
+        let gauge = if is_delegated {
+            gauge!("leasehold_free_prefixes", "vpn" => vpn, "pool" => name, "owner" => id)
+        } else {
+            gauge!("leasehold_free_addresses6", "vpn" => vpn, "subnet" => subnet, "pool" => name, "owner" => id)
+        };
+        set(Count::Free(owner), gauge, count);
+    }
+    if is_delegated {
+        let vpn = vpn.clone();
+        let gauge = gauge!("leasehold_waiting_prefixes", "vpn" => vpn, "pool" => name);
+        set(Count::Waiting, gauge, waiting);
     }
 }
 
@@ -85,9 +130,9 @@ mod tests {
         };
         metrics::with_local_recorder(&recorder, || {
             let gauges = PoolGauges::default();
-            gauges.show(vec![pool(100, 90), pool(200, 190)]);
+            gauges.show(vec![pool(100, 90), pool(200, 190)], Vec::new());
             assert_eq!(free(), "190 90");
-            gauges.show(vec![pool(100, 89)]);
+            gauges.show(vec![pool(100, 89)], Vec::new());
             assert_eq!(free(), "0 89");
         });
     }

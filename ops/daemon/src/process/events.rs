@@ -43,6 +43,10 @@ pub const STOP_OVERDUE: &str = "stop_overdue";
 
 /// A client got an address.
 pub const LEASE_BEGAN: &str = "lease_began";
+/// A client got an IPv6 address or prefix.
+pub const LEASE6_BEGAN: &str = "lease6_began";
+/// A client no longer has its IPv6 address or prefix.
+pub const LEASE6_ENDED: &str = "lease6_ended";
 /// A client does not have its address any more.
 pub const LEASE_ENDED: &str = "lease_ended";
 /// A line in the form of ISC dhcpd.
@@ -160,6 +164,15 @@ pub const EVENTS: &[(&str, &str)] = &[
          start.",
     ),
     (STOP_OVERDUE, "A part of the member did not stop within its deadline and was abandoned."),
+    (
+        LEASE6_BEGAN,
+        "A client got an IPv6 address or prefix. Written with `log.leases6 = true` only.",
+    ),
+    (
+        LEASE6_ENDED,
+        "A client no longer has its IPv6 address or prefix; `reason` has the cause. Written with \
+         `log.leases6 = true` only.",
+    ),
     (
         LEASE_BEGAN,
         "A client got an address. Written with `log.leases = true` only. `id` is the same on all \
@@ -598,7 +611,7 @@ mod tests {
     #[test]
     fn every_event_has_one_name_and_a_text() {
         for (position, (name, text)) in EVENTS.iter().enumerate() {
-            assert!(name.chars().all(|c| c.is_ascii_lowercase() || c == '_'), "{name}");
+            assert!(name.chars().all(|c| c.is_ascii_lowercase() || "_6".contains(c)), "{name}");
             assert!(text.ends_with('.'), "{name}");
             assert!(EVENTS[..position].iter().all(|(other, _)| other != name), "{name}");
         }

@@ -2,6 +2,7 @@
 
 use super::findings::{CLIENTS_MAX, Findings, UnservedClient};
 use super::{Evidence, SOON_SECONDS, problem};
+use crate::usage6::{Pool6, PoolUsage6};
 use ops_api::console::PoolTrend;
 use ops_api::verdict::Severity::{Critical, Warning};
 use ops_api::verdict::{ProblemKind, ServiceProblem};
@@ -14,15 +15,43 @@ const NEARLY_FULL_PERCENT: u64 = 5;
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     let mut all: Vec<ServiceProblem> = evidence.cluster.waits.iter().filter_map(wait).collect();
     // After a restore no pool has free addresses, and a larger one would not help.
-    if all.iter().all(|problem| problem.kind != ProblemKind::UnseenLeases) {
+    if evidence.cluster.waits.iter().all(|wait| wait.kind != WaitKind::UnseenLeases) {
         all.extend(evidence.pools.iter().filter_map(|it| pool(it, evidence)));
     }
-    all.extend(unserved(evidence));
+    if all.iter().all(|problem| problem.kind != ProblemKind::UnseenLeases) {
+        all.extend(evidence.pools6.iter().filter_map(pool6).map(of_ipv6));
+    }
+    let findings = || evidence.findings.values();
+    all.extend(unserved(findings().flat_map(|it| &it.unserved), "address", "mac"));
+    all.extend(
+        unserved(findings().flat_map(|it| &it.unserved6), "IPv6 lease", "duid").map(of_ipv6),
+    );
     for (member, findings) in &evidence.findings {
-        let found = sockets(&evidence.name_of(*member), findings).into_iter();
+        let name = evidence.name_of(*member);
+        let missing =
+            findings.missing_sections.iter().map(|it| missing_family(&name, it, evidence));
+        let found = sockets(&name, findings).into_iter().chain(missing);
         all.extend(found.map(|problem| ServiceProblem { member: Some(*member), ..problem }));
     }
     all
+}
+
+fn of_ipv6(problem: ServiceProblem) -> ServiceProblem {
+    ServiceProblem { family: Some("ipv6".to_owned()), ..problem }
+}
+
+fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceProblem {
+    let lacks =
+        |id| evidence.findings.get(&id).is_some_and(|it| it.missing_sections.contains(section));
+    let (severity, detail) = match evidence.servers().all(|server| lacks(server.id)) {
+        true => (Critical, "No server answers the clients of these subnets."),
+        false => (Warning, "Its share of their clients must wait until another server takes over."),
+    };
+    let family = if section == "dhcp" { "IPv4" } else { "IPv6" };
+    let title = format!("{name} does not serve the {family} subnets");
+    let advice = format!("Add `[{section}]` to its member.toml, and restart the service.");
+    let found = problem(ProblemKind::MissingFamily, severity, title, detail, advice);
+    if section == "dhcp" { found } else { of_ipv6(found) }
 }
 
 fn wait(wait: &Wait) -> Option<ServiceProblem> {
@@ -31,6 +60,11 @@ fn wait(wait: &Wait) -> Option<ServiceProblem> {
             ProblemKind::UnseenLeases,
             Critical,
             "Leases may be missing since a restore or a partner-down",
+        ),
+        WaitKind::UnseenLeases6 => (
+            ProblemKind::UnseenLeases,
+            Critical,
+            "IPv6 leases may be missing since a restore or a partner-down",
         ),
         WaitKind::LostServer => (ProblemKind::Wait, Warning, "Addresses wait for a lost server"),
         WaitKind::LostJournal => (ProblemKind::Wait, Warning, "Addresses wait for lost leases"),
@@ -68,16 +102,47 @@ fn pool(pool: &PoolTrend, evidence: &Evidence) -> Option<ServiceProblem> {
     Some(ServiceProblem { deadline, ..place(found) })
 }
 
-/// Returns one problem for each reason. A client that several servers have heard counts once.
-fn unserved(evidence: &Evidence) -> impl Iterator<Item = ServiceProblem> {
-    let mut by_reason: BTreeMap<&str, (&UnservedClient, BTreeSet<&str>)> = BTreeMap::new();
-    for client in evidence.findings.values().flat_map(|findings| &findings.unserved) {
-        by_reason.entry(&client.reason).or_insert((client, BTreeSet::new())).1.insert(&client.mac);
+fn pool6(usage: &PoolUsage6) -> Option<ServiceProblem> {
+    let (free, PoolUsage6 { size, waiting, .. }) = (usage.free.values().sum::<u64>(), usage);
+    if free * 100 >= size * NEARLY_FULL_PERCENT {
+        return None;
     }
-    by_reason.into_iter().map(|(reason, (newest, all))| {
+    let (name, leases, subnet) = match &usage.pool {
+        Pool6::Addresses { subnet, range } => (format!("Pool {range}"), "addresses", Some(subnet)),
+        Pool6::Prefixes(name) => (format!("Prefix pool {name}"), "prefixes", None),
+    };
+    let (kind, severity, title) = match free {
+        0 => (ProblemKind::PoolFull, Critical, format!("{name} has no free {leases}")),
+        _ => (ProblemKind::PoolFilling, Warning, format!("{name} runs out of {leases}")),
+    };
+    let mut detail = format!("Of {size}, {free} are left for new clients.");
+    if *waiting > 0 {
+        detail += &format!(" {waiting} wait until prefixes of another length have ended.");
+    }
+    let advice = "Add a pool, or shorten the valid lifetime or `hold` if many clients are gone.";
+    let found = problem(kind, severity, title, detail, advice);
+    Some(ServiceProblem {
+        subnet: subnet.map(ToString::to_string),
+        vpn: usage.vpn.clone(),
+        ..found
+    })
+}
+
+/// Returns one problem for each reason. A client that several servers have heard counts once.
+/// `flag` is the one of `leasehold why` that takes its name.
+fn unserved<'e>(
+    clients: impl Iterator<Item = &'e UnservedClient>,
+    lease: &str,
+    flag: &str,
+) -> impl Iterator<Item = ServiceProblem> {
+    let mut by_reason: BTreeMap<&str, (&UnservedClient, BTreeSet<&str>)> = BTreeMap::new();
+    for client in clients {
+        by_reason.entry(&client.reason).or_insert((client, BTreeSet::new())).1.insert(&client.name);
+    }
+    by_reason.into_iter().map(move |(reason, (newest, all))| {
         let kind = match reason {
-            "circuit_id_limit" | "hardware_limit" => ProblemKind::DefaultLimit,
-            "no_address" => ProblemKind::PoolFull,
+            "circuit_id_limit" | "hardware_limit" | "line_limit" => ProblemKind::DefaultLimit,
+            "no_address" | "no_prefix" => ProblemKind::PoolFull,
             _ => ProblemKind::Unserved,
         };
         let clients = match all.len() {
@@ -85,31 +150,34 @@ fn unserved(evidence: &Evidence) -> impl Iterator<Item = ServiceProblem> {
             CLIENTS_MAX.. => format!("{CLIENTS_MAX} or more clients get"),
             count => format!("{count} clients get"),
         };
-        let UnservedClient { mac, place, .. } = newest;
-        let title = format!("{clients} no address (`{reason}`)");
-        let detail = format!("The last was {mac} {place}: `leasehold why --mac {mac}`.");
+        let UnservedClient { name, place, .. } = newest;
+        let title = format!("{clients} no {lease} (`{reason}`)");
+        let detail = format!("The last was {name} {place}: `leasehold why --{flag} {name}`.");
         let found = problem(kind, Critical, title, detail, server_rules::advice(reason));
         ServiceProblem { reason: Some(reason.to_owned()), ..found }
     })
 }
 
 fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
-    let links = findings.links.iter().map(|(interface, reason)| {
+    let link = |(interface, reason): &(String, String), address: &str| {
         problem(
             ProblemKind::Link,
             Warning,
             format!("{name} does not serve the link of {interface} (`{reason}`)"),
             "Its clients depend on another server on that link.",
-            format!("Bring {interface} up with a cable and an IPv4 address. No restart is needed."),
+            format!("Bring {interface} up with a cable and {address}. No restart is needed."),
         )
-    });
+    };
+    let links = findings.links.iter().map(|it| link(it, "an IPv4 address"));
+    let links6 = findings.links6.iter().map(|it| of_ipv6(link(it, "a global IPv6 address")));
     let absent = findings.absent.iter().map(|address| {
+        let key = if address.is_ipv4() { "dhcp.listen" } else { "dhcp6.listen" };
         problem(
             ProblemKind::Link,
             Warning,
             format!("{name} does not have the address {address}"),
             "Relay agents and renewing clients get no answer there.",
-            "Give an interface this address, or correct `dhcp.listen` and restart the service.",
+            format!("Give an interface this address, or correct `{key}` and restart the service."),
         )
     });
     let overflow = findings.has_overflowed.then(|| {
@@ -137,5 +205,5 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
         );
         ServiceProblem { reason: Some("send_failed".to_owned()), ..found }
     });
-    links.chain(absent).chain(overflow).chain(refused).collect()
+    links.chain(links6).chain(absent).chain(overflow).chain(refused).collect()
 }

@@ -1,17 +1,19 @@
 //! What only one server knows: its sockets, and the clients that it has left without an address.
 
 use crate::running_member::RunningMember;
-use replication_ledger::{Binding, BindingState, LedgerView, Timestamp, VpnAddress};
+use replication_ledger::{
+    Binding, BindingState, LedgerView, Octets, Subnet6, Timestamp, VpnAddress,
+};
 use serde::{Deserialize, Serialize};
 use server_net::{RecentClientTable, SocketHealth};
-use server_rules::{ClientFacts, ClientSearch, RecentClient};
+use server_rules::{ClientFacts, ClientSearch, Family, IdentifierKind, RecentClient, V4, V6};
+use std::fmt::Display;
 use std::io::ErrorKind;
-use std::net::{Ipv4Addr, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A client counts for this long after its last message. It repeats that within 64 s (RFC 2131
-/// section 4.1).
+/// A lost message or reply counts for this long.
 const LATELY: Duration = Duration::from_secs(70);
 /// The most clients that one server names.
 pub(super) const CLIENTS_MAX: usize = 200;
@@ -26,10 +28,15 @@ const LASTING: &[&str] = &[
     "addresses_wait",
     "circuit_id_limit",
     "hardware_limit",
+    "line_limit",
     "no_address",
     "no_path",
     "no_permanent_promise",
+    "no_prefix",
     "no_subnet",
+    "prefixes_overlap",
+    "relay6_not_permitted",
+    "relay_data_too_long",
     "relay_not_permitted",
     "unseen_promises",
 ];
@@ -50,16 +57,22 @@ const PASSING: &[&str] = &[
 #[serde(default)]
 pub(crate) struct Findings {
     pub(super) unserved: Vec<UnservedClient>,
+    /// The same for DHCPv6.
+    pub(super) unserved6: Vec<UnservedClient>,
+    /// Sections that the subnets of the configuration need, and its member.toml lacks.
+    pub(super) missing_sections: Vec<String>,
     /// Interfaces whose clients are not served, each with the reason.
     pub(super) links: Vec<(String, String)>,
-    /// Addresses of `dhcp.listen` that the machine does not have.
-    pub(super) absent: Vec<Ipv4Addr>,
+    /// The same for DHCPv6.
+    pub(super) links6: Vec<(String, String)>,
+    /// Addresses of `listen` that the machine does not have.
+    pub(super) absent: Vec<IpAddr>,
     /// The kernel has dropped messages lately.
     pub(super) has_overflowed: bool,
     /// That socket has a smaller buffer than the server has requested.
     pub(super) is_buffer_small: bool,
     /// The destination of a reply that the system has refused lately, and the reason.
-    pub(super) refused_reply: Option<(Ipv4Addr, String)>,
+    pub(super) refused_reply: Option<(IpAddr, String)>,
     /// The sign because of which it does not go on alone.
     pub(super) sign: Option<String>,
 }
@@ -67,7 +80,9 @@ pub(crate) struct Findings {
 /// A client whose newest message got no reply.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct UnservedClient {
-    pub(super) mac: String,
+    /// Its hardware address, or the DUID of a DHCPv6 client.
+    #[serde(rename = "mac")]
+    pub(super) name: String,
     pub(super) reason: String,
     /// Its subnet, or else its relay agent.
     pub(super) place: String,
@@ -76,21 +91,27 @@ pub(super) struct UnservedClient {
 /// The parts of the packet path from which the findings come.
 pub(crate) struct PacketPath {
     pub(crate) recent: Arc<RecentClientTable>,
+    /// `None` without `[dhcp6]`.
+    pub(crate) recent6: Option<Arc<RecentClientTable<V6>>>,
+    pub(crate) has_ipv4: bool,
     pub(crate) health: Arc<SocketHealth>,
-    /// The addresses of `dhcp.listen`; none if they are in a VRF, where they cannot be checked.
-    pub(crate) listen: Vec<Ipv4Addr>,
+    /// The addresses of `listen`; none if they are in a VRF, where they cannot be checked.
+    pub(crate) listen: Vec<SocketAddr>,
 }
 
 impl PacketPath {
     /// Answers the question of a member, as JSON.
     pub(crate) fn answer(&self, running: &RunningMember) -> Vec<u8> {
-        let links = self.health.unserved_links().into_iter();
+        let owned = |(name, reason): (String, &str)| (name, reason.to_owned());
         let overflow = self.health.overflow().filter(|it| it.at.elapsed() < LATELY);
         let refused = self.health.refused_reply().filter(|it| it.at.elapsed() < LATELY);
         let findings = Findings {
-            unserved: self.unserved(running),
-            links: links.map(|(name, reason)| (name, reason.to_owned())).collect(),
-            absent: self.listen.iter().copied().filter(|ip| is_absent(*ip)).collect(),
+            unserved: unserved(&self.recent, running),
+            unserved6: self.recent6.iter().flat_map(|recent| unserved(recent, running)).collect(),
+            missing_sections: running.read(|view| self.missing_sections(view)),
+            links: self.health.unserved_links().into_iter().map(owned).collect(),
+            links6: self.health.unserved_links6().into_iter().map(owned).collect(),
+            absent: self.listen.iter().filter(|it| is_absent(**it)).map(SocketAddr::ip).collect(),
             has_overflowed: overflow.is_some(),
             is_buffer_small: overflow.is_some_and(|it| it.is_buffer_small),
             refused_reply: refused.map(|it| (it.to, it.error.to_string())),
@@ -100,39 +121,118 @@ impl PacketPath {
         serde_json::to_vec(&findings).unwrap_or_default()
     }
 
-    fn unserved(&self, running: &RunningMember) -> Vec<UnservedClient> {
-        let (now, mut unserved) = (running.lease_time(), Vec::new());
-        for (reasons, count_min) in [(LASTING, 1), (PASSING, REPEATS_MIN)] {
-            let found = self.recent.search(&ClientSearch::Reasons(reasons), CLIENTS_MAX);
-            let of = |RecentClient { facts, exchanges, .. }: &RecentClient| {
-                let newest = exchanges.first().filter(|it| it.count >= count_min)?;
-                let ago = Duration::from_millis(found.now_millis.saturating_sub(newest.at_millis));
-                // `LATELY` has few milliseconds.
-                let at = (ago < LATELY).then(|| now.plus_millis(-(ago.as_millis() as i64)))?;
-                let is_excused = running.read(|view| {
-                    was_served(facts, at, view) || is_configured(newest.reason, facts, view)
-                });
-                let place = match facts.subnet() {
-                    Some((_, prefix)) => format!("in {prefix}"),
-                    None if newest.relay.is_unspecified() => "on a link of the server".to_owned(),
-                    None => format!("behind the relay agent {}", newest.relay),
-                };
-                let (mac, reason) = (facts.hardware.to_string(), newest.reason.to_owned());
-                (!is_excused).then_some(UnservedClient { mac, reason, place })
-            };
-            unserved.extend(found.clients.iter().filter_map(of));
-        }
-        unserved.truncate(CLIENTS_MAX);
-        unserved
+    fn missing_sections(&self, view: &impl LedgerView) -> Vec<String> {
+        let settings = &view.globals().settings;
+        let ipv4 = (!self.has_ipv4 && !settings.subnets.is_empty()).then_some("dhcp");
+        let ipv6 = (self.recent6.is_none() && !settings.ipv6.subnets.is_empty()).then_some("dhcp6");
+        ipv4.into_iter().chain(ipv6).map(str::to_owned).collect()
     }
+}
+
+/// The rules by which a client of one family counts as unserved.
+trait Judged: Family<Address: Display, Subnet: Display> {
+    /// It counts for this long after its last message.
+    const COUNTS_FOR: Duration;
+
+    fn name(facts: &ClientFacts<Self>) -> Option<String>;
+
+    /// True if some server has served it since `at`, or the operator wants it to be refused.
+    fn is_excused(
+        facts: &ClientFacts<Self>,
+        reason: &str,
+        at: Timestamp,
+        view: &impl LedgerView,
+    ) -> bool;
+}
+
+impl Judged for V4 {
+    /// A client repeats its message within 64 s (RFC 2131 section 4.1).
+    const COUNTS_FOR: Duration = LATELY;
+
+    fn name(facts: &ClientFacts) -> Option<String> {
+        Some(facts.hardware.to_string())
+    }
+
+    fn is_excused(
+        facts: &ClientFacts,
+        reason: &str,
+        at: Timestamp,
+        view: &impl LedgerView,
+    ) -> bool {
+        was_served(facts, at, view) || is_configured(reason, facts, view)
+    }
+}
+
+impl Judged for V6 {
+    /// Clients of RFC 3315 repeat a Solicit within 132 s. Newer ones wait up to an hour, but a
+    /// problem that was fixed must not be shown for so long.
+    const COUNTS_FOR: Duration = Duration::from_secs(300);
+
+    fn name(facts: &ClientFacts<V6>) -> Option<String> {
+        let duid = facts.identifier(IdentifierKind::ClientId)?;
+        Some(Octets::from(duid.octets).to_string() + if duid.is_whole { "" } else { "…" })
+    }
+
+    fn is_excused(
+        facts: &ClientFacts<V6>,
+        reason: &str,
+        at: Timestamp,
+        view: &impl LedgerView,
+    ) -> bool {
+        let Some(duid) = facts.identifier(IdentifierKind::ClientId) else { return true };
+        let settings = &view.globals().settings.ipv6;
+        let subnet = facts.subnet().and_then(|(vpn, it)| settings.subnet_of(vpn, it.address));
+        let bindings = view.bindings_of_duid(duid.octets).take(CLIENTS_MAX);
+        let mut given = bindings.filter(|it| is_given_since(it, at)).filter_map(Binding::ipv6);
+        match reason {
+            "line_limit" => subnet.is_some_and(|Subnet6 { clients, .. }| {
+                clients.addresses_per_line_max.or(clients.prefixes_per_line_max).is_some()
+            }),
+            // A lease for one IA is no help to the other.
+            "no_address" => given.any(|lease| lease.prefix.is_address()),
+            "no_prefix" | "prefixes_overlap" => given.any(|lease| !lease.prefix.is_address()),
+            _ => given.next().is_some(),
+        }
+    }
+}
+
+fn unserved<F: Judged>(
+    recent: &RecentClientTable<F>,
+    running: &RunningMember,
+) -> Vec<UnservedClient> {
+    let (now, mut unserved) = (running.lease_time(), Vec::new());
+    for (reasons, count_min) in [(LASTING, 1), (PASSING, REPEATS_MIN)] {
+        let found = recent.search(&ClientSearch::Reasons(reasons), CLIENTS_MAX);
+        let of = |RecentClient { facts, exchanges, .. }: &RecentClient<F>| {
+            let newest = exchanges.first().filter(|it| it.count >= count_min)?;
+            let ago = Duration::from_millis(found.now_millis.saturating_sub(newest.at_millis));
+            // `COUNTS_FOR` has few milliseconds.
+            let at = (ago < F::COUNTS_FOR).then(|| now.plus_millis(-(ago.as_millis() as i64)))?;
+            let is_excused = running.read(|view| F::is_excused(facts, newest.reason, at, view));
+            let place = match facts.subnet() {
+                Some((_, prefix)) => format!("in {prefix}"),
+                None if newest.relay == F::NO_ADDRESS => "on a link of the server".to_owned(),
+                None => format!("behind the relay agent {}", newest.relay),
+            };
+            let (name, reason) = (F::name(facts)?, newest.reason.to_owned());
+            (!is_excused).then_some(UnservedClient { name, reason, place })
+        };
+        unserved.extend(found.clients.iter().filter_map(of));
+    }
+    unserved.truncate(CLIENTS_MAX);
+    unserved
+}
+
+fn is_given_since(binding: &Binding, at: Timestamp) -> bool {
+    binding.state == BindingState::Active && binding.cltt.plus_millis(ANSWER_MILLIS) >= at
 }
 
 /// True if some server has given the client a lease since this moment.
 fn was_served(facts: &ClientFacts, at: Timestamp, view: &impl LedgerView) -> bool {
-    let client_id = facts.identifier(server_rules::IdentifierKind::ClientId);
+    let client_id = facts.identifier(IdentifierKind::ClientId);
     let is_new = |binding: &Binding| {
-        binding.state == BindingState::Active
-            && binding.cltt.plus_millis(ANSWER_MILLIS) >= at
+        binding.is_ipv4()
+            && is_given_since(binding, at)
             && client_id.as_ref().is_none_or(|id| binding.client.octets().starts_with(id.octets))
     };
     view.bindings_of_hardware(&facts.hardware).take(CLIENTS_MAX).any(is_new)
@@ -154,8 +254,9 @@ fn is_configured(reason: &str, facts: &ClientFacts, view: &impl LedgerView) -> b
     }
 }
 
-fn is_absent(address: Ipv4Addr) -> bool {
-    UdpSocket::bind((address, 0)).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
+fn is_absent(mut address: SocketAddr) -> bool {
+    address.set_port(0);
+    UdpSocket::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
 }
 
 #[cfg(test)]

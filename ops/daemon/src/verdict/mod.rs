@@ -6,6 +6,7 @@ mod clients;
 pub(crate) mod findings;
 mod members;
 
+use crate::usage6::PoolUsage6;
 use findings::Findings;
 use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
 use ops_api::console::PoolTrend;
@@ -20,6 +21,8 @@ pub(crate) struct Evidence {
     pub(crate) cluster: Cluster,
     /// The pools that are full soonest.
     pub(crate) pools: Vec<PoolTrend>,
+    /// The fullest IPv6 pools.
+    pub(crate) pools6: Vec<PoolUsage6>,
     /// The findings of the servers that have answered, by member id.
     pub(crate) findings: BTreeMap<u64, Findings>,
     /// The time of day, in seconds since 1970.
@@ -56,11 +59,16 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
     let has = |kind| items.iter().any(|problem| problem.kind == kind);
     let lacking = [ProblemKind::PoolFull, ProblemKind::DefaultLimit, ProblemKind::Unserved];
     let may_lack = [ProblemKind::Link, ProblemKind::Buffer, ProblemKind::UnseenLeases];
+    let lacks_family = items
+        .iter()
+        .any(|it| it.kind == ProblemKind::MissingFamily && it.severity == Severity::Critical);
     let (all_served, headline) = match serving[..] {
         _ if cluster.config_revision == 0 => (false, "Nobody is served yet".to_owned()),
         [] if evidence.servers().all(|server| server.contact) => (false, "Nobody is served".into()),
         [] => (false, "No server in contact serves clients".to_owned()),
-        _ if lacking.into_iter().any(has) => (false, "Some clients get no address".to_owned()),
+        _ if lacks_family || lacking.into_iter().any(has) => {
+            (false, "Some clients get no address".to_owned())
+        }
         _ if may_lack.into_iter().any(has) => (false, "Some clients may get no address".into()),
         _ if cluster.mode == MemberMode::Isolated => {
             (true, format!("{} serves all clients that reach it", evidence.name_of(cluster.member)))
@@ -88,6 +96,7 @@ fn problem(
         kind,
         severity,
         member,
+        family: None,
         subnet,
         vpn,
         reason,

@@ -31,7 +31,7 @@ fn pair(cluster: &Value, [first, second]: [Value; 2]) -> Evidence {
         "waits": [], "removal_wait_seconds": 0, "next_id": 3, "needs_id": false, "certificates": [],
     });
     let cluster = serde_json::from_value(merged(usual, cluster)).expect("a cluster");
-    Evidence { cluster, pools: Vec::new(), findings: BTreeMap::new(), now: NOW }
+    Evidence { cluster, pools: Vec::new(), pools6: Vec::new(), findings: BTreeMap::new(), now: NOW }
 }
 
 fn healthy() -> Evidence {
@@ -108,8 +108,8 @@ fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
     assert_eq!(said(&with_pool(pool(5, 3)))[1], "warning: 10.0.0.0/24 runs out of addresses");
     assert_eq!(said(&with_pool(pool(0, 0)))[0], "Some clients get no address");
 
-    let client = |mac: &str| UnservedClient {
-        mac: mac.to_owned(),
+    let client = |name: &str| UnservedClient {
+        name: name.to_owned(),
         reason: "no_subnet".to_owned(),
         place: String::new(),
     };

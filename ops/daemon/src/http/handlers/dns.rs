@@ -1,4 +1,4 @@
-//! `/v1/dns`: the names of clients in DNS, and pending updates.
+//! `/v1/dns` and `/v1/dns6`: the names of clients in DNS, and pending updates.
 
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
@@ -11,10 +11,12 @@ use crate::running_member::RunningMember;
 use crate::usage::{SCAN_LEN, following};
 use axum::extract::State;
 use axum::{Extension, Json};
-use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, Name, NamePage, NameSync};
+use ops_api::dns::{
+    DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Name6, NamePage, NamePage6, NameSync,
+};
 use ops_api::tokens::Permission::{Operate, Read};
 use ops_config::vpn_address;
-use replication_ledger::{Command, LedgerView, NameEntry, VpnAddress};
+use replication_ledger::{Command, Globals, LedgerView, NameEntry, VpnAddress};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -56,7 +58,16 @@ pub(super) fn routes() -> Vec<Route> {
             .query::<SyncQuery>()
             .returns::<NameSync>()
             .refuses(CHANGE)
-            .route(Operate, sync),
+            .route(Operate, sync::<false>),
+        Operation::get(DNS6_PATH, "Lists the names of IPv6 addresses in DNS")
+            .query::<NameQuery>()
+            .returns::<NamePage6>()
+            .route(Read, list6),
+        Operation::post(DNS6_SYNC_PATH, "Writes the names of the next 2,000 IPv6 addresses again")
+            .query::<SyncQuery>()
+            .returns::<NameSync>()
+            .refuses(CHANGE)
+            .route(Operate, sync::<true>),
     ]
 }
 
@@ -67,14 +78,14 @@ fn first_after(after: Option<String>) -> Result<Option<VpnAddress>, ApiError> {
     Ok(after.map_or(Some(VpnAddress::FIRST), following))
 }
 
-async fn sync(
+async fn sync<const IS_IPV6: bool>(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
     Query(query): Query<SyncQuery>,
 ) -> Result<Json<NameSync>, ApiError> {
     let first = first_after(query.after)?;
     let addresses: Vec<VpnAddress> = api.backend.read(|view| {
-        let entries = first.into_iter().flat_map(|first| view.names().from(first));
+        let entries = first.into_iter().flat_map(|first| view.names().of_family(IS_IPV6, first));
         entries.take(SYNC_LEN_MAX).map(|entry| entry.address).collect()
     });
     let count = addresses.len();
@@ -91,26 +102,58 @@ async fn list(
     State(api): State<Api>,
     Query(query): Query<NameQuery>,
 ) -> Result<Json<NamePage>, ApiError> {
+    let shown: Shown<_> = |entry, globals| Some(Name::from_entry(entry.address.ip, entry, globals));
+    let Page { items, next, total, waiting } = read(&api, query, (false, shown)).await?;
+    Ok(Json(NamePage { items, next, total, waiting }))
+}
+
+async fn list6(
+    State(api): State<Api>,
+    Query(query): Query<NameQuery>,
+) -> Result<Json<NamePage6>, ApiError> {
+    let shown: Shown<_> =
+        |entry, globals| Some(Name6::from_entry(entry.ipv6()?.address, entry, globals));
+    let Page { items, next, total, waiting } = read(&api, query, (true, shown)).await?;
+    Ok(Json(NamePage6 { items, next, total, waiting }))
+}
+
+/// Converts an entry of one family.
+type Shown<T> = fn(&NameEntry, &Globals) -> Option<T>;
+
+struct Page<T> {
+    items: Vec<T>,
+    next: Option<String>,
+    total: u64,
+    waiting: u64,
+}
+
+async fn read<T: Send + 'static>(
+    api: &Api,
+    query: NameQuery,
+    family: (bool, Shown<T>),
+) -> Result<Page<T>, ApiError> {
     let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
     let first = first_after(query.after)?;
     let backend = api.backend.clone();
     // If few updates are pending, this reads the names of all addresses.
-    let page = tokio::task::spawn_blocking(move || page(&backend, query.waiting, first, limit));
+    let page =
+        tokio::task::spawn_blocking(move || page(&backend, family, query.waiting, first, limit));
     match page.await {
-        Ok(page) => Ok(Json(page)),
+        Ok(page) => Ok(page),
         Err(panic) => std::panic::resume_unwind(panic.into_panic()),
     }
 }
 
-fn page(
+fn page<T>(
     backend: &RunningMember,
+    (is_ipv6, shown): (bool, Shown<T>),
     only_waiting: bool,
     first: Option<VpnAddress>,
     limit: usize,
-) -> NamePage {
+) -> Page<T> {
     let (total, waiting) = backend.read(|view| {
-        let names = view.names();
-        (names.len() as u64, names.waiting_len() as u64)
+        let counts = view.names().counts(is_ipv6);
+        (counts.all as u64, counts.waiting as u64)
     });
     let admits = |entry: &NameEntry| !only_waiting || entry.due.is_some();
     // Each name has its address, after which the next page continues.
@@ -120,9 +163,11 @@ fn page(
     {
         next = backend.read(|view| {
             let mut last = None;
-            for (position, entry) in view.names().from(from).take(SCAN_LEN).enumerate() {
+            for (position, entry) in
+                view.names().of_family(is_ipv6, from).take(SCAN_LEN).enumerate()
+            {
                 if admits(entry) {
-                    names.push((entry.address, Name::from_entry(entry, view.globals())));
+                    names.extend(shown(entry, view.globals()).map(|name| (entry.address, name)));
                 }
                 last = (position + 1 == SCAN_LEN).then_some(entry.address);
             }
@@ -134,5 +179,5 @@ fn page(
     names.truncate(limit);
     let next = names.last().filter(|_| more).map(|(address, _)| address.to_string());
     let items = names.into_iter().map(|(_, name)| name).collect();
-    NamePage { items, next, total, waiting }
+    Page { items, next, total, waiting }
 }

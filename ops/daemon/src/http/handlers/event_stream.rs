@@ -35,7 +35,7 @@ const TOKEN_INTERVAL: Duration = Duration::from_millis(500);
 struct EventsQuery {
     /// The id of the last event that the caller has. The header `Last-Event-ID` counts before it.
     after: Option<String>,
-    /// The selected kinds, separated by commas. The default is all.
+    /// The selected kinds, separated by commas. The default is all except those of IPv6 leases.
     kind: Option<String>,
 }
 

@@ -1,22 +1,27 @@
-//! `/v1/history`: the clients that had an address, and the times.
+//! `/v1/history` and `/v1/history6`: the clients that had an address, and the times.
 
+use super::leases::meant_vpn;
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::running_member::{RelaySubOption, RunningMember};
+use crate::usage::SCAN_LEN;
 use axum::Json;
 use axum::extract::State;
 use ops_api::history::{HISTORY_PATH, HeldLease, History};
+use ops_api::leases6::{HISTORY6_PATH, HeldLease6, History6, parse_lease};
 use ops_api::tokens::Permission::Read;
-use ops_config::{number_of_vpn, value};
+use ops_config::value;
 use replication_ledger::{
-    Binding, BindingState, ClientKey, Holding, LedgerView, Timestamp, VpnAddress, VpnNumber,
+    Binding, BindingState, ClientKey, Holding, LeaseKey, LedgerView, Prefix6, Timestamp,
+    VpnAddress, VpnNumber,
 };
 use serde::Deserialize;
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
-use storage::HistoryKey;
+use storage::{HistoryFamily, HistoryKey};
 use utoipa::IntoParams;
 
 /// The default number of holdings in one answer.
@@ -58,6 +63,51 @@ struct HistoryQuery {
     limit: Option<usize>,
 }
 
+/// The same for IPv6.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields, default)]
+struct History6Query {
+    /// The VPN of `ip`. The default is the global one.
+    vpn: Option<String>,
+    /// An address or a prefix. The delegated prefixes around it are found, too.
+    #[serde(alias = "address")]
+    ip: Option<String>,
+    /// The DUID in hexadecimal.
+    duid: Option<String>,
+    /// The hardware address, in any usual spelling.
+    mac: Option<String>,
+    /// The Interface-Id: text, or hexadecimal after `0x`.
+    #[serde(alias = "circuit-id")]
+    circuit_id: Option<String>,
+    /// The Remote-ID without its enterprise number, in the same form.
+    #[serde(alias = "remote-id")]
+    remote_id: Option<String>,
+    /// The name that the client sent.
+    hostname: Option<String>,
+    /// Only the client that had it at this time, in seconds since 1970.
+    at: Option<u64>,
+    /// `next` of the page before.
+    after: Option<String>,
+    /// The most records on the page: 1000 if absent, at most 10 000.
+    limit: Option<usize>,
+}
+
+/// A request for one page.
+struct Search {
+    family: HistoryFamily,
+    key: HistoryKey,
+    at: Option<u64>,
+    after: Option<String>,
+    limit: Option<usize>,
+}
+
+/// One page of holdings.
+struct Page {
+    holdings: Vec<Holding>,
+    next: Option<String>,
+    complete_since: u64,
+}
+
 /// The start of a page. The holdings are in the order of the days on which they ended.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct HistoryCursor {
@@ -77,6 +127,11 @@ pub(super) fn routes() -> Vec<Route> {
         .returns::<History>()
         .refuses(&[404])
         .route(Read, list),
+        Operation::get(HISTORY6_PATH, "Lists who had an IPv6 address or prefix, oldest end first")
+            .query::<History6Query>()
+            .returns::<History6>()
+            .refuses(&[404])
+            .route(Read, list6),
     ]
 }
 
@@ -84,18 +139,53 @@ async fn list(
     State(api): State<Api>,
     Query(query): Query<HistoryQuery>,
 ) -> Result<Json<History>, ApiError> {
-    let bad_request = |reason| ApiError::BadRequest { reason };
-    let vpn = query.vpn.clone().unwrap_or_default();
-    let vpn = api.backend.read(|view| number_of_vpn(view.globals(), &vpn));
-    let vpn = vpn.map_err(|unknown| ApiError::NotFound { what: unknown.to_string() })?;
-    let key = key(&query, vpn).map_err(bad_request)?;
-    let at = query.at.map(Timestamp::from_seconds);
-    let cursor =
-        query.after.as_deref().map(HistoryCursor::parse).transpose().map_err(bad_request)?;
-    let cursor = cursor.unwrap_or_default();
-    let limit = query.limit.unwrap_or(LEN).clamp(1, LEN_MAX);
-    let backend = api.backend.clone();
-    blocking(move || find(&backend, &key, at, cursor, limit)).await.map(Json)
+    let vpn = meant_vpn(&api, &query.vpn.unwrap_or_default())?;
+    let client = |id: &[u8]| HistoryKey::Client(ClientKey::from_identifier(id));
+    let own = [
+        query.ip.map(|ip| Ok(HistoryKey::Address(VpnAddress { vpn, ip }))),
+        query.client_id.map(|text| value::hex(&text).map(|id| client(&id))),
+    ];
+    let key =
+        key(own, [query.mac, query.circuit_id, query.remote_id, query.hostname], "client_id")?;
+    let HistoryQuery { at, after, limit, .. } = query;
+    let search = Search { family: HistoryFamily::Ipv4, key, at, after, limit };
+    blocking(move || {
+        let Page { holdings, next, complete_since } = find(&api.backend, search)?;
+        let items = api.backend.read(|view| {
+            holdings.iter().map(|it| HeldLease::from_holding(it, view.globals())).collect()
+        });
+        Ok(Json(History { items, next, complete_since }))
+    })
+    .await
+}
+
+async fn list6(
+    State(api): State<Api>,
+    Query(query): Query<History6Query>,
+) -> Result<Json<History6>, ApiError> {
+    let vpn = meant_vpn(&api, &query.vpn.unwrap_or_default())?;
+    let own = [
+        query.ip.map(|text| parse_lease(&text).map(|ip| prefixes_around(&api.backend, vpn, ip))),
+        query.duid.map(|text| value::hex(&text).map(|duid| HistoryKey::Duid(duid.to_vec()))),
+    ];
+    let key = key(own, [query.mac, query.circuit_id, query.remote_id, query.hostname], "duid")?;
+    let History6Query { at, after, limit, .. } = query;
+    let search = Search { family: HistoryFamily::Ipv6, key, at, after, limit };
+    blocking(move || {
+        let Page { holdings, next, complete_since } = find(&api.backend, search)?;
+        let items = api.backend.read(|view| {
+            holdings.iter().filter_map(|it| HeldLease6::from_holding(it, view.globals())).collect()
+        });
+        Ok(Json(History6 { items, next, complete_since }))
+    })
+    .await
+}
+
+/// Returns the key of `ip` itself, and of the prefixes around it whose lengths were ever delegated.
+pub(super) fn prefixes_around(backend: &RunningMember, vpn: VpnNumber, ip: Prefix6) -> HistoryKey {
+    let lengths = backend.read(|view| BTreeSet::from_iter(view.globals().spaces.lengths()));
+    let around = lengths.range(..ip.len).map(|len| Prefix6::new(ip.address, *len));
+    HistoryKey::Prefixes(vpn, around.chain([ip]).collect())
 }
 
 impl HistoryCursor {
@@ -115,82 +205,100 @@ impl HistoryCursor {
     }
 }
 
-fn key(query: &HistoryQuery, vpn: VpnNumber) -> Result<HistoryKey, String> {
-    let octets = |text: &str| value::identifier(text).map(|octets| octets.to_vec());
-    let keys = [
-        query.ip.map(|ip| Ok(HistoryKey::Address(VpnAddress { vpn, ip }))),
-        query.mac.as_deref().map(|text| value::mac(text).map(HistoryKey::Hardware)),
-        query.client_id.as_deref().map(|text| {
-            value::hex(text).map(|id| HistoryKey::Client(ClientKey::from_identifier(&id)))
-        }),
-        query.circuit_id.as_deref().map(|text| octets(text).map(HistoryKey::CircuitId)),
-        query.remote_id.as_deref().map(|text| octets(text).map(HistoryKey::RemoteId)),
-        query
-            .hostname
-            .as_deref()
-            .map(|name| Ok(HistoryKey::HostName(value::client_octets(name).to_vec()))),
+/// Returns the key of a query. `own` are those of its family: `ip`, and the one called `name`.
+fn key(
+    own: [Option<Result<HistoryKey, String>>; 2],
+    [mac, circuit_id, remote_id, hostname]: [Option<String>; 4],
+    name: &str,
+) -> Result<HistoryKey, ApiError> {
+    let octets = |text: String| value::identifier(&text).map(|octets| octets.to_vec());
+    let shared = [
+        mac.map(|text| value::mac(&text).map(HistoryKey::Hardware)),
+        circuit_id.map(|text| octets(text).map(HistoryKey::CircuitId)),
+        remote_id.map(|text| octets(text).map(HistoryKey::RemoteId)),
+        hostname.map(|name| Ok(HistoryKey::HostName(value::client_octets(&name).to_vec()))),
     ];
+    let names = format!("ip, mac, {name}, circuit_id, remote_id, hostname");
+    only_key(own.into_iter().chain(shared), &names)?
+        .map_err(|reason| ApiError::BadRequest { reason })
+}
+
+/// Refuses a query unless it has exactly one of the keys with these names.
+pub(super) fn only_key<T>(
+    keys: impl IntoIterator<Item = Option<T>>,
+    names: &str,
+) -> Result<T, ApiError> {
     let mut given = keys.into_iter().flatten();
     match (given.next(), given.next()) {
-        (Some(key), None) => key,
-        _ => Err("name one of ip, mac, client_id, circuit_id, remote_id, hostname".to_owned()),
+        (Some(key), None) => Ok(key),
+        _ => Err(ApiError::BadRequest { reason: format!("name one of {names}") }),
     }
 }
 
 fn find(
     backend: &RunningMember,
-    key: &HistoryKey,
-    at: Option<Timestamp>,
-    cursor: HistoryCursor,
-    limit: usize,
-) -> Result<History, ApiError> {
+    Search { family, key, at, after, limit }: Search,
+) -> Result<Page, ApiError> {
+    let cursor = after.as_deref().map(HistoryCursor::parse).transpose();
+    let cursor = cursor.map_err(|reason| ApiError::BadRequest { reason })?.unwrap_or_default();
+    let (at, limit) = (at.map(Timestamp::from_seconds), limit.unwrap_or(LEN).clamp(1, LEN_MAX));
     let from = at.map_or(Timestamp(0), |at| at.plus_millis(-CLOCK_ERROR_MILLIS));
     let from = from.max(Timestamp::from_seconds(cursor.day.saturating_mul(SECONDS_PER_DAY)));
     let end = cursor.shown.saturating_add(limit);
-    let (mut holdings, complete_since) = backend.holdings(key, from, end.saturating_add(1))?;
+    let (mut holdings, complete_since) =
+        backend.holdings(family, &key, from, end.saturating_add(1))?;
     if holdings.len() <= end {
-        holdings.extend(present(backend, key)?);
+        let present = present(backend, &key)?.into_iter();
+        holdings.extend(present.filter(|holding| HistoryFamily::of(holding) == family));
     }
     let has_next = holdings.len() > end;
     holdings.truncate(end);
     let next = HistoryCursor::after(&holdings).filter(|_| has_next);
-    let begins_before = |holding: &&Holding| {
-        at.is_none_or(|at| holding.begin <= at.plus_millis(CLOCK_ERROR_MILLIS))
-    };
-    let page = holdings.iter().skip(cursor.shown).filter(begins_before);
-    let items = backend.read(|view| {
-        page.map(|holding| HeldLease::from_holding(holding, view.globals())).collect()
-    });
+    let begins_before =
+        |holding: &Holding| at.is_none_or(|at| holding.begin <= at.plus_millis(CLOCK_ERROR_MILLIS));
+    let holdings = holdings.into_iter().skip(cursor.shown).filter(begins_before).collect();
     let next = next.map(|HistoryCursor { day, shown }| format!("{day}-{shown}"));
-    Ok(History { items, next, complete_since: complete_since.seconds() })
+    Ok(Page { holdings, next, complete_since: complete_since.seconds() })
+}
+
+/// Returns the bindings of both families that have this key now. Names have no index.
+pub(super) fn keys_of(
+    backend: &RunningMember,
+    key: &HistoryKey,
+) -> Result<Vec<LeaseKey>, ApiError> {
+    fn keys<'a>(bindings: impl Iterator<Item = &'a Binding>) -> Vec<LeaseKey> {
+        bindings.map(|binding| binding.address).collect()
+    }
+    Ok(match key {
+        HistoryKey::Address(address) => vec![*address],
+        HistoryKey::Prefixes(vpn, prefixes) => {
+            backend.read(|view| keys(prefixes.iter().filter_map(|it| view.binding6(*vpn, *it))))
+        }
+        HistoryKey::Hardware(mac) => backend.read(|view| keys(view.bindings_of_hardware(mac))),
+        HistoryKey::Client(client) => backend.read(|view| keys(view.bindings_of_client(client))),
+        HistoryKey::Duid(duid) => backend.read(|view| keys(view.bindings_of_duid(duid))),
+        HistoryKey::CircuitId(value) => backend.addresses_by(RelaySubOption::CircuitId, value)?,
+        HistoryKey::RemoteId(value) => backend.addresses_by(RelaySubOption::RemoteId, value)?,
+        HistoryKey::HostName(_) => Vec::new(),
+    })
 }
 
 /// Returns the holdings that have not ended.
 fn present(backend: &RunningMember, key: &HistoryKey) -> Result<Vec<Holding>, ApiError> {
-    let by_relay = match key {
-        HistoryKey::CircuitId(value) => {
-            Some(backend.addresses_by(RelaySubOption::CircuitId, value)?)
-        }
-        HistoryKey::RemoteId(value) => Some(backend.addresses_by(RelaySubOption::RemoteId, value)?),
-        _ => None,
+    // The expiry of a lease that a lost server may be renewing is not in the history yet.
+    let end = |it: &Binding| match it.state {
+        BindingState::Active => Timestamp::NEVER,
+        _ => it.until,
     };
-    Ok(backend.read(|view| {
-        let bindings: Vec<&Binding> = match key {
-            HistoryKey::Address(address) => view.binding(*address).into_iter().collect(),
-            HistoryKey::Hardware(hardware) => view.bindings_of_hardware(hardware).collect(),
-            HistoryKey::Client(client) => view.bindings_of_client(client).collect(),
-            _ => {
-                let addresses = by_relay.iter().flatten();
-                addresses.filter_map(|address| view.binding(*address)).collect()
-            }
-        };
-        let held = bindings.into_iter().filter(|binding| binding.has_open_holding());
-        // The expiry of a lease that a lost server may be renewing is not in the history yet.
-        let end = |it: &Binding| match it.state {
-            BindingState::Active => Timestamp::NEVER,
-            _ => it.until,
-        };
-        let clock = &view.globals().wall_clock;
-        held.map(|binding| Holding::of(binding, end(binding), clock)).collect()
-    }))
+    let mut holdings = Vec::new();
+    for chunk in keys_of(backend, key)?.chunks(SCAN_LEN) {
+        backend.read(|view| {
+            let bindings = chunk.iter().filter_map(|address| view.binding(*address));
+            let held = bindings.filter(|binding| binding.has_open_holding());
+            holdings.extend(held.map(|it| Holding::of(it, end(it), &view.globals().wall_clock)));
+        });
+    }
+    // A binding may have got another client since the index was read.
+    holdings.retain(|holding| key.matches(holding));
+    Ok(holdings)
 }

@@ -14,6 +14,7 @@ pub(crate) mod network;
 mod problems;
 mod search;
 mod subnets;
+mod subscribers;
 mod tokens;
 mod waits;
 pub(crate) mod why;
@@ -37,6 +38,7 @@ pub(super) fn routes() -> Vec<Route> {
         problems::routes(),
         search::routes(),
         subnets::routes(),
+        subscribers::routes(),
         tokens::routes(),
         waits::routes(),
         why::routes(),

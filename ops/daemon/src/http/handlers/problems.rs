@@ -5,6 +5,7 @@ use crate::http::openapi::Operation;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::questions::ServerQuestion;
+use crate::usage6;
 use crate::verdict::{Evidence, judge};
 use axum::Json;
 use axum::extract::State;
@@ -37,9 +38,11 @@ async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<Verdict> {
 /// Returns the verdict, with the findings of those servers in contact for which `asks` holds.
 pub(super) async fn verdict(api: &Api, asks: impl Fn(MemberId) -> bool + Send) -> Verdict {
     let shared = api.clone();
-    let (cluster, pools) =
-        blocking(move || (cluster::shown(&shared), console::data::fullest(&shared, POOLS_MAX)))
-            .await;
+    let (cluster, pools, pools6) = blocking(move || {
+        let pools6 = usage6::fullest(&shared.backend, POOLS_MAX);
+        (cluster::shown(&shared), console::data::fullest(&shared, POOLS_MAX), pools6)
+    })
+    .await;
     let answers = |member: &&Member| member.role == MemberRole::Server && member.contact;
     let servers: Vec<MemberId> =
         cluster.members.iter().filter(answers).map(|it| MemberId(it.id)).collect();
@@ -53,5 +56,5 @@ pub(super) async fn verdict(api: &Api, asks: impl Fn(MemberId) -> bool + Send) -
             findings.extend(serde_json::from_slice(&answer).ok().map(|found| (server.0, found)));
         }
     }
-    judge(&Evidence { cluster, pools, findings, now: api.now().seconds() })
+    judge(&Evidence { cluster, pools, pools6, findings, now: api.now().seconds() })
 }

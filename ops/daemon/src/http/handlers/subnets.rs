@@ -1,4 +1,4 @@
-//! `/v1/subnets`: the use of every pool.
+//! `/v1/subnets` and `/v1/subnets6`: the use of every pool.
 
 use super::network::objects;
 use crate::http::error::ApiError;
@@ -6,14 +6,17 @@ use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
-use crate::usage::{PoolUsage, usage};
-use axum::Json;
+use crate::running_member::RunningMember;
+use crate::usage::usage;
+use crate::usage6::{Pool6, usage6};
 use axum::extract::State;
+use axum::{Extension, Json};
 use ops_api::subnets::{Pool, SUBNETS_PATH, Subnet, SubnetPage};
+use ops_api::subnets6::SUBNETS6_PATH;
 use ops_api::tokens::Permission::Read;
-use ops_config::edit::SubnetName;
+use ops_config::edit::{Family, SubnetName};
 use ops_config::vpn_text;
-use replication_ledger::{BindingState, LedgerView};
+use replication_ledger::{BindingState, LedgerView, MemberId, SubnetDescription, Vpn};
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use utoipa::IntoParams;
@@ -29,45 +32,31 @@ struct SubnetQuery {
 }
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![
-        Operation::get(SUBNETS_PATH, "Lists the subnets, and how much of each pool is used")
+    let route = |family: Family| {
+        let path = family.pick(SUBNETS_PATH, SUBNETS6_PATH);
+        Operation::get(path, "Lists the subnets, and how much of each pool is used")
             .query::<SubnetQuery>()
             .returns::<SubnetPage>()
-            .route(Read, list),
-    ]
+            .route(Read, list)
+            .of_family(family)
+    };
+    Family::ALL.map(route).into()
 }
 
 async fn list(
     State(api): State<Api>,
+    Extension(family): Extension<Family>,
     Query(query): Query<SubnetQuery>,
 ) -> Result<Json<SubnetPage>, ApiError> {
     let backend = api.backend.clone();
-    let pools = blocking(move || usage(&backend)).await;
-    let pools: BTreeMap<_, _> = pools.iter().map(|it| (it.pool.first_address(), it)).collect();
-    let is_wanted = |subnet: &&replication_ledger::Subnet| {
-        query.label.as_ref().is_none_or(|label| subnet.description.has_label(label))
-    };
-    let mut items: Vec<Subnet> = api.backend.read(|view| {
-        let subnets = view.globals().settings.subnets.iter().filter(is_wanted);
-        let shown = subnets.map(|subnet| {
-            let own = pools.range(subnet.first_address()..=subnet.range().last_address());
-            Subnet {
-                vpn: vpn_text(&subnet.vpn),
-                prefix: subnet.prefix.to_string(),
-                name: subnet.description.name.clone(),
-                note: subnet.description.note.clone(),
-                vlan: subnet.description.vlan,
-                labels: subnet.description.labels.clone(),
-                network: subnet.network.clone(),
-                reservations: subnet.reservations.len() as u64,
-                pools: own.map(|(_, pool)| show(pool)).collect(),
-                settings: None,
-            }
-        });
-        shown.collect()
-    });
+    let mut items = blocking(move || match family {
+        Family::Ipv4 => subnets(&backend),
+        Family::Ipv6 => subnets6(&backend),
+    })
+    .await;
+    items.retain(|subnet| query.label.as_ref().is_none_or(|label| subnet.labels.contains(label)));
     if query.settings {
-        let objects = objects(&api).await?;
+        let objects = objects(&api, family).await?;
         let by_key: BTreeMap<_, _> =
             objects.subnets.iter().map(|it| (objects.key(it), it)).collect();
         for item in &mut items {
@@ -78,12 +67,64 @@ async fn list(
     Ok(Json(SubnetPage { items, next: None }))
 }
 
-fn show(usage: &PoolUsage) -> Pool {
-    let states = BindingState::ALL.iter().zip(usage.states);
+fn subnets(backend: &RunningMember) -> Vec<Subnet> {
+    let pools = usage(backend);
+    let pools: BTreeMap<_, _> = pools.iter().map(|it| (it.pool.first_address(), it)).collect();
+    backend.read(|view| {
+        let shown = view.globals().settings.subnets.iter().map(|subnet| {
+            let own = pools.range(subnet.first_address()..=subnet.range().last_address());
+            let own = own.map(|(_, it)| {
+                shown_pool(it.pool.addresses(), it.pool.size(), &it.states, &it.free)
+            });
+            Subnet {
+                network: subnet.network.clone(),
+                reservations: subnet.reservations.len() as u64,
+                pools: own.collect(),
+                ..described(&subnet.vpn, subnet.prefix, &subnet.description)
+            }
+        });
+        shown.collect()
+    })
+}
+
+fn subnets6(backend: &RunningMember) -> Vec<Subnet> {
+    let mut pools: BTreeMap<_, Vec<Pool>> = BTreeMap::new();
+    for usage in usage6(backend) {
+        if let Pool6::Addresses { subnet, range } = usage.pool {
+            let pool = shown_pool(range, usage.size, &usage.states, &usage.free);
+            pools.entry((usage.vpn, subnet)).or_default().push(pool);
+        }
+    }
+    backend.read(|view| {
+        let settings = &view.globals().settings.ipv6;
+        let shown = settings.subnets.iter().map(|subnet| Subnet {
+            network: subnet.network.clone(),
+            reservations: subnet.reservations.len() as u64,
+            pools: pools.remove(&(vpn_text(&subnet.vpn), subnet.prefix)).unwrap_or_default(),
+            prefix_pools: settings.prefix_pools_of(subnet).map(|pool| pool.name.clone()).collect(),
+            ..described(&subnet.vpn, subnet.prefix, &subnet.description)
+        });
+        shown.collect()
+    })
+}
+
+fn described(vpn: &Vpn, prefix: impl ToString, description: &SubnetDescription) -> Subnet {
+    let SubnetDescription { name, note, vlan, labels } = description.clone();
+    let (vpn, prefix) = (vpn_text(vpn), prefix.to_string());
+    Subnet { vpn, prefix, name, note, vlan, labels, ..Subnet::default() }
+}
+
+pub(super) fn shown_pool(
+    range: impl ToString,
+    size: u64,
+    states: &[u64],
+    free: &BTreeMap<MemberId, u64>,
+) -> Pool {
+    let states = BindingState::ALL.iter().zip(states);
     Pool {
-        range: usage.pool.addresses().to_string(),
-        size: usage.pool.size(),
-        states: states.map(|(state, count)| (state.as_str().to_owned(), count)).collect(),
-        free: usage.free.iter().map(|(id, count)| (id.to_string(), *count)).collect(),
+        range: range.to_string(),
+        size,
+        states: states.map(|(state, count)| (state.as_str().to_owned(), *count)).collect(),
+        free: free.iter().map(|(id, count)| (id.to_string(), *count)).collect(),
     }
 }

@@ -1,5 +1,8 @@
-//! `/v1/waits` and `/v1/cluster/resume`: lists the waits, and ends those that concern all pools.
+//! `/v1/waits`, `/v1/waits6` and `/v1/cluster/resume`: lists the waits, and ends those that concern
+//! all pools.
 
+use super::leases::listing::parameter;
+use super::leases::v6::{cursor, parse_cursor};
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
@@ -8,12 +11,12 @@ use crate::http::routes::Route;
 use crate::http::state::{Api, blocking, commit, version_in_force};
 use crate::process::{events, targets};
 use crate::running_member::RunningMember;
-use crate::usage::{SCAN_LEN, following};
+use crate::usage::{SCAN_LEN, following, next_space};
 use crate::waits::of_cluster;
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::tokens::Permission::{Admin, Read};
-use ops_api::waits::{RESUME_PATH, Resume, WAITS_PATH, Wait, WaitPage};
+use ops_api::waits::{RESUME_PATH, Resume, WAITS_PATH, WAITS6_PATH, Wait, WaitKind, WaitPage};
 use ops_config::vpn_address;
 use replication_ledger::{BindingState, Command, LedgerView, Outcome, VpnAddress};
 use serde::Deserialize;
@@ -39,7 +42,11 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::get(WAITS_PATH, "Lists the times in which addresses are kept back")
             .query::<WaitQuery>()
             .returns::<WaitPage>()
-            .route(Read, list),
+            .route(Read, list::<false>),
+        Operation::get(WAITS6_PATH, "Lists the times in which IPv6 leases are kept back")
+            .query::<WaitQuery>()
+            .returns::<WaitPage>()
+            .route(Read, list::<true>),
         Operation::post(RESUME_PATH, "Ends the waits for lost servers and after a restore")
             .body::<Resume>()
             .returns::<WaitPage>()
@@ -48,20 +55,25 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-async fn list(
+async fn list<const IPV6: bool>(
     State(api): State<Api>,
     Query(query): Query<WaitQuery>,
 ) -> Result<Json<WaitPage>, ApiError> {
     let limit = query.limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX);
-    let after = query.after.as_deref().map(vpn_address).transpose();
-    let after = after.map_err(|why| ApiError::BadRequest { reason: format!("after: {why}") })?;
+    let after = parameter("after", query.after, if IPV6 { parse_cursor } else { vpn_address })?;
     let backend = api.backend.clone();
     // This may read all bindings.
-    let mut singles = blocking(move || of_addresses(&backend, after, limit + 1)).await;
+    let mut singles = blocking(move || of_addresses(&backend, IPV6, after, limit + 1)).await;
     let has_more = singles.len() > limit;
     singles.truncate(limit);
-    let next = singles.last().filter(|_| has_more).map(|(address, _)| address.to_string());
+    let last = singles.last().filter(|_| has_more);
+    let next = last.map(|(key, _)| if IPV6 { cursor(*key) } else { key.to_string() });
     let mut items = if after.is_none() { for_many(&api) } else { Vec::new() };
+    items.retain(|wait| wait.kind != WaitKind::UnseenLeases6);
+    if IPV6 && after.is_none() {
+        items.retain(|wait| wait.kind != WaitKind::UnseenLeases);
+        items.extend(api.backend.read(|view| Wait::for_unseen6(view.globals())));
+    }
     items.extend(singles.into_iter().map(|(_, wait)| wait));
     Ok(Json(WaitPage { items, next }))
 }
@@ -74,6 +86,7 @@ fn for_many(api: &Api) -> Vec<Wait> {
 /// Returns at least `limit` waits of single addresses, if there are so many.
 fn of_addresses(
     backend: &RunningMember,
+    is_ipv6: bool,
     after: Option<VpnAddress>,
     limit: usize,
 ) -> Vec<(VpnAddress, Wait)> {
@@ -83,10 +96,15 @@ fn of_addresses(
         next = backend.read(|view| {
             let mut last = None;
             for binding in view.bindings_from(first).take(SCAN_LEN) {
+                if binding.is_ipv4() == is_ipv6 {
+                    return next_space(binding.address);
+                }
                 last = Some(binding.address);
-                if matches!(binding.state, BindingState::Reset | BindingState::Declined) {
+                if matches!(binding.state, BindingState::Reset | BindingState::Declined)
+                    || is_ipv6 && binding.state.is_ended()
+                {
                     let wait = Wait::of_address(view, binding.address);
-                    waits.extend(last.zip(wait.filter(|wait| wait.ip.is_some())));
+                    waits.extend(last.zip(wait.filter(Wait::is_of_one_lease)));
                 }
             }
             last.and_then(following)

@@ -115,6 +115,7 @@ fn a_change_says_which_leases_end() {
         leases_not_renewed: 1,
         addresses_freed: 10,
         pools: vec![pool],
+        ..ConfigEffect::default()
     };
     assert_eq!(check(&changed), expected);
     called.configure(&changed, 2);

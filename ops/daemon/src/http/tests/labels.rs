@@ -272,30 +272,41 @@ fn routes_that_do_not_check_the_label_are_closed_to_a_limited_token() {
     let (called, limited) = Called::with_sites();
     let whole = called.secret_of(json!({"name": "whole", "role": "network"}));
     let called = &called;
-    std::thread::scope(|scope| {
-        for route in routes().into_iter().filter(|route| route.permission > Some(Permission::Read))
-        {
-            let method = match route.operation.method {
-                HttpMethod::Get => "GET",
-                HttpMethod::Put => "PUT",
-                HttpMethod::Delete => "DELETE",
-                _ => "POST",
-            };
-            let path = route.operation.path.replace(['{', '}'], "");
-            if route.checks_label {
-                let nouns = ["/v1/subnets", "/v1/labels/", "/v1/host", "/v1/leases/ip"];
-                assert!(nouns.iter().any(|noun| path.starts_with(noun)), "{path}");
-                continue;
+    let changing = routes().into_iter().filter(|route| route.permission > Some(Permission::Read));
+    // Refusals are delayed, so they are called side by side, within the limit of connections.
+    for some in
+        changing.collect::<Vec<_>>().chunks(crate::http::connections::PLACES_PER_ADDRESS / 2)
+    {
+        std::thread::scope(|scope| {
+            for route in some {
+                let method = match route.operation.method {
+                    HttpMethod::Get => "GET",
+                    HttpMethod::Put => "PUT",
+                    HttpMethod::Delete => "DELETE",
+                    _ => "POST",
+                };
+                let path = route.operation.path.replace(['{', '}'], "");
+                if route.checks_label {
+                    let nouns = [
+                        "/v1/subnets",
+                        "/v1/labels/",
+                        "/v1/host",
+                        "/v1/leases/ip",
+                        "/v1/leases6/ip",
+                    ];
+                    assert!(nouns.iter().any(|noun| path.starts_with(noun)), "{path}");
+                    continue;
+                }
+                let is_admin = route.permission == Some(Permission::Admin);
+                let secret = if is_admin { &whole } else { &limited };
+                scope.spawn(move || {
+                    assert_eq!(
+                        called.call_with(secret, method, &path, "text/plain", "").0,
+                        403,
+                        "{path}"
+                    );
+                });
             }
-            let is_admin = route.permission == Some(Permission::Admin);
-            let secret = if is_admin { &whole } else { &limited };
-            scope.spawn(move || {
-                assert_eq!(
-                    called.call_with(secret, method, &path, "text/plain", "").0,
-                    403,
-                    "{path}"
-                );
-            });
-        }
-    });
+        });
+    }
 }

@@ -7,7 +7,7 @@ use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::pem;
 use crate::verdict::findings::PacketPath;
-use replication_ledger::{Bind, Role};
+use replication_ledger::{Bind, Details, Role};
 use replication_member::Mode;
 use replication_raft::{
     Clock, DiskLedger, ManualClock, MemberHandle, MemberOptions, MemberResources,
@@ -28,6 +28,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) struct TestMember {
     pub(super) running: RunningMember,
     pub(super) recent: Arc<RecentClientTable>,
+    pub(super) recent6: Arc<RecentClientTable<server_rules::V6>>,
     pub(super) records: Arc<ConsoleRecords>,
     pub(super) tokens: Arc<TokenStore>,
     pub(super) runtime: Runtime,
@@ -95,14 +96,20 @@ impl TestMember {
         let records = Arc::new(ConsoleRecords::new(Arc::default()));
         let tokens =
             Arc::new(TokenStore::open(path, None, Arc::new(SystemClock)).expect("it is new"));
-        TestMember { running, recent, records, tokens, runtime, directory }
+        TestMember { running, recent, recent6: Arc::default(), records, tokens, runtime, directory }
     }
 
     /// Makes a cluster. Only its founder answers questions, so other servers show as silent.
     fn founded(self) -> TestMember {
         let (running, records) = (self.running.clone(), self.records.clone());
         let (recent, health) = (self.recent.clone(), Arc::default());
-        let path = PacketPath { recent, health, listen: Vec::new() };
+        let path = PacketPath {
+            recent,
+            recent6: Some(self.recent6.clone()),
+            has_ipv4: true,
+            health,
+            listen: Vec::new(),
+        };
         let (url, tokens) = ("https://192.0.2.1:6780", self.tokens.clone());
         self.running.member.on_question(Arc::new(move |question| {
             answers::answer(&question, &path, &running, &records, url, &tokens).into()
@@ -174,9 +181,11 @@ pub(super) fn lease_of(vpn: VpnNumber, number: u8) -> Bind {
         lease_seconds: if number == 0 { u32::MAX } else { 600 },
         reservation: None,
         giaddr: Ipv4Addr::new(10, 0, 0, 1),
-        relay_agent_information: vec![1, 1, number, 2, 2, b'r', b'1'].into(),
-        host_name: b"host\n".as_slice().into(),
-        vendor_class_identifier: Vec::new().into(),
+        details: Details::V4 {
+            relay_agent_information: vec![1, 1, number, 2, 2, b'r', b'1'].into(),
+            host_name: b"host\n".as_slice().into(),
+            vendor_class_identifier: Vec::new().into(),
+        },
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     }

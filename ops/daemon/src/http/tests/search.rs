@@ -2,7 +2,7 @@
 
 use super::member::lease_of;
 use super::*;
-use replication_ledger::Bind;
+use replication_ledger::{Bind, Details};
 use serde_json::{Value, json};
 
 const SITE: &str = r#"
@@ -25,8 +25,11 @@ fn site() -> Called {
     called.configure(SITE, 1);
     for (number, name) in (0..).zip(["pc", "Zoe-iPhone", "", "ann-iphone", "Printer"]) {
         called.member.promise(Bind {
-            host_name: name.as_bytes().into(),
-            vendor_class_identifier: if number == 2 { &b"MSFT 5.0"[..] } else { &[] }.into(),
+            details: Details::V4 {
+                relay_agent_information: vec![1, 1, number, 2, 2, b'r', b'1'].into(),
+                host_name: name.as_bytes().into(),
+                vendor_class_identifier: if number == 2 { &b"MSFT 5.0"[..] } else { &[] }.into(),
+            },
             ..lease_of(VpnNumber::GLOBAL, number)
         });
     }

@@ -2,9 +2,12 @@
 
 use super::FILE;
 use crate::http::error::ApiError;
+use crate::http::handlers::hosts::overlaps6::{PrefixMap, find_reserved};
 use crate::http::state::Api;
-use ops_config::InvalidFile;
-use replication_ledger::{LedgerView, Octets, Reservation, Settings, Subnet, VpnAddress};
+use ops_config::{InvalidFile, RefusedReservations};
+use replication_ledger::{
+    LedgerView, Octets, Reservation, Settings, Settings6, Subnet, VpnAddress,
+};
 use std::collections::BTreeMap;
 
 /// The most reservations that are compared with the hosts under one lock.
@@ -19,7 +22,7 @@ pub(crate) fn check_reservations(
     let subnets = settings.subnets.iter();
     let all = subnets.flat_map(|subnet| subnet.reservations.iter().map(move |r| (subnet, r)));
     let all: Vec<(&Subnet, &Reservation)> = all.collect();
-    let mut reasons = BTreeMap::new();
+    let mut reasons = RefusedReservations::default();
     for portion in all.chunks(PORTION_LEN) {
         api.backend.read(|view| {
             for (subnet, reservation) in portion {
@@ -29,22 +32,51 @@ pub(crate) fn check_reservations(
                 if let Some((host, what)) = same_key.or_else(same_address) {
                     let advice = "remove the reservation, or change the host first";
                     let reason = format!("host {} has the same {what}; {advice}", host.name);
-                    reasons.insert(address, reason);
+                    reasons.ipv4.insert(address, reason);
                 }
             }
         });
     }
-    if reasons.is_empty() {
+    check_ipv6(api, &settings.ipv6, &mut reasons)?;
+    if reasons == RefusedReservations::default() {
         return Ok(());
     }
     let problems = ops_config::reservation_problems(text, &reasons);
     Err(ApiError::Invalid(InvalidFile { file: FILE.to_owned(), problems }))
 }
 
+/// Notes the reservations that overlap one of a host, and refuses pools and subnets that do.
+fn check_ipv6(
+    api: &Api,
+    new: &Settings6,
+    reasons: &mut RefusedReservations,
+) -> Result<(), ApiError> {
+    if api.backend.read(|view| view.globals().settings.ipv6 == *new) {
+        return Ok(());
+    }
+    let reserved = new.reservations().flat_map(|(subnet, reservation)| {
+        reservation.leases().map(|it| ((subnet.vpn.number(), it), ()))
+    });
+    let reserved = PrefixMap(reserved.collect());
+    let found = find_reserved(api, |host, lease| {
+        for (other, ()) in reserved.overlapping(host.vpn, lease) {
+            let reason = format!(
+                "host {} has {lease}; remove the reservation, or change the host first",
+                host.name
+            );
+            reasons.ipv6.insert((host.vpn, other), reason);
+        }
+        let obstacle = ops_config::reservation_obstacle6(new, host.vpn, lease)?;
+        Some(format!("host {}: {obstacle}, or change the host first", host.name))
+    });
+    found.map_or(Ok(()), |reason| Err(ApiError::NotNow { reason }))
+}
+
 /// Returns the file and the line of the reservation for this address in a stored text.
 pub(crate) fn place_of_reservation(source: &Octets, address: VpnAddress) -> String {
     let text = ops_config::stored_text(source).unwrap_or_default();
-    let reasons = BTreeMap::from([(address, "is looked for".to_owned())]);
+    let ipv4 = BTreeMap::from([(address, "is looked for".to_owned())]);
+    let reasons = RefusedReservations { ipv4, ..RefusedReservations::default() };
     match ops_config::reservation_problems(&text, &reasons).first() {
         Some(found) => format!("{}:{}", found.file.as_deref().unwrap_or(FILE), found.line),
         None => FILE.to_owned(),

@@ -1,12 +1,13 @@
 //! The effect of a new configuration on the clients with present leases.
 
+use super::effect6;
 use crate::running_member::RunningMember;
 use crate::usage::SCAN_LEN;
 use ops_api::config::{ConfigEffect, PoolEffect};
 use ops_config::vpn_text;
 use replication_ledger::{
-    AddressRange, Binding, BindingState, ConfigPreview, LedgerView, Prefix, Settings, VpnNumber,
-    VpnRange,
+    AddressRange, Binding, BindingState, ConfigPreview, LedgerView, Prefix, Settings, Timestamp,
+    VpnNumber, VpnRange,
 };
 use std::collections::BTreeMap;
 
@@ -15,20 +16,14 @@ type PoolPosition = (VpnNumber, Prefix, Option<AddressRange>);
 
 /// Counts the leases that a new configuration ends, by the pools of the present one. With many
 /// leases this takes long, so tasks that serve callers must not run it themselves.
-pub(crate) fn effect(backend: &RunningMember, after: &Settings) -> ConfigEffect {
+pub(crate) fn effect(backend: &RunningMember, after: &Settings, now: Timestamp) -> ConfigEffect {
     let preview = backend.read(|view| ConfigPreview::new(view, after));
     let mut pools = BTreeMap::new();
-    // The next range is the last one.
-    let mut ranges = preview.ended;
-    ranges.reverse();
-    while !ranges.is_empty() {
-        backend.read(|view| {
-            let settings = &view.globals().settings;
-            visit(view, &mut ranges, |binding| {
-                pool(&mut pools, settings, binding).leases_ended += 1;
-            });
-        });
-    }
+    each_binding(backend, preview.ended, |settings, binding| {
+        if binding.state == BindingState::Active {
+            pool(&mut pools, settings, binding).leases_ended += 1;
+        }
+    });
     for addresses in preview.reserved.chunks(SCAN_LEN) {
         backend.read(|view| {
             let settings = &view.globals().settings;
@@ -44,15 +39,33 @@ pub(crate) fn effect(backend: &RunningMember, after: &Settings) -> ConfigEffect 
         });
     }
     let pools: Vec<PoolEffect> = pools.into_values().collect();
+    let pools6 = effect6::pools(backend, preview.ended6, &after.ipv6);
     ConfigEffect {
-        leases_ended: pools.iter().map(|pool| pool.leases_ended).sum(),
-        leases_not_renewed: pools.iter().map(|pool| pool.leases_not_renewed).sum(),
+        leases_ended: pools.iter().chain(&pools6).map(|pool| pool.leases_ended).sum(),
+        leases_not_renewed: pools.iter().chain(&pools6).map(|pool| pool.leases_not_renewed).sum(),
         addresses_freed: preview.freed,
         pools,
+        pools6,
+        prefixes_wait_seconds: effect6::wait_seconds(backend, preview.overlapped6, now),
     }
 }
 
-/// Calls `count` with the active leases of the last ranges, and removes these ranges. It stops
+/// Calls `count` with all bindings of these ranges, without holding the lock for long.
+pub(super) fn each_binding(
+    backend: &RunningMember,
+    mut ranges: Vec<VpnRange>,
+    mut count: impl FnMut(&Settings, &Binding),
+) {
+    // The next range is the last one.
+    ranges.reverse();
+    while !ranges.is_empty() {
+        backend.read(|view| {
+            visit(view, &mut ranges, |binding| count(&view.globals().settings, binding))
+        });
+    }
+}
+
+/// Calls `count` with the bindings of the last ranges, and removes these ranges. It stops
 /// after [`SCAN_LEN`] bindings, and leaves the rest of the range.
 fn visit(view: &impl LedgerView, ranges: &mut Vec<VpnRange>, mut count: impl FnMut(&Binding)) {
     let mut visited = 0;
@@ -66,9 +79,7 @@ fn visit(view: &impl LedgerView, ranges: &mut Vec<VpnRange>, mut count: impl FnM
                 return;
             }
             visited += 1;
-            if binding.state == BindingState::Active {
-                count(binding);
-            }
+            count(binding);
         }
     }
 }

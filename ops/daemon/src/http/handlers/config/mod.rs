@@ -6,6 +6,7 @@
 pub(crate) mod brake;
 pub(crate) mod clashes;
 mod effect;
+mod effect6;
 mod history;
 pub(crate) mod side_effects;
 
@@ -176,10 +177,11 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         None => Vec::new(),
     };
     let tag = ops_config::revision_tag(&before);
+    let now = api.now();
     if new.dry_run {
         check_base(&before, &tag, new.replaces.as_deref().or(Some("*")))?;
         let backend = api.backend.clone();
-        let effect = blocking(move || effect(&backend, &settings)).await;
+        let effect = blocking(move || effect(&backend, &settings, now)).await;
         let outcome = ConfigOutcome { revision: before.number, applied: false, effect };
         return Ok(Changed { tag, outcome, warnings, side_effects });
     }
@@ -202,7 +204,7 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
     check_base(&before, &tag, new.replaces.as_deref())?;
     let backend = api.backend.clone();
     let (mut settings, effect) = blocking(move || {
-        let effect = effect(&backend, &settings);
+        let effect = effect(&backend, &settings, now);
         (settings, effect)
     })
     .await;

@@ -4,9 +4,11 @@ use crate::http::error::ApiError;
 use crate::http::state::Api;
 use crate::questions::ServerQuestion;
 use crate::usage::SCAN_LEN;
-use replication_ledger::{LedgerView, Prefix, Settings, VpnAddress, VpnNumber};
+use replication_ledger::{
+    HostScope, LedgerView, Prefix6, Settings, Settings6, VpnAddress, VpnNumber,
+};
 use std::collections::BTreeSet;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV6};
 use std::time::Duration;
 
 /// The longest wait for the servers, if only a warning depends on their answers.
@@ -28,6 +30,7 @@ impl SideEffects {
         dry_run: bool,
     ) -> Result<Vec<String>, ApiError> {
         let mut warnings = Vec::from_iter(self.cut_off_relay(api, new).await);
+        warnings.extend(self.cut_off_relay6(api, &new.ipv6).await);
         if let Some(label) = &self.label {
             warnings.extend(left_host(api, new));
             if let Some(reason) = warnings.first().filter(|_| !dry_run) {
@@ -39,6 +42,7 @@ impl SideEffects {
             warnings.iter_mut().for_each(|reason| reason.insert_str(0, "it would be refused: "));
         }
         warnings.extend(covered_members(api, new));
+        warnings.extend(covered_members6(api, &new.ipv6));
         Ok(warnings)
     }
 
@@ -48,19 +52,61 @@ impl SideEffects {
         if has_same_pools || !new.packet_rules.permitted_relays.is_empty() {
             return None;
         }
-        let asked = api.backend.ask_all(&ServerQuestion::RelaySources);
-        let answers = match self.label {
-            Some(_) => asked.await,
-            None => tokio::time::timeout(WARNING_TIMEOUT, asked).await.unwrap_or_default(),
-        };
-        let answers = answers.iter().filter_map(|(_, answer)| answer.as_ref().ok());
-        let sources = answers.flat_map(|octets| octets.as_chunks().0).map(|it| Ipv4Addr::from(*it));
+        let sources =
+            self.relay_sources::<4, _>(api, ServerQuestion::RelaySources).await.into_iter();
         let source = newly_in_pool(api, new, sources).into_iter().next()?;
         Some(format!(
             "a relay agent sends from {source}; in a pool, that address counts as a client's, and \
              the clients behind it get no answer; exclude it, or set clients.permitted_relays"
         ))
     }
+
+    async fn cut_off_relay6(&self, api: &Api, new: &Settings6) -> Option<String> {
+        let is_same = api.backend.read(|view| view.globals().settings.ipv6 == *new);
+        if is_same || !new.permitted_relays.is_empty() {
+            return None;
+        }
+        let sources = self.relay_sources::<16, _>(api, ServerQuestion::RelaySources6).await;
+        let source = sources.into_iter().find(|source| is_newly_in_pool6(api, new, *source))?;
+        Some(format!(
+            "a relay agent sends from {source}; if that address is leased, the clients behind it \
+             get no answer; exclude it, or set clients6.permitted_relays"
+        ))
+    }
+
+    /// Asks all servers for addresses of `LEN` octets.
+    async fn relay_sources<const LEN: usize, A: From<[u8; LEN]>>(
+        &self,
+        api: &Api,
+        question: ServerQuestion,
+    ) -> Vec<A> {
+        let asked = api.backend.ask_all(&question);
+        let answers = match self.label {
+            Some(_) => asked.await,
+            None => tokio::time::timeout(WARNING_TIMEOUT, asked).await.unwrap_or_default(),
+        };
+        let answers = answers.iter().filter_map(|(_, answer)| answer.as_ref().ok());
+        answers.flat_map(|octets| octets.as_chunks().0).map(|it| A::from(*it)).collect()
+    }
+}
+
+/// True if only the new settings can lease this address from a pool, alone or in a prefix.
+fn is_newly_in_pool6(api: &Api, new: &Settings6, address: Ipv6Addr) -> bool {
+    let has = |settings: &Settings6| {
+        let around = settings.prefix_pool_around(VpnNumber::GLOBAL, address);
+        let mut lengths = around.map(|pool| pool.length).into_iter().chain([128]);
+        lengths.any(|len| settings.in_pool(VpnNumber::GLOBAL, Prefix6::new(address, len)))
+    };
+    has(new) && !api.backend.read(|view| has(&view.globals().settings.ipv6))
+}
+
+fn covered_members6(api: &Api, new: &Settings6) -> Vec<String> {
+    let members = api.backend.status().members.into_iter();
+    let addresses = members.filter_map(|it| Some(*it.address.parse::<SocketAddrV6>().ok()?.ip()));
+    let covered = addresses.filter(|address| is_newly_in_pool6(api, new, *address));
+    covered
+        .map(|address| format!("a pool has {address}, the address of a member; exclude it"))
+        .collect()
 }
 
 /// Returns those addresses that only the new settings have in a pool.
@@ -90,8 +136,10 @@ fn covered_members(api: &Api, new: &Settings) -> Vec<String> {
 
 /// Finds a host whose subnet is gone. It would count again for whoever gets that prefix next.
 fn left_host(api: &Api, new: &Settings) -> Option<String> {
-    let prefixes = |settings: &Settings| -> BTreeSet<(VpnNumber, Prefix)> {
-        settings.subnets.iter().map(|subnet| (subnet.vpn.number(), subnet.prefix)).collect()
+    let prefixes = |settings: &Settings| -> BTreeSet<(VpnNumber, HostScope)> {
+        let ipv4 = settings.subnets.iter().map(|it| (it.vpn.number(), it.prefix.into()));
+        let ipv6 = settings.ipv6.subnets.iter().map(|it| (it.vpn.number(), it.prefix.into()));
+        ipv4.chain(ipv6).collect()
     };
     let gone = &api.backend.read(|view| prefixes(&view.globals().settings)) - &prefixes(new);
     let mut after = None::<Box<str>>;
@@ -101,7 +149,7 @@ fn left_host(api: &Api, new: &Settings) -> Option<String> {
             .read(|view| view.hosts().after(after.as_deref()).take(SCAN_LEN).cloned().collect());
         after = Some(portion.last()?.name.clone());
         for host in portion {
-            if let Some(prefix) = host.subnet.filter(|it| gone.contains(&(host.vpn, *it))) {
+            if let Some(prefix) = host.scopes().find(|it| gone.contains(&(host.vpn, *it))) {
                 return Some(format!(
                     "hosts of {prefix} would count in the next subnet with that prefix; remove them \
                      first, such as {}",

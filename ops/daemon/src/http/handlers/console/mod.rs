@@ -61,7 +61,7 @@ fn send(name: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
 /// network.toml to be parsed. A member whose console nobody opens spends no memory on them.
 pub(super) async fn read_ahead(api: Api) {
     // The calls that need them report errors.
-    let _ = network::objects(&api).await;
+    let _ = network::objects(&api, ops_config::edit::Family::Ipv4).await;
     let _ = network::option_names(&api).await;
     blocking(crate::makers::installed).await;
 }

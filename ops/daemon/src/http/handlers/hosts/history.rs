@@ -129,7 +129,9 @@ async fn rollback(
     let Path(name) = name.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
     let Json(body) = body.map_err(|error| ApiError::BadRequest { reason: error.body_text() })?;
     let revision = body.revision;
-    let entry = earlier(&api, &name, revision).await?;
+    let mut entry = earlier(&api, &name, revision).await?;
+    // An IPv6 part that came later goes, too.
+    entry.ipv6.get_or_insert(None);
     let origin = origin(&api, &caller, label, &format!("as in revision {revision}"));
     let outcome = change(&api, origin, vec![entry], true).await?;
     let (caller, what) = (caller.0, "host rollback");

@@ -2,7 +2,8 @@
 
 use crate::http::error::ApiError;
 use replication_ledger::{
-    Class, Host, HostChange, LedgerView, ReplacedHost, Settings, Subnet, VpnAddress, label_hash,
+    Class, Host, HostChange, HostScope, LedgerView, Prefix6, ReplacedHost, Settings, VpnAddress,
+    label_hash,
 };
 use server_rules::RESERVED_LABELS;
 use std::cell::LazyCell;
@@ -22,16 +23,23 @@ pub(super) fn confine(
 ) -> Result<(), ApiError> {
     let (hosts, settings) = (view.hosts(), &view.globals().settings);
     let foreign = settings.subnets.iter().filter(|subnet| !subnet.description.has_label(label));
+    let foreign6 = settings.ipv6.subnets.iter().filter(|it| !it.description.has_label(label));
+    let described = foreign
+        .clone()
+        .map(|it| (&it.network, &it.description))
+        .chain(foreign6.clone().map(|it| (&it.network, &it.description)));
     let limit = Limit {
         label,
         settings,
-        foreign_links: foreign.clone().filter_map(|it| it.network.as_deref()).collect(),
+        foreign_links: described.clone().filter_map(|(network, _)| network.as_deref()).collect(),
     };
     let foreign_labels: BTreeSet<&str> =
-        foreign.clone().flat_map(|it| &it.description.labels).map(String::as_str).collect();
+        described.flat_map(|(_, it)| &it.labels).map(String::as_str).collect();
     let foreign_names = LazyCell::new(|| -> BTreeSet<u64> {
         let names = foreign.flat_map(|it| &it.reservations).filter_map(|it| it.host_name.as_ref());
-        names.map(|name| label_hash(name.as_bytes())).collect()
+        let names6 =
+            foreign6.flat_map(|it| &it.reservations).filter_map(|it| it.host_name.as_ref());
+        names.chain(names6).map(|name| label_hash(name.as_bytes())).collect()
     });
     let refuse = |reason| Err(ApiError::OutsideLabel { label: label.to_owned(), reason });
     for change in changes {
@@ -50,6 +58,11 @@ pub(super) fn confine(
         if let (None, &[ip]) = (host.subnet, &*host.addresses) {
             host.subnet = settings.subnet_of(VpnAddress { vpn: host.vpn, ip }).map(|it| it.prefix);
         }
+        if let (None, [], Some(part)) = (host.subnet, &*host.addresses, &mut host.ipv6)
+            && let (None, &[ip]) = (part.subnet, &*part.addresses)
+        {
+            part.subnet = settings.ipv6.subnet_of(host.vpn, ip).map(|it| it.prefix);
+        }
         if let Some(reason) = limit.outside(host) {
             return refuse(reason);
         }
@@ -60,7 +73,9 @@ pub(super) fn confine(
         }
         let is_joined = |class: &&Class| {
             let has = |host: &Host| host.classes.iter().any(|own| **own == class.name);
-            class.addresses_max.is_some() && has(host) && !known.is_some_and(|known| has(known))
+            class.limit_numbers().next().is_some()
+                && has(host)
+                && !known.is_some_and(|known| has(known))
         };
         if let Some(class) = settings.classes.iter().find(is_joined) {
             return refuse(format!("all subnets share the `addresses` of class {}", class.name));
@@ -95,20 +110,48 @@ struct Limit<'a> {
 }
 
 impl Limit<'_> {
+    fn may_reserve(&self, host: &Host, lease: Prefix6) -> bool {
+        let ipv6 = &self.settings.ipv6;
+        if lease.is_address() {
+            // An address outside all subnets counts nowhere, and its host must stay removable.
+            let subnet = ipv6.subnet_of(host.vpn, lease.address);
+            return subnet.is_none_or(|subnet| subnet.description.has_label(self.label));
+        }
+        ipv6.prefix_pool_around(host.vpn, lease.address).is_some_and(|pool| {
+            pool.prefix.covers(&lease) && pool.labels.iter().any(|own| own == self.label)
+        })
+    }
+
     /// Returns why a host does not belong to the caller.
     fn outside(&self, host: &Host) -> Option<String> {
-        let name = &host.name;
-        let Some(prefix) = host.subnet else {
-            return Some(format!("host {name} names no `subnet`, so it counts in all of them"));
+        host.scopes().find_map(|scope| self.scope_outside(host, scope)).or_else(|| {
+            let lease = host.leases6().find(|lease| !self.may_reserve(host, *lease))?;
+            Some(format!(
+                "{lease} of host {} is in no subnet or prefix pool that has it",
+                host.name
+            ))
+        })
+    }
+
+    fn scope_outside(&self, host: &Host, scope: HostScope) -> Option<String> {
+        let (name, vpn) = (&host.name, host.vpn);
+        let subnet = match scope {
+            HostScope::Vpn => {
+                return Some(format!("host {name} names no `subnet`, so it counts in all of them"));
+            }
+            HostScope::Subnet(prefix) => {
+                let around = self.settings.subnet_of(VpnAddress { vpn, ip: prefix.range().first });
+                around.filter(|it| it.prefix == prefix).map(|it| (&it.description, &it.network))
+            }
+            HostScope::Subnet6(prefix) => {
+                let around = self.settings.ipv6.subnet_of(vpn, prefix.address);
+                around.filter(|it| it.prefix == prefix).map(|it| (&it.description, &it.network))
+            }
         };
-        let subnet =
-            self.settings.subnet_of(VpnAddress { vpn: host.vpn, ip: prefix.range().first });
-        let is_own =
-            |subnet: &&Subnet| subnet.prefix == prefix && subnet.description.has_label(self.label);
-        let Some(subnet) = subnet.filter(is_own) else {
-            return Some(format!("host {name} is in {prefix}, which does not have it"));
+        let Some((_, network)) = subnet.filter(|(it, _)| it.has_label(self.label)) else {
+            return Some(format!("host {name} is in {scope}, which does not have it"));
         };
-        let link = subnet.network.as_deref().filter(|link| self.foreign_links.contains(link))?;
+        let link = network.as_deref().filter(|link| self.foreign_links.contains(link))?;
         Some(format!("host {name} counts on the link {link}, whose subnets do not all have it"))
     }
 }

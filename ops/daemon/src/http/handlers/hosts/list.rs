@@ -10,7 +10,7 @@ use axum::Json;
 use axum::extract::State;
 use ops_api::hosts::{HOSTS_PATH, HostPage};
 use ops_api::tokens::Permission::Read;
-use ops_config::{HostEntry, value};
+use ops_config::{HostEntry, HostEntry6, value};
 use replication_ledger::{Host, HostKey, LedgerView, Octets, ReservationKey};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -50,6 +50,8 @@ struct HostQuery {
     /// The relay-id, in the same form.
     #[serde(alias = "relay_id")]
     relay_id: Option<String>,
+    /// The DUID in hexadecimal.
+    duid: Option<String>,
     /// Only hosts with this text in their name, keys, addresses, host name, boot file, classes or
     /// note, in upper or lower case.
     search: String,
@@ -64,12 +66,14 @@ struct HostQuery {
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum HostKind {
-    /// An address is reserved for it.
+    /// An address or a prefix is reserved for it.
     Address,
     /// It has a boot file of its own.
     BootFile,
     /// It gets no address.
     Blocked,
+    /// It has the member `ipv6`.
+    Ipv6,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -108,6 +112,7 @@ fn key(query: &HostQuery) -> Result<Option<ReservationKey>, ApiError> {
         remote_id: list(&query.remote_id),
         subscriber_id: list(&query.subscriber_id),
         relay_id: list(&query.relay_id),
+        ipv6: Some(Some(Box::new(HostEntry6 { duid: list(&query.duid), ..HostEntry6::default() }))),
         ..HostEntry::default()
     };
     let mut keys = ops_config::host_keys(&entry).map_err(bad_request)?;
@@ -165,9 +170,13 @@ fn named(backend: &RunningMember, start: &str, after: Option<&str>) -> Vec<Arc<H
 impl HostKind {
     pub(crate) fn has(self, host: &Host) -> bool {
         match self {
-            HostKind::Address => !host.addresses.is_empty(),
+            HostKind::Address => !host.addresses.is_empty() || host.leases6().next().is_some(),
             HostKind::BootFile => !host.boot.file.is_empty(),
             HostKind::Blocked => host.is_blocked,
+            HostKind::Ipv6 => {
+                host.ipv6.is_some()
+                    || host.keys.iter().any(|key| matches!(key, ReservationKey::Duid(_)))
+            }
         }
     }
 }
@@ -192,7 +201,9 @@ fn has_text(host: &Host, texts: &[String]) -> bool {
     let identifier = |octets: &Octets| has(&value::identifier_text(octets));
     let has_key = |key: &ReservationKey| match key {
         ReservationKey::Hardware(hardware) => has(&hardware.to_string()),
-        ReservationKey::ClientIdentifier(octets) => has(&octets.to_string()),
+        ReservationKey::ClientIdentifier(octets) | ReservationKey::Duid(octets) => {
+            has(&octets.to_string())
+        }
         ReservationKey::CircuitId(octets)
         | ReservationKey::RemoteId(octets)
         | ReservationKey::SubscriberId(octets)
@@ -203,5 +214,6 @@ fn has_text(host: &Host, texts: &[String]) -> bool {
     own.into_iter().chain([&*host.boot.file, &*host.note]).any(has)
         || host.classes.iter().any(|class| has(class))
         || host.addresses.iter().any(|address| has(&address.to_string()))
+        || host.leases6().any(|lease| has(&lease.to_string()))
         || host.keys.iter().any(has_key)
 }

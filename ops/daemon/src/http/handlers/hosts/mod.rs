@@ -6,6 +6,7 @@ mod label_limit;
 mod list;
 mod obstacle;
 mod occupied;
+pub(super) mod overlaps6;
 mod sync;
 mod sync_order;
 
@@ -221,7 +222,7 @@ pub(crate) async fn change(
         let globals = view.globals();
         let (mut changes, mut wrong) = (Vec::new(), Vec::new());
         for (position, entry) in entries.iter().enumerate() {
-            match ops_config::host(entry, globals) {
+            match ops_config::changed_host(entry, globals, |name| view.hosts().get(name).cloned()) {
                 Err(_) if wrong.len() == PROBLEMS_LEN_MAX => {
                     wrong.push(format!(
                         "more wrong hosts follow; only the first {PROBLEMS_LEN_MAX} are listed"
@@ -232,7 +233,14 @@ pub(crate) async fn change(
                     wrong.push(format!("host {} `{}`: {reason}", position + 1, entry.name))
                 }
                 Ok(host) => {
-                    let usual = if replace { ReplacedHost::Any } else { ReplacedHost::None };
+                    let usual = match view.hosts().get(&host.name) {
+                        _ if !replace => ReplacedHost::None,
+                        // The kept IPv6 part must not undo a change that is committed first.
+                        Some(known) if entry.ipv6.is_none() && known.ipv6.is_some() => {
+                            ReplacedHost::Version(known.changed_index)
+                        }
+                        _ => ReplacedHost::Any,
+                    };
                     let replaces =
                         replaced(entry.version.as_deref(), globals.epoch).unwrap_or(Ok(usual))?;
                     let name = host.name.clone();
@@ -299,9 +307,10 @@ async fn commit_changes(
         Outcome::Refused(refusal) => Err(obstacle::explained(api, &asked, refusal)),
         Outcome::Done { count } => {
             let occupied = occupied::addresses(api, &asked);
+            let occupied6 = occupied::leases6(api, &asked);
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
-            Ok(Json(HostOutcome { changed: count, occupied }))
+            Ok(Json(HostOutcome { changed: count, occupied, occupied6 }))
         }
         // Changes of hosts have no other outcome.
         Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome::default())),

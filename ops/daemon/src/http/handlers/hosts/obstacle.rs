@@ -1,5 +1,6 @@
 //! Names what is in the way of a change of hosts.
 
+use super::overlaps6;
 use crate::http::error::ApiError;
 use crate::http::handlers::config::clashes::place_of_reservation;
 use crate::http::state::Api;
@@ -25,8 +26,16 @@ enum Obstacle {
 pub(super) fn explained(api: &Api, asked: &[HostChange], refusal: Refusal) -> ApiError {
     match api.backend.read(|view| explain(asked, refusal, view)) {
         Some((host, obstacle)) => error(api, host, refusal, obstacle),
+        None if matches!(refusal, Refusal::HostAddressTaken | Refusal::Overlaps) => {
+            overlap(api, asked, refusal).unwrap_or(ApiError::Refused(refusal))
+        }
         None => ApiError::Refused(refusal),
     }
+}
+
+fn overlap(api: &Api, asked: &[HostChange], refusal: Refusal) -> Option<ApiError> {
+    let (host, reason) = overlaps6::first(api, asked)?;
+    Some(error(api, host, refusal, Obstacle::Said(reason)))
 }
 
 /// Refuses changes after which a key or an address would be taken twice.
@@ -53,7 +62,7 @@ pub(super) fn foresee(api: &Api, asked: &[HostChange]) -> Result<(), ApiError> {
             return Err(error(api, host, refusal, obstacle));
         }
     }
-    Ok(())
+    overlap(api, asked, Refusal::HostAddressTaken).map_or(Ok(()), Err)
 }
 
 fn error(api: &Api, host: &str, refusal: Refusal, obstacle: Obstacle) -> ApiError {

@@ -1,12 +1,18 @@
 //! Finds the reserved addresses that other clients still have.
 
 use crate::http::state::Api;
-use ops_api::hosts::OccupiedAddress;
+use crate::usage::SCAN_LEN;
+use ops_api::hosts::{OccupiedAddress, OccupiedLease6};
 use ops_api::leases::{Lease, LeaseState};
+use ops_api::leases6::lease_text;
 use ops_api::waits::WaitKind;
 use ops_config::value::display_duration;
-use replication_ledger::{HostChange, LedgerView};
+use replication_ledger::{
+    Binding, BindingState, Host, HostChange, KeyRange, LedgerView, Octets, Prefix6, Reserved,
+    Timestamp,
+};
 use server_rules::{NetworkIndex, host_of_lease};
+use std::fmt::Display;
 
 /// Returns the addresses that the hosts of these committed changes must wait for.
 pub(super) fn addresses(api: &Api, changes: &[HostChange]) -> Vec<OccupiedAddress> {
@@ -26,7 +32,10 @@ pub(super) fn addresses(api: &Api, changes: &[HostChange]) -> Vec<OccupiedAddres
                 let holder = host_of_lease(binding, view.hosts(), settings, index);
                 if holder.is_none_or(|holder| holder.name != host.name) {
                     let left = until.map(|until| until.saturating_sub(now.seconds()));
-                    let (host, detail) = (host.name.to_string(), detail(&lease, left));
+                    let (host, detail) = (
+                        host.name.to_string(),
+                        detail(lease.ip, &lease.mac, lease.vpn.as_deref(), left),
+                    );
                     let Lease { ip: address, mac, .. } = lease;
                     occupied.push(OccupiedAddress { host, address, mac, until, detail });
                 }
@@ -36,16 +45,49 @@ pub(super) fn addresses(api: &Api, changes: &[HostChange]) -> Vec<OccupiedAddres
     })
 }
 
-fn detail(Lease { ip, mac, vpn, .. }: &Lease, seconds_left: Option<u64>) -> String {
+/// Does the same as [`addresses`] for IPv6.
+pub(super) fn leases6(api: &Api, changes: &[HostChange]) -> Vec<OccupiedLease6> {
+    let hosts = changes.iter().filter_map(|change| change.host.as_deref());
+    let reserved = hosts.flat_map(|host| host.leases6().map(move |prefix| (host, prefix)));
+    let now = api.now();
+    reserved
+        .filter_map(|(host, prefix)| api.backend.read(|view| lease6(view, host, prefix, now)))
+        .collect()
+}
+
+fn lease6(
+    view: &impl LedgerView,
+    host: &Host,
+    reserved: Prefix6,
+    now: Timestamp,
+) -> Option<OccupiedLease6> {
+    let globals = view.globals();
+    let key = globals.spaces.key_of(host.vpn, reserved)?;
+    let same = view.binding(key).filter(|binding| !Reserved::Host(host).fits_holder(binding));
+    let of_other_lengths =
+        globals.spaces.overlapping(KeyRange::one(key)).flat_map(|keys| view.bindings_in(keys));
+    let may_be_used =
+        |it: &&Binding| matches!(it.state, BindingState::Active | BindingState::Reset);
+    let all = same.into_iter().chain(of_other_lengths.take(SCAN_LEN));
+    let last = all.filter(may_be_used).max_by_key(|binding| binding.until)?;
+    let (lease, until) = (last.ipv6()?, globals.log_time.to_wall(last.until).seconds());
+    let left = until.checked_sub(now.seconds()).filter(|left| *left > 0)?;
+    let (prefix, duid) = (lease_text(lease.prefix), Octets::from(lease.duid()).to_string());
+    let vpn = ops_config::vpn_of_number(globals, host.vpn);
+    let detail = detail(&prefix, &format!("DUID {duid}"), vpn.as_deref(), Some(left));
+    Some(OccupiedLease6 { host: host.name.to_string(), prefix, duid, until, detail })
+}
+
+fn detail(ip: impl Display, client: &str, vpn: Option<&str>, seconds_left: Option<u64>) -> String {
     let end = match seconds_left {
         Some(left) => {
             format!("the host gets it when that lease ends, in {}", display_duration(left))
         }
         None => "that lease never expires".to_owned(),
     };
-    let vpn = vpn.as_ref().map(|vpn| format!(" --vpn {vpn}")).unwrap_or_default();
+    let vpn = vpn.map(|vpn| format!(" --vpn {vpn}")).unwrap_or_default();
     format!(
-        "another client, {mac}, may still use {ip}; {end}. If that device is gone: `leasehold lease \
-         release {ip}{vpn} --now`"
+        "another client, {client}, may still use {ip}; {end}. If that device is gone: `leasehold \
+         lease release {ip}{vpn} --now`"
     )
 }

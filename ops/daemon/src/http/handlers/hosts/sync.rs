@@ -21,8 +21,8 @@ use ops_api::network::{HostSyncOutcome, LABELLED_HOSTS_PATH};
 use ops_api::tokens::Permission::Operate;
 use ops_config::{HostEntry, PROBLEMS_LEN_MAX};
 use replication_ledger::{
-    BindingState, Host, HostChange, HostTable, LedgerView, Refusal, ReplacedHost, Reserved,
-    VpnAddress,
+    BindingState, Host, HostChange, HostTable, LeaseKey, LedgerView, Refusal, ReplacedHost,
+    Reserved, VpnAddress,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -151,7 +151,8 @@ fn wanted(api: &Api, label: &str, entries: Vec<HostEntry>) -> Result<Vec<HostCha
         if !entry.labels.iter().any(|own| own == label) {
             entry.labels.push(label.to_owned());
         }
-        let host = ops_config::host(&entry, &globals).and_then(|host| {
+        let known = |name: &str| api.backend.read(|view| view.hosts().get(name).cloned());
+        let host = ops_config::changed_host(&entry, &globals, known).and_then(|host| {
             match names.insert(host.name.clone()) {
                 true => Ok(host),
                 false => Err("stands twice; remove one".to_owned()),
@@ -200,5 +201,26 @@ fn leases_ended(api: &Api, changes: &[HostChange], old: &HostTable) -> u64 {
             }
         });
     }
+    ended.extend(leases6_ended(api, old, &new));
     ended.len() as u64
+}
+
+fn leases6_ended(api: &Api, old: &HostTable, new: &HostTable) -> Vec<LeaseKey> {
+    let [old, new] = [old, new].map(|hosts| {
+        let reserved =
+            hosts.after(None).flat_map(|host| host.leases6().map(move |it| ((host.vpn, it), host)));
+        BTreeMap::from_iter(reserved)
+    });
+    let ended = old.keys().chain(new.keys()).filter_map(|place @ &(vpn, lease)| {
+        api.backend.read(|view| {
+            let binding =
+                view.binding6(vpn, lease).filter(|it| it.state == BindingState::Active)?;
+            let stays = new.get(place).is_some_and(|new| {
+                old.get(place).is_some_and(|old| old.keys == new.keys)
+                    || Reserved::Host(new).fits_holder(binding)
+            });
+            (!stays).then_some(binding.address)
+        })
+    });
+    ended.collect()
 }

@@ -1,5 +1,6 @@
 //! Divides many changes of hosts into parts that can be committed one after the other.
 
+use super::overlaps6::PrefixMap;
 use replication_ledger::{Host, HostChange, HostTable};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -35,16 +36,15 @@ fn needs(changes: &[HostChange], old: &HostTable) -> Vec<Vec<usize>> {
     let positions: BTreeMap<&str, usize> =
         changes.iter().enumerate().map(|(at, it)| (&*it.name, at)).collect();
     let mut needs = vec![Vec::new(); changes.len()];
+    let reserved6 =
+        old.after(None).flat_map(|host| host.leases6().map(move |it| ((host.vpn, it), host)));
+    let reserved6 = PrefixMap(reserved6.collect());
     for (taker, change) in changes.iter().enumerate() {
         let Some(host) = change.host.as_deref() else { continue };
-        let by_key = host.keys.iter().filter_map(|key| {
-            old.rival(&Host {
-                vpn: host.vpn,
-                subnet: host.subnet,
-                ..Host::new(&host.name, [key.clone()])
-            })
-        });
-        let givers = by_key.chain(host.vpn_addresses().filter_map(|it| old.with_address(it)));
+        let givers =
+            old.rivals(host).chain(host.vpn_addresses().filter_map(|it| old.with_address(it)));
+        let overlapped = host.leases6().flat_map(|it| reserved6.overlapping(host.vpn, it));
+        let givers = givers.chain(overlapped.map(|(_, giver)| *giver));
         for giver in givers.filter_map(|giver: &Arc<Host>| positions.get(&*giver.name).copied()) {
             needs[taker].push(giver);
             // A host that only gets another name keeps its lease if both changes come together.

@@ -15,8 +15,8 @@ use ops_api::leases::{LEASES_PATH, LeaseImport, LeaseRecord, LeftOut};
 use ops_api::tokens::Permission::Operate;
 use ops_config::{number_of_vpn, value, vpn_of_number};
 use replication_ledger::{
-    Bind, ClientKey, ImportedLease, LedgerView, Octets, RequestedNames, Reserved, Timestamp,
-    VpnAddress,
+    Bind, ClientKey, Details, ImportedLease, LedgerView, Octets, RequestedNames, Reserved,
+    Timestamp, VpnAddress,
 };
 use std::net::Ipv4Addr;
 
@@ -40,12 +40,7 @@ async fn post(
     Records(records): Records<LeaseRecord>,
 ) -> Result<Json<LeaseImport>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
-    if records.len() > CHANGES_LEN_MAX {
-        return Err(bad_request(format!(
-            "{} leases are too many for one request; send at most {CHANGES_LEN_MAX}",
-            records.len()
-        )));
-    }
+    check_len(records.len())?;
     let now = api.now();
     let mut left_out = Vec::new();
     let mut leases = Vec::new();
@@ -72,11 +67,21 @@ async fn post(
         });
         left_out.extend(explained);
     }
+    audit(&caller, count);
+    Ok(Json(LeaseImport { imported: count, left_out }))
+}
+
+pub(super) fn check_len(len: usize) -> Result<(), ApiError> {
+    let reason =
+        format!("{len} leases are too many for one request; send at most {CHANGES_LEN_MAX}");
+    if len > CHANGES_LEN_MAX { Err(ApiError::BadRequest { reason }) } else { Ok(()) }
+}
+
+pub(super) fn audit(caller: &CallerName, count: u64) {
     tracing::info!(
         target: targets::API_LEASE_IMPORT, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "lease import", count
     );
-    Ok(Json(LeaseImport { imported: count, left_out }))
 }
 
 fn left(ip: Ipv4Addr, vpn: Option<String>, reason: &str) -> LeftOut {
@@ -132,9 +137,11 @@ fn lease(
         lease_seconds,
         reservation: None,
         giaddr: record.giaddr.unwrap_or(Ipv4Addr::UNSPECIFIED),
-        relay_agent_information: relay_agent_information.unwrap_or_default(),
-        host_name: value::client_octets(record.hostname.as_deref().unwrap_or_default()),
-        vendor_class_identifier: Octets::default(),
+        details: Details::V4 {
+            relay_agent_information: relay_agent_information.unwrap_or_default(),
+            host_name: value::client_octets(record.hostname.as_deref().unwrap_or_default()),
+            vendor_class_identifier: Octets::default(),
+        },
         classes: Default::default(),
         names: RequestedNames::Unsaid,
     };

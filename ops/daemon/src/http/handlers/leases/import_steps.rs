@@ -1,6 +1,6 @@
 //! Commits a lease import in its steps, and waits for all servers between them (AV-Q11).
 
-use super::import_wait::{ServerReport, explain};
+use super::import_wait::{ServerReport, explain, explain_unseen};
 use crate::http::error::ApiError;
 use crate::http::state::{Api, commit};
 use replication_ledger::{
@@ -83,7 +83,12 @@ async fn step(api: &Api, command: Command) -> Result<u64, ApiError> {
         Err(error) => error,
     };
     match error {
-        ApiError::Refused(Refusal::ServerMissing | Refusal::UnseenPromises) => Err(waits(api, 0)),
+        ApiError::Refused(Refusal::UnseenPromises) => {
+            // [AV-S8] IPv6 may still wait when IPv4 is done.
+            let reason = globals(api, |it| explain_unseen(it, false).or(explain_unseen(it, true)));
+            Err(reason.map_or_else(|| waits(api, 0), |reason| ApiError::ImportWaits { reason }))
+        }
+        ApiError::Refused(Refusal::ServerMissing) => Err(waits(api, 0)),
         ApiError::Refused(Refusal::NotWhileIsolated) => Err(lacks_quorum(api).await),
         other => Err(other),
     }

@@ -2,7 +2,7 @@
 
 use ops_config::value::display_duration;
 use replication_ledger::{
-    Globals, MemberId, MemberRecord, Timestamp, authority_end, unsettled_servers, waits_for_unseen,
+    Globals, MemberId, MemberRecord, Timestamp, authority_end, unseen_until, unsettled_servers,
 };
 use replication_member::Mode;
 
@@ -14,16 +14,23 @@ pub(super) struct ServerReport {
     pub(super) settled_index: u64,
 }
 
+fn left(globals: &Globals, end: Timestamp) -> String {
+    display_duration(u64::from(end.seconds_since(globals.log_time.at)) + 1)
+}
+
+/// Returns the text for the wait of one family after a lossy recovery, while it lasts.
+pub(super) fn explain_unseen(globals: &Globals, is_ipv6: bool) -> Option<String> {
+    Some(format!(
+        "after the partner-down or restore, clients may have leases that this cluster does not \
+         know; repeat the import in {}, when they have expired",
+        left(globals, unseen_until(globals, is_ipv6)?)
+    ))
+}
+
 /// Returns the text for an import that needs every server to have settled `index`.
 pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -> String {
-    let left =
-        |end: Timestamp| display_duration(u64::from(end.seconds_since(globals.log_time.at)) + 1);
-    if let Some(assertion) = globals.assertion.filter(|_| waits_for_unseen(globals)) {
-        return format!(
-            "after the partner-down or restore, clients may have leases that this cluster does not \
-             know; repeat the import in {}, when they have expired",
-            left(assertion.wait_until)
-        );
+    if let Some(reason) = explain_unseen(globals, false) {
+        return reason;
     }
     let name = |id: MemberId, server: &MemberRecord| format!("{} (member {id})", server.name);
     let (removed, present): (Vec<_>, Vec<_>) =
@@ -34,7 +41,7 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
             "the removed server {} could still give the same addresses to other clients; repeat \
              the import in {}",
             name(id, server),
-            left(end)
+            left(globals, end)
         );
     }
     let report = |id| reports.iter().find(|report| report.id == id);

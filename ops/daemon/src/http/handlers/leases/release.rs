@@ -1,6 +1,6 @@
 //! Ends a lease or a quarantine for an operator.
 
-use super::{VpnQuery, meant, no_lease};
+use super::{VpnQuery, meant, name6, no_lease};
 use crate::http::auth::callers::Caller;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
@@ -16,7 +16,7 @@ use ops_api::leases::{LEASE_PATH, Lease};
 use ops_api::tokens::Permission::Operate;
 use ops_api::waits::{VACATE_PATH, Vacate};
 use replication_ledger::{
-    Binding, BindingState, Command, LedgerView, Outcome, Refusal, VpnAddress,
+    Binding, BindingState, Command, LedgerView, Outcome, Refusal, VpnAddress, VpnNumber,
 };
 
 pub(super) fn routes() -> Vec<Route> {
@@ -94,16 +94,16 @@ fn check_label(api: &Api, address: VpnAddress, label: Option<String>) -> Result<
     }
 }
 
-fn vacating(binding: &Binding) -> Command {
+pub(super) fn vacating(binding: &Binding) -> Command {
     Command::Vacate { address: binding.address, client: binding.client.clone(), cltt: binding.cltt }
 }
 
-fn is_in_use(by: &str) -> ApiError {
+pub(super) fn is_in_use(by: &str) -> ApiError {
     let reason = format!("{by} has got or renewed the address meanwhile, so it is not gone");
     ApiError::NotNow { reason }
 }
 
-async fn end_lease(
+pub(super) async fn end_lease(
     api: &Api,
     command: Command,
     address: VpnAddress,
@@ -115,6 +115,11 @@ async fn end_lease(
         Outcome::Refused(Refusal::PromisedSince) => Err(is_in_use("its client")),
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
+            let address = match name6(api, address) {
+                None => address.to_string(),
+                Some((prefix, VpnNumber::GLOBAL)) => prefix,
+                Some((prefix, VpnNumber(vpn))) => format!("{prefix}%{vpn:08x}"),
+            };
             tracing::info!(
                 target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0, what,
                 %address

@@ -15,7 +15,7 @@ use axum::Json;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use ops_api::network::NetworkOutcome;
-use ops_config::edit::{Edit, EditError, Edited};
+use ops_config::edit::{Edit, EditError, Edited, Family};
 use replication_ledger::{LedgerView, VpnAddress};
 use serde::Deserialize;
 use std::sync::Arc;
@@ -50,6 +50,7 @@ pub(crate) struct Changer<T = NoQuery> {
     pub(crate) dry_run: bool,
     pub(crate) message: String,
     pub(crate) brake: Brake,
+    family: Family,
     pub(super) query: T,
 }
 
@@ -70,7 +71,8 @@ impl<T: serde::de::DeserializeOwned + Send> FromRequestParts<Api> for Changer<T>
         let (Caller { label, .. }, caller) =
             caller.cloned().zip(name.cloned()).ok_or(ApiError::Unauthorized)?;
         let (api, brake) = (api.clone(), Brake(max_leases_ended));
-        Ok(Changer { api, caller, label, dry_run, message, brake, query })
+        let family = parts.extensions.get().copied().unwrap_or_default();
+        Ok(Changer { api, caller, label, dry_run, message, brake, family, query })
     }
 }
 
@@ -124,10 +126,11 @@ impl<T> Changer<T> {
     ) -> Result<NetworkOutcome, ApiError> {
         let before = config::in_force(&self.api);
         let (api, source) = (self.api.clone(), before.source.clone());
-        let (edit, label) = (edit.clone(), self.label.clone());
+        let (edit, family, label) = (edit.clone(), self.family, self.label.clone());
         let mut edited = blocking(move || {
             let text = config::readable_text(&api, &source)?;
-            edit.apply(&text, label.as_deref()).map_err(|error| refusal(error, label))
+            edit.apply(&text, family, label.as_deref())
+                .map_err(|error| refusal(error, family, label))
         })
         .await?;
         if edited.is_empty() {
@@ -195,6 +198,7 @@ impl<T> Changer<T> {
 
 /// Says in one line what a change does.
 fn summary(edited: &Edited) -> String {
+    let kind = edited.kind.replace("subnet6", "IPv6 subnet").replace('_', " ");
     let lists =
         [("added", &edited.added), ("changed", &edited.changed), ("removed", &edited.removed)];
     let parts = lists.into_iter().filter_map(|(verb, names)| match &names[..] {
@@ -202,20 +206,24 @@ fn summary(edited: &Edited) -> String {
         [name] => {
             let name: String =
                 name.chars().filter(|c| !c.is_control()).take(NAME_LEN_MAX).collect();
-            Some(format!("{verb} {} {name}", edited.kind))
+            Some(format!("{verb} {kind} {name}"))
         }
-        _ => Some(format!("{verb} {} {}s", names.len(), edited.kind)),
+        _ => Some(format!("{verb} {} {kind}s", names.len())),
     });
     parts.collect::<Vec<_>>().join(", ")
 }
 
 /// Returns the answer for a change that does not fit. `label` is that of the caller.
-pub(super) fn refusal(error: EditError, label: Option<String>) -> ApiError {
+pub(super) fn refusal(error: EditError, family: Family, label: Option<String>) -> ApiError {
     match error {
         EditError::NotFound(what) => {
             // The kind of each object is the name of its command.
             let command = what.trim_start_matches("global ").split(' ').next().unwrap_or_default();
-            let of = if command == "pool" { " SUBNET" } else { "" };
+            let (command, of) = match command {
+                "pool" => (command, " SUBNET"),
+                "prefix" => ("prefix-pool", ""),
+                _ => (command, family.pick("", " --family ipv6")),
+            };
             ApiError::NotFound { what: format!("{what}; `leasehold {command} list{of}` shows all") }
         }
         EditError::Wrong(reason) => ApiError::BadRequest { reason },

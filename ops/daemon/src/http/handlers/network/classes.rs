@@ -11,7 +11,7 @@ use axum::Json;
 use axum::extract::State;
 use ops_api::network::{CLASS_PATH, CLASSES_PATH, ClassPage, NetworkOutcome};
 use ops_api::tokens::Permission::{Network, Read};
-use ops_config::edit::{ClassEntry, Edit};
+use ops_config::edit::{ClassEntry, Edit, Family};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -28,9 +28,9 @@ struct PlaceQuery {
 /// The parameters of a removal.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
-struct RemoveQuery {
+pub(super) struct RemoveQuery {
     /// Removes only this version.
-    version: Option<String>,
+    pub(super) version: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -55,15 +55,15 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 async fn list(State(api): State<Api>) -> Result<Json<ClassPage>, ApiError> {
-    Ok(Json(ClassPage { items: objects(&api).await?.classes.clone(), next: None }))
+    Ok(Json(ClassPage { items: objects(&api, Family::Ipv4).await?.classes.clone(), next: None }))
 }
 
 async fn show(
     State(api): State<Api>,
     Path(name): Path<String>,
 ) -> Result<Json<ClassEntry>, ApiError> {
-    let objects = objects(&api).await?;
-    let position = objects.find_class(&name).map_err(|error| refusal(error, None))?;
+    let objects = objects(&api, Family::Ipv4).await?;
+    let position = objects.find_class(&name).map_err(|error| refusal(error, Family::Ipv4, None))?;
     Ok(Json(objects.classes[position].clone()))
 }
 

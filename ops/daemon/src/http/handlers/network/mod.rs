@@ -5,6 +5,7 @@ mod change;
 mod classes;
 mod options;
 mod pools;
+mod prefix_pools;
 mod state;
 mod subnets;
 
@@ -12,12 +13,16 @@ use crate::http::openapi::{CHANGE, Operation};
 use crate::http::routes::Route;
 pub(super) use change::{ChangeQuery, Changer};
 use ops_api::network::NetworkOutcome;
+use ops_config::edit::Family;
 pub(crate) use state::NetworkState;
 pub(super) use state::{objects, option_names};
 
 pub(super) fn routes() -> Vec<Route> {
-    let resources = [subnets::routes(), pools::routes(), classes::routes(), options::routes()];
-    resources.into_iter().flatten().collect()
+    let of_families = Family::ALL.into_iter().flat_map(|family| {
+        let resources = [subnets::routes(family), pools::routes(family), options::routes(family)];
+        resources.into_iter().flatten().map(move |route| route.of_family(family))
+    });
+    of_families.chain(classes::routes()).chain(prefix_pools::routes()).collect()
 }
 
 /// Describes what all changes have in common.

@@ -1,4 +1,4 @@
-//! `/v1/options`: the options for all subnets.
+//! `/v1/options` and `/v1/options6`: the options for all subnets.
 
 use super::change::Changer;
 use super::{changing, objects};
@@ -7,40 +7,47 @@ use crate::http::openapi::Operation;
 use crate::http::request::{Body, Path};
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use axum::Json;
 use axum::extract::State;
+use axum::{Extension, Json};
 use ops_api::network::{GlobalOption, NetworkOutcome, OPTION_PATH, OPTIONS_PATH, OptionPage};
+use ops_api::subnets6::{OPTION6_PATH, OPTIONS6_PATH};
 use ops_api::tokens::Permission::{Network, Read};
-use ops_config::edit::Edit;
+use ops_config::edit::{Edit, Family};
 
-pub(super) fn routes() -> Vec<Route> {
+pub(super) fn routes(family: Family) -> Vec<Route> {
+    let all = family.pick(OPTIONS_PATH, OPTIONS6_PATH);
+    let one = family.pick(OPTION_PATH, OPTION6_PATH);
     vec![
-        Operation::get(OPTIONS_PATH, "Lists the options for all subnets")
+        Operation::get(all, "Lists the options for all subnets")
             .returns::<OptionPage>()
             .route(Read, list),
-        Operation::get(OPTION_PATH, "Shows an option for all subnets")
+        Operation::get(one, "Shows an option for all subnets")
             .returns::<GlobalOption>()
             .refuses(&[404])
             .route(Read, show),
-        changing(Operation::put(OPTION_PATH, "Sets an option for all subnets"))
+        changing(Operation::put(one, "Sets an option for all subnets"))
             .body::<GlobalOption>()
             .route(Network, put),
-        changing(Operation::delete(OPTION_PATH, "Removes an option for all subnets"))
+        changing(Operation::delete(one, "Removes an option for all subnets"))
             .route(Network, remove),
     ]
 }
 
-async fn list(State(api): State<Api>) -> Result<Json<OptionPage>, ApiError> {
-    let options = objects(&api).await?.options.clone().into_iter();
+async fn list(
+    State(api): State<Api>,
+    Extension(family): Extension<Family>,
+) -> Result<Json<OptionPage>, ApiError> {
+    let options = objects(&api, family).await?.options.clone().into_iter();
     let items = options.map(|(name, value)| GlobalOption { name, value }).collect();
     Ok(Json(OptionPage { items, next: None }))
 }
 
 async fn show(
     State(api): State<Api>,
+    Extension(family): Extension<Family>,
     Path(name): Path<String>,
 ) -> Result<Json<GlobalOption>, ApiError> {
-    match objects(&api).await?.options.get(&name).cloned() {
+    match objects(&api, family).await?.options.get(&name).cloned() {
         Some(value) => Ok(Json(GlobalOption { name, value })),
         None => Err(ApiError::NotFound { what: format!("global option {name}") }),
     }

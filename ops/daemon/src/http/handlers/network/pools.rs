@@ -1,4 +1,4 @@
-//! `/v1/subnets/{subnet}/pools`: the pools of a subnet.
+//! `/v1/subnets/{subnet}/pools`: the pools of a subnet. `/v1/subnets6` has the same.
 
 use super::change::Changer;
 use super::changing;
@@ -8,49 +8,52 @@ use crate::http::openapi::Operation;
 use crate::http::request::{Body, Path, Query};
 use crate::http::routes::Route;
 use crate::http::state::Api;
-use axum::Json;
 use axum::extract::State;
+use axum::{Extension, Json};
 use ops_api::network::{NetworkOutcome, POOL_PATH, POOLS_PATH, PoolPage};
+use ops_api::subnets6::{ADDRESS_POOL6_PATH, ADDRESS_POOLS6_PATH};
 use ops_api::tokens::Permission::{Network, Read};
-use ops_config::edit::{Edit, PoolEntry, SubnetName};
+use ops_config::edit::{Edit, Family, PoolEntry, SubnetName};
 
-pub(super) fn routes() -> Vec<Route> {
+pub(super) fn routes(family: Family) -> Vec<Route> {
+    let all = family.pick(POOLS_PATH, ADDRESS_POOLS6_PATH);
+    let one = family.pick(POOL_PATH, ADDRESS_POOL6_PATH);
     let reading = |operation: Operation| operation.query::<VpnQuery>().refuses(&[404]);
     let changing = |operation| changing(operation).query::<VpnQuery>();
     vec![
-        reading(Operation::get(POOLS_PATH, "Lists the pools of a subnet"))
+        reading(Operation::get(all, "Lists the pools of a subnet"))
             .returns::<PoolPage>()
             .route(Read, list),
-        reading(Operation::get(POOL_PATH, "Shows a pool")).returns::<PoolEntry>().route(Read, show),
-        changing(Operation::post(POOLS_PATH, "Adds a pool"))
+        reading(Operation::get(one, "Shows a pool")).returns::<PoolEntry>().route(Read, show),
+        changing(Operation::post(all, "Adds a pool"))
             .body::<PoolEntry>()
             .route(Network, add)
             .checking_label(),
-        changing(Operation::put(POOL_PATH, "Adds or replaces a pool; its range may change"))
+        changing(Operation::put(one, "Adds or replaces a pool; its range may change"))
             .body::<PoolEntry>()
             .route(Network, put)
             .checking_label(),
-        changing(Operation::delete(POOL_PATH, "Removes a pool"))
-            .route(Network, remove)
-            .checking_label(),
+        changing(Operation::delete(one, "Removes a pool")).route(Network, remove).checking_label(),
     ]
 }
 
 async fn list(
     State(api): State<Api>,
+    Extension(family): Extension<Family>,
     Path(subnet): Path<String>,
     Query(query): Query<VpnQuery>,
 ) -> Result<Json<PoolPage>, ApiError> {
-    let items = find(&api, &subnet, query.vpn.as_deref()).await?.all_pools();
+    let items = find(&api, family, &subnet, query.vpn.as_deref()).await?.all_pools();
     Ok(Json(PoolPage { items, next: None }))
 }
 
 async fn show(
     State(api): State<Api>,
+    Extension(family): Extension<Family>,
     Path((subnet, range)): Path<(String, String)>,
     Query(query): Query<VpnQuery>,
 ) -> Result<Json<PoolEntry>, ApiError> {
-    let pool = find(&api, &subnet, query.vpn.as_deref()).await?.find_pool(&range);
+    let pool = find(&api, family, &subnet, query.vpn.as_deref()).await?.find_pool(&range);
     pool.map(Json)
         .ok_or_else(|| ApiError::NotFound { what: format!("pool {range} in subnet {subnet}") })
 }

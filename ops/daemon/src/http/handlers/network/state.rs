@@ -5,7 +5,7 @@ use crate::http::error::ApiError;
 use crate::http::handlers::config::stored_text;
 use crate::http::state::{Api, blocking};
 use ops_config::OptionName;
-use ops_config::edit::NetworkObjects;
+use ops_config::edit::{Family, NetworkObjects};
 use replication_ledger::{LedgerView, Octets};
 use std::sync::Arc;
 use tokio::sync::Mutex;
@@ -17,15 +17,18 @@ type Cache<T> = Mutex<Option<(Octets, Arc<T>)>>;
 #[derive(Default)]
 pub(crate) struct NetworkState {
     objects: Cache<NetworkObjects>,
+    objects6: Cache<NetworkObjects>,
     option_names: Cache<Vec<OptionName>>,
     /// Held during a change, so that the callers of one member do not overtake each other.
     pub(super) turn: Mutex<()>,
 }
 
 /// Returns the objects in force.
-pub(crate) async fn objects(api: &Api) -> Result<Arc<NetworkObjects>, ApiError> {
-    let read = |text: &str| NetworkObjects::read(text).map_err(|error| refusal(error, None));
-    cached(api, &api.network.objects, read).await
+pub(crate) async fn objects(api: &Api, family: Family) -> Result<Arc<NetworkObjects>, ApiError> {
+    let read = move |text: &str| {
+        NetworkObjects::read(text, family).map_err(|error| refusal(error, family, None))
+    };
+    cached(api, family.pick(&api.network.objects, &api.network.objects6), read).await
 }
 
 /// Returns the options that can be set by name, including those that the text defines.
@@ -36,7 +39,7 @@ pub(crate) async fn option_names(api: &Api) -> Result<Arc<Vec<OptionName>>, ApiE
 async fn cached<T: Send + Sync + 'static>(
     api: &Api,
     cache: &Cache<T>,
-    read: fn(&str) -> Result<T, ApiError>,
+    read: impl FnOnce(&str) -> Result<T, ApiError> + Send + 'static,
 ) -> Result<Arc<T>, ApiError> {
     let mut cache = cache.lock().await;
     let source = api.backend.read(|view| view.globals().settings.source.clone());

@@ -1,4 +1,5 @@
-//! `/v1/subnets/{subnet}` and `/v1/labels/{label}/subnets`: the settings of subnets.
+//! `/v1/subnets/{subnet}` and `/v1/labels/{label}/subnets`: the settings of subnets. For IPv6, the
+//! paths have `subnets6`.
 
 use super::change::{Changer, refusal};
 use super::{changing, objects};
@@ -8,12 +9,13 @@ use crate::http::openapi::Operation;
 use crate::http::request::{Body, Path, Query};
 use crate::http::routes::{CHANGES_BODY_LEN_MAX, Route};
 use crate::http::state::Api;
-use axum::Json;
 use axum::extract::State;
+use axum::{Extension, Json};
 use ops_api::network::{LABELLED_SUBNETS_PATH, NetworkOutcome, SUBNET_PATH};
 use ops_api::subnets::SUBNETS_PATH;
+use ops_api::subnets6::{LABELLED_SUBNETS6_PATH, SUBNET6_PATH, SUBNETS6_PATH};
 use ops_api::tokens::Permission::{Network, Read};
-use ops_config::edit::{Edit, SubnetEntry, SubnetName};
+use ops_config::edit::{Edit, Family, SubnetEntry, SubnetName};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
@@ -35,32 +37,32 @@ struct VersionQuery {
     version: Option<String>,
 }
 
-pub(super) fn routes() -> Vec<Route> {
-    let show = Operation::get(SUBNET_PATH, "Shows a subnet, by its name, prefix or first address")
+pub(super) fn routes(family: Family) -> Vec<Route> {
+    let all = family.pick(SUBNETS_PATH, SUBNETS6_PATH);
+    let one = family.pick(SUBNET_PATH, SUBNET6_PATH);
+    let labelled = family.pick(LABELLED_SUBNETS_PATH, LABELLED_SUBNETS6_PATH);
+    let show = Operation::get(one, "Shows a subnet, by its name, prefix or first address")
         .query::<VpnQuery>()
         .returns::<SubnetEntry>()
         .refuses(&[404])
         .route(Read, show);
     let changes = [
-        changing(Operation::post(SUBNETS_PATH, "Adds a subnet"))
+        changing(Operation::post(all, "Adds a subnet"))
             .body::<SubnetEntry>()
             .route(Network, add)
             .with_body_len_max(CHANGES_BODY_LEN_MAX),
-        changing(Operation::put(SUBNET_PATH, "Adds or replaces a subnet"))
+        changing(Operation::put(one, "Adds or replaces a subnet"))
             .query::<VersionQuery>()
             .body::<SubnetEntry>()
             .route(Network, put)
             .with_body_len_max(CHANGES_BODY_LEN_MAX),
-        changing(Operation::delete(SUBNET_PATH, "Removes a subnet"))
+        changing(Operation::delete(one, "Removes a subnet"))
             .query::<VersionQuery>()
             .route(Network, remove),
-        changing(Operation::put(
-            LABELLED_SUBNETS_PATH,
-            "Makes the subnets with a label equal to these",
-        ))
-        .body_list::<SubnetEntry>()
-        .route(Network, synchronise)
-        .with_body_len_max(CONFIG_LEN_MAX),
+        changing(Operation::put(labelled, "Makes the subnets with a label equal to these"))
+            .body_list::<SubnetEntry>()
+            .route(Network, synchronise)
+            .with_body_len_max(CONFIG_LEN_MAX),
     ];
     [show].into_iter().chain(changes.map(Route::checking_label)).collect()
 }
@@ -68,20 +70,22 @@ pub(super) fn routes() -> Vec<Route> {
 /// Returns a subnet of the revision in force.
 pub(super) async fn find(
     api: &Api,
+    family: Family,
     subnet: &str,
     vpn: Option<&str>,
 ) -> Result<SubnetEntry, ApiError> {
-    let objects = objects(api).await?;
+    let objects = objects(api, family).await?;
     let position = objects.find_subnet(&SubnetName::new(subnet, vpn));
-    Ok(objects.subnets[position.map_err(|error| refusal(error, None))?].clone())
+    Ok(objects.subnets[position.map_err(|error| refusal(error, family, None))?].clone())
 }
 
 async fn show(
     State(api): State<Api>,
+    Extension(family): Extension<Family>,
     Path(subnet): Path<String>,
     Query(query): Query<VpnQuery>,
 ) -> Result<Json<SubnetEntry>, ApiError> {
-    find(&api, &subnet, query.vpn.as_deref()).await.map(Json)
+    find(&api, family, &subnet, query.vpn.as_deref()).await.map(Json)
 }
 
 async fn add(

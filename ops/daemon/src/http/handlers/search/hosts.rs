@@ -114,6 +114,7 @@ fn octets_of(key: &ReservationKey) -> &[u8] {
         | ReservationKey::CircuitId(octets)
         | ReservationKey::RemoteId(octets)
         | ReservationKey::SubscriberId(octets)
+        | ReservationKey::Duid(octets)
         | ReservationKey::RelayId(octets) => octets,
         ReservationKey::Matching(_) => &[],
     }
@@ -129,6 +130,7 @@ fn has(host: &Host, term: &Term, makers: &Makers) -> bool {
         || host.classes.iter().any(|class| term.is_in_text(class.as_bytes()))
         || host.labels.iter().any(|label| term.is_in_text(label.as_bytes()))
         || host.addresses.iter().any(|address| term.is_in_address(*address))
+        || host.leases6().any(|lease| term.is_in_text(lease.to_string().as_bytes()))
         || host.keys.iter().any(has_key)
 }
 

@@ -6,7 +6,7 @@ use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::running_member::RunningMember;
-use crate::usage::{SCAN_LEN, following};
+use crate::usage::{SCAN_LEN, following, next_space};
 use axum::Json;
 use axum::extract::State;
 use ops_api::leases::Lease;
@@ -116,6 +116,8 @@ fn scan(
                 let address = binding.address;
                 if vpn.is_some_and(|vpn| vpn != address.vpn) {
                     return None;
+                } else if !binding.is_ipv4() {
+                    return next_space(address);
                 } else if address.ip < range.first {
                     return Some(start(address.vpn));
                 } else if address.ip > range.last {
@@ -131,8 +133,8 @@ fn scan(
 
 fn has(binding: &Binding, term: &Term, makers: &Makers) -> bool {
     let sub_options = SUB_OPTIONS.into_iter().filter_map(|code| binding.relay_sub_option(code));
-    term.is_in_text(&binding.host_name[..])
-        || term.is_in_text(&binding.vendor_class_identifier[..])
+    term.is_in_text(binding.details.host_name())
+        || term.is_in_text(binding.details.vendor_class_identifier())
         || term.is_in_hardware(binding.hardware.octets(), makers)
         || term.is_in_address(binding.address.ip)
         || sub_options.chain(binding.client.identifier()).any(|id| term.is_in_identifier(id))
@@ -143,10 +145,10 @@ fn write_key(key: &mut Vec<u8>, order: LeaseOrder, binding: &Binding, makers: &M
     let hardware = binding.hardware.octets();
     match order {
         LeaseOrder::Ip => {}
-        LeaseOrder::Hostname => push_text(key, &binding.host_name),
+        LeaseOrder::Hostname => push_text(key, binding.details.host_name()),
         LeaseOrder::Mac => key.extend(hardware),
         LeaseOrder::Maker => push_text(key, makers.of(hardware).unwrap_or_default().as_bytes()),
-        LeaseOrder::VendorClass => push_text(key, &binding.vendor_class_identifier),
+        LeaseOrder::VendorClass => push_text(key, binding.details.vendor_class_identifier()),
         LeaseOrder::State => push_text(key, binding.state.as_str().as_bytes()),
         LeaseOrder::Expires => key.extend(binding.until.0.to_be_bytes()),
     }
@@ -158,7 +160,7 @@ fn found(binding: &Binding, view: &impl LedgerView, makers: &Makers, now: Timest
     FoundLease {
         lease: Lease::from_binding(binding, view, now),
         maker: makers.of(binding.hardware.octets()).map(str::to_owned),
-        vendor_class: readable_text(&binding.vendor_class_identifier),
+        vendor_class: readable_text(binding.details.vendor_class_identifier()),
         reserved: reserved.is_some(),
         host: match reserved {
             Some(Reserved::Host(host)) => Some(host.name.to_string()),

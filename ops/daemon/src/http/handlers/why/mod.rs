@@ -3,11 +3,14 @@
 //! Each server remembers the messages that it received. The member that is called asks all servers,
 //! and each one answers with [`answer`].
 
+pub(crate) mod v6;
+
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::request::Query;
 use crate::http::routes::Route;
 use crate::http::state::Api;
+use crate::questions::ServerQuestion;
 use crate::running_member::RunningMember;
 use crate::waits;
 use axum::Json;
@@ -17,12 +20,15 @@ use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
 use ops_config::{value, vpn_of_number};
 use ops_console::replies::UNSERVED;
 use replication_ledger::{
-    BindingState, Globals, LedgerView, MemberId, Octets, VpnAddress, VpnNumber,
+    Binding, BindingState, Globals, HardwareAddress, LedgerView, MemberId, Octets, VpnAddress,
+    VpnNumber,
 };
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use server_net::RecentClientTable;
 use server_rules::{
-    ClientSearch, DropReason, Exchange, IdentifierKind, KeptIdentifier, RecentClient, advice,
+    ClientSearch, DropReason, Exchange, Family, IdentifierKind, KeptIdentifier, RecentClient,
+    advice,
 };
 use std::net::Ipv4Addr;
 use utoipa::IntoParams;
@@ -63,9 +69,9 @@ struct WhyQuery {
 
 /// The answer of one server.
 #[derive(Debug, Serialize, Deserialize)]
-struct ServerAnswer {
+struct ServerAnswer<E> {
     started_seconds_ago: u64,
-    exchanges: Vec<ClientExchange>,
+    exchanges: Vec<E>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -77,6 +83,7 @@ pub(super) fn routes() -> Vec<Route> {
         .query::<WhyQuery>()
         .returns::<Why>()
         .route(Read, show),
+        v6::route(),
     ]
 }
 
@@ -86,31 +93,42 @@ async fn show(
 ) -> Result<Json<Why>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
     api.backend.read(|view| search(&query, view)).map_err(bad_request)?;
-    let question = serde_json::to_vec(&query).map_err(|error| bad_request(error.to_string()))?;
+    let (all, servers) = ask::<ClientExchange>(&api, ServerQuestion::Why, &query).await;
+    let mut items = all.clone();
+    items.retain(|item| !all.iter().any(|other| is_answered_by(item, other)));
+    items.sort_by(|one, other| one.seconds_ago.total_cmp(&other.seconds_ago));
+    Ok(Json(Why { items, next: None, servers }))
+}
+
+/// Asks every server, and returns the exchanges of all.
+async fn ask<E: DeserializeOwned>(
+    api: &Api,
+    question: fn(Vec<u8>) -> ServerQuestion,
+    query: &(impl Serialize + Sync),
+) -> (Vec<E>, Vec<AskedServer>) {
+    // A query always has a JSON form.
+    let question = question(serde_json::to_vec(query).unwrap_or_default());
     let names = api.backend.status().members.into_iter();
     let names: Vec<(MemberId, String)> = names.map(|member| (member.id, member.name)).collect();
-    let mut why = Why { items: Vec::new(), next: None, servers: Vec::new() };
-    for (id, answer) in api.backend.ask_servers(question).await {
+    let (mut items, mut servers) = (Vec::new(), Vec::new());
+    for (id, answer) in api.backend.ask_all(&question).await {
         let answer = answer.and_then(|answer| {
-            let read: Result<ServerAnswer, String> =
+            let read: Result<ServerAnswer<E>, String> =
                 serde_json::from_slice(&answer).map_err(|_| "its answer cannot be read")?;
             read
         });
         let name = names.iter().find(|(known, _)| *known == id);
         let (started_seconds_ago, problem) = match answer {
             Ok(answer) => {
-                why.items.extend(answer.exchanges);
+                items.extend(answer.exchanges);
                 (Some(answer.started_seconds_ago), None)
             }
             Err(problem) => (None, Some(problem)),
         };
         let name = name.map_or_else(|| id.to_string(), |(_, name)| name.clone());
-        why.servers.push(AskedServer { member: id.0, name, started_seconds_ago, problem });
+        servers.push(AskedServer { member: id.0, name, started_seconds_ago, problem });
     }
-    let all = why.items.clone();
-    why.items.retain(|item| !all.iter().any(|other| is_answered_by(item, other)));
-    why.items.sort_by(|one, other| one.seconds_ago.total_cmp(&other.seconds_ago));
-    Ok(Json(why))
+    (items, servers)
 }
 
 /// True if `ignored` was for another server, and that server is the member with `taken`. Otherwise
@@ -126,34 +144,45 @@ fn is_answered_by(ignored: &ClientExchange, taken: &ClientExchange) -> bool {
         && taken.seconds_ago <= ignored.seconds_ago + SAME_MESSAGE_SECONDS
 }
 
-/// Answers the question of a member with the data of this one, `member`.
+/// Answers the question of a member with the data of this one.
 pub(crate) fn answer(
     question: &[u8],
-    member: MemberId,
     recent: &RecentClientTable,
     backend: &RunningMember,
 ) -> Vec<u8> {
     let query = serde_json::from_slice::<WhyQuery>(question).map_err(|error| error.to_string());
     let search = query.and_then(|query| backend.read(|view| search(&query, view)));
-    let answer = search.map(|search| {
+    let status = backend.status();
+    answer_with(search.map(|search| (search, recent)), backend, |client, position, shared| {
+        let exchange = &client.exchanges[position];
+        let wait = || backend.read(|view| waits::of_client(&client.facts, exchange, &status, view));
+        let address = |address: Ipv4Addr| Some(address).filter(|it| !it.is_unspecified());
+        ClientExchange {
+            relay: address(exchange.relay),
+            address: address(exchange.address),
+            wait: (position == 0).then(wait).flatten(),
+            ..shared
+        }
+    })
+}
+
+/// Searches a table, and returns the answer as JSON. `complete` adds the addresses of its family to
+/// the exchange of a client with this position.
+fn answer_with<F: Family<Subnet: ToString>, E: Serialize>(
+    search: Result<(ClientSearch<F>, &RecentClientTable<F>), String>,
+    backend: &RunningMember,
+    complete: impl Fn(&RecentClient<F>, usize, ClientExchange) -> E,
+) -> Vec<u8> {
+    let answer = search.map(|(search, recent)| {
         let found = recent.search(&search, CLIENTS_MAX);
-        let (status, mut exchanges) = (backend.status(), Vec::new());
+        let (member, mut exchanges) = (backend.member.member_id(), Vec::new());
         for client in &found.clients {
-            backend.read(|view| {
-                for (position, exchange) in client.exchanges.iter().enumerate() {
-                    let wait = || waits::of_client(&client.facts, exchange, &status, view);
-                    exchanges.push(ClientExchange {
-                        wait: (position == 0).then(wait).flatten(),
-                        ..client_exchange(
-                            client,
-                            exchange,
-                            found.now_millis,
-                            member,
-                            view.globals(),
-                        )
-                    });
-                }
-            });
+            for (position, exchange) in client.exchanges.iter().enumerate() {
+                let shared = backend.read(|view| {
+                    client_exchange(client, exchange, found.now_millis, member, view.globals())
+                });
+                exchanges.push(complete(client, position, shared));
+            }
         }
         ServerAnswer { started_seconds_ago: found.now_millis / 1000, exchanges }
     });
@@ -163,6 +192,18 @@ pub(crate) fn answer(
 
 /// Returns the search for the clients in the query.
 fn search(query: &WhyQuery, view: &impl LedgerView) -> Result<ClientSearch, String> {
+    search_by(query, "client_id", &|text| value::address(text).map(|ip| by_address(ip, view)))
+}
+
+/// Reads the value of one key.
+type KeyParser<'p, F> = &'p dyn Fn(&str) -> Result<ClientSearch<F>, String>;
+
+/// `identifier` is the name that the client identifier has in this family.
+fn search_by<F: Family>(
+    query: &WhyQuery,
+    identifier: &str,
+    by_ip: KeyParser<'_, F>,
+) -> Result<ClientSearch<F>, String> {
     let by = |kind, parse: fn(&str) -> Result<Octets, String>| {
         move |text: &str| match text.strip_suffix(CUT) {
             Some(beginning) => parse(beginning).map(|o| ClientSearch::LongIdentifier(kind, o)),
@@ -170,15 +211,14 @@ fn search(query: &WhyQuery, view: &impl LedgerView) -> Result<ClientSearch, Stri
         }
     };
     let mut found = Vec::new();
-    let mut add =
-        |key: &str, text: &Option<String>, parse: &dyn Fn(&str) -> Result<ClientSearch, String>| {
-            if let Some(text) = text {
-                found.push(parse(text).map_err(|reason| format!("{key}: {reason}"))?);
-            }
-            Ok::<(), String>(())
-        };
+    let mut add = |key: &str, text: &Option<String>, parse: KeyParser<'_, F>| {
+        if let Some(text) = text {
+            found.push(parse(text).map_err(|reason| format!("{key}: {reason}"))?);
+        }
+        Ok::<(), String>(())
+    };
     add("mac", &query.mac, &|text| value::mac(text).map(ClientSearch::Hardware))?;
-    add("client_id", &query.client_id, &by(IdentifierKind::ClientId, value::hex))?;
+    add(identifier, &query.client_id, &by(IdentifierKind::ClientId, value::hex))?;
     add("circuit_id", &query.circuit_id, &by(IdentifierKind::CircuitId, value::identifier))?;
     add("remote_id", &query.remote_id, &by(IdentifierKind::RemoteId, value::identifier))?;
     add(
@@ -186,30 +226,38 @@ fn search(query: &WhyQuery, view: &impl LedgerView) -> Result<ClientSearch, Stri
         &query.subscriber_id,
         &by(IdentifierKind::SubscriberId, value::identifier),
     )?;
-    add("ip", &query.ip, &|text| value::address(text).map(|ip| by_address(ip, view)))?;
+    add("ip", &query.ip, by_ip)?;
     if query.unserved == Some(true) {
         found.push(ClientSearch::Reasons(UNSERVED));
     }
     match (found.pop(), found.is_empty()) {
         (Some(search), true) => Ok(search),
-        _ => Err("name the client by one of mac, client_id, circuit_id, remote_id, subscriber_id \
-                  and ip, or ask for all that are unserved"
-            .to_owned()),
+        _ => Err(format!(
+            "name the client by one of mac, {identifier}, circuit_id, remote_id, subscriber_id \
+             and ip, or ask for all that are unserved"
+        )),
     }
 }
 
 /// Returns the search for the clients that requested this address, and for the one with its lease.
 fn by_address(ip: Ipv4Addr, view: &impl LedgerView) -> ClientSearch {
-    let vpns = [VpnNumber::GLOBAL].into_iter().chain(view.globals().vpns.keys().copied());
-    let mut bindings = vpns.filter_map(|vpn| view.binding(VpnAddress { vpn, ip }));
-    let holder = bindings.find(|binding| binding.state == BindingState::Active);
-    let has_hardware = holder.filter(|binding| !binding.hardware.octets().is_empty());
-    ClientSearch::Address(ip, has_hardware.map(|binding| binding.hardware))
+    ClientSearch::Address(ip, holder(view, |vpn| view.binding(VpnAddress { vpn, ip })))
 }
 
-fn client_exchange(
-    client: &RecentClient,
-    exchange: &Exchange,
+/// Returns the hardware address of the first active binding that `find` has in any VPN.
+fn holder<'v, I: IntoIterator<Item = &'v Binding>>(
+    view: &impl LedgerView,
+    find: impl Fn(VpnNumber) -> I,
+) -> Option<HardwareAddress> {
+    let vpns = [VpnNumber::GLOBAL].into_iter().chain(view.globals().vpns.keys().copied());
+    let holder = vpns.flat_map(find).find(|binding| binding.state == BindingState::Active)?;
+    Some(holder.hardware).filter(|hardware| !hardware.octets().is_empty())
+}
+
+/// Returns an exchange without its addresses and its wait.
+fn client_exchange<F: Family<Subnet: ToString>>(
+    client: &RecentClient<F>,
+    exchange: &Exchange<F>,
     now_millis: u64,
     member: MemberId,
     globals: &Globals,
@@ -221,7 +269,6 @@ fn client_exchange(
     };
     let hex = |octets: &[u8]| Octets::from(octets).to_string();
     let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-    let address = |address: Ipv4Addr| Some(address).filter(|a| !a.is_unspecified());
     let classes = facts.classes(&globals.settings);
     ClientExchange {
         seconds_ago: now_millis.saturating_sub(exchange.at_millis) as f64 / MILLIS_PER_SECOND,
@@ -236,8 +283,8 @@ fn client_exchange(
         subnet: facts.subnet().map(|(_, prefix)| prefix.to_string()),
         classes: classes.map(|classes| classes.map(|class| class.name.to_string()).collect()),
         message: exchange.message.to_owned(),
-        relay: address(exchange.relay),
-        address: address(exchange.address),
+        relay: None,
+        address: None,
         reply: text(exchange.reply),
         reason: text(exchange.reason),
         advice: text(advice(exchange.reason)),

@@ -1,0 +1,153 @@
+//! The JSON shapes of IPv6 leases in files, and of their import.
+
+use ops_config::value;
+use replication_ledger::{Details6, Device6, HardwareAddress, Prefix6, RelayPath, VpnNumber};
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+use utoipa::ToSchema;
+
+/// The length of a DUID with its type, in octets (RFC 9915 section 11.1).
+const DUID_LEN: RangeInclusive<usize> = 3..=130;
+
+/// An IPv6 lease in a file: an object on each line, or a line of CSV.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LeaseRecord6 {
+    /// An address, or a delegated prefix with its length.
+    #[serde(alias = "ip", alias = "address")]
+    #[schema(example = "2001:db8:100::/56")]
+    pub prefix: String,
+    /// The name of its VPN in network.toml; null for the global one.
+    #[serde(default)]
+    pub vpn: Option<String>,
+    /// The client's DUID in hexadecimal. It may be null if the address is declined.
+    #[serde(default)]
+    pub duid: Option<String>,
+    /// The IAID of the client's IA_NA or IA_PD. It may be null if the address is declined.
+    #[serde(default)]
+    pub iaid: Option<u32>,
+    /// The hardware address; null if it is unknown.
+    #[serde(default)]
+    pub mac: Option<String>,
+    /// The name that the client sent.
+    #[serde(default)]
+    pub hostname: Option<String>,
+    /// The end of the valid lifetime, in seconds since 1970; null if it never ends.
+    #[serde(default)]
+    pub expires: Option<u64>,
+    /// The end of the preferred lifetime, in seconds since 1970. The default is `expires`.
+    #[serde(default)]
+    pub preferred_until: Option<u64>,
+    /// The client's last transaction, in seconds since 1970.
+    #[serde(default)]
+    pub cltt: Option<u64>,
+    /// In hexadecimal: the address and port of the sender, then its Relay-forward message without
+    /// the client's message.
+    #[serde(default)]
+    pub relay_path: Option<String>,
+    /// `active` or `declined`. The default is `active`.
+    #[serde(default)]
+    pub state: Option<String>,
+}
+
+/// The values of a [`LeaseRecord6`] that can be read without a cluster and a clock.
+#[derive(Clone, Debug)]
+pub struct LeaseValues6 {
+    /// The lease without its VPN and lifetimes.
+    pub details: Details6,
+    /// Empty if it is unknown.
+    pub hardware: HardwareAddress,
+    /// True if a client has found the address in use.
+    pub is_declined: bool,
+}
+
+impl LeaseRecord6 {
+    /// Reads the texts of the record.
+    ///
+    /// # Errors
+    /// All mistakes, each after the name of its column.
+    pub fn values(&self) -> Result<LeaseValues6, Vec<String>> {
+        fn given(text: &Option<String>) -> Option<&str> {
+            text.as_deref().filter(|text| !text.is_empty())
+        }
+        let prefix = leased(&self.prefix);
+        let is_declined = match given(&self.state) {
+            None | Some("active") => Ok(false),
+            Some("declined") if prefix.as_ref().is_ok_and(|prefix| !prefix.is_address()) => {
+                Err("only addresses can be declined; put the prefix into `exclude`".to_owned())
+            }
+            Some("declined") => Ok(true),
+            Some(other) => Err(format!("`{other}` is not `active` or `declined`")),
+        };
+        // Kea forgets the client that declined an address.
+        let absent = || match is_declined {
+            Ok(false) => Err("is missing; an active lease needs it".to_owned()),
+            _ => Ok(()),
+        };
+        let duid = given(&self.duid).map_or_else(|| absent().map(|()| Vec::new()), duid);
+        let iaid = self.iaid.map_or_else(|| absent().map(|()| 0), Ok);
+        let hardware = given(&self.mac).map_or(Ok(HardwareAddress::default()), value::mac);
+        let path = given(&self.relay_path).map_or(Ok(RelayPath::default()), relay_path);
+        match (prefix, duid, iaid, hardware, path, is_declined) {
+            (Ok(prefix), Ok(duid), Ok(iaid), Ok(hardware), Ok(path), Ok(is_declined)) => {
+                let host_name = value::client_octets(given(&self.hostname).unwrap_or_default());
+                let device = Device6::new(VpnNumber::GLOBAL, &duid, &host_name, path);
+                Ok(LeaseValues6 {
+                    details: Details6::of(device, prefix, iaid),
+                    hardware,
+                    is_declined,
+                })
+            }
+            (prefix, duid, iaid, mac, path, state) => {
+                let causes =
+                    [prefix.err(), duid.err(), iaid.err(), mac.err(), path.err(), state.err()];
+                let columns = ["prefix", "duid", "iaid", "mac", "relay_path", "state"];
+                let named = columns.into_iter().zip(causes);
+                Err(named.filter_map(|(name, cause)| Some(format!("{name}: {}", cause?))).collect())
+            }
+        }
+    }
+}
+
+/// Parses an address or a prefix.
+fn leased(text: &str) -> Result<Prefix6, String> {
+    text.parse().map_err(|_| {
+        format!("`{text}` is no IPv6 address, and no prefix such as 2001:db8:100::/56")
+    })
+}
+
+fn duid(text: &str) -> Result<Vec<u8>, String> {
+    let octets = value::hex(text)?;
+    match DUID_LEN.contains(&octets.len()) {
+        true => Ok(octets.to_vec()),
+        false => {
+            Err(format!("`{text}` does not have {} to {} octets", DUID_LEN.start(), DUID_LEN.end()))
+        }
+    }
+}
+
+fn relay_path(text: &str) -> Result<RelayPath, String> {
+    RelayPath::from_octets(&value::hex(text)?).ok_or_else(|| {
+        "this is no address and port with a Relay-forward message; leave it empty".to_owned()
+    })
+}
+
+/// The result of an import of IPv6 leases.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeaseImport6 {
+    /// The number of leases that are in the database now.
+    pub imported: u64,
+    /// The leases that were not imported.
+    pub left_out: Vec<LeftOut6>,
+}
+
+/// An IPv6 lease that was not imported.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LeftOut6 {
+    /// The address or prefix, as the request has it.
+    pub prefix: String,
+    /// Its VPN.
+    pub vpn: Option<String>,
+    /// The reason.
+    pub reason: String,
+}

@@ -1,0 +1,92 @@
+//! The JSON shapes of `/v1/why6`.
+
+use crate::waits::Wait;
+use crate::why::{AskedServer, ClientExchange};
+use serde::{Deserialize, Serialize};
+use std::net::Ipv6Addr;
+use utoipa::ToSchema;
+
+/// The recent messages of a DHCPv6 client.
+pub const WHY6_PATH: &str = "/v1/why6";
+
+/// The recent messages of a DHCPv6 client, and the replies of the servers.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct Why6 {
+    /// The exchanges, the newest first.
+    pub items: Vec<ClientExchange6>,
+    /// Always null: there is one page.
+    pub next: Option<String>,
+    /// The servers that were asked.
+    pub servers: Vec<AskedServer>,
+}
+
+/// DHCPv6 messages of one client through one relay agent that one server answered alike.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct ClientExchange6 {
+    /// Seconds since the newest of the messages.
+    pub seconds_ago: f64,
+    /// The number of the messages.
+    pub count: u32,
+    /// The server that received them.
+    pub member: u64,
+    /// The hardware address; null if it is unknown.
+    pub mac: Option<String>,
+    /// The DUID in hexadecimal; null if the client sent none. If it was too long to be stored, it
+    /// ends with `…`. The same applies to the next three.
+    pub duid: Option<String>,
+    /// The Interface-Id: text, or hexadecimal after `0x`.
+    pub circuit_id: Option<String>,
+    /// The Remote-ID without its enterprise number, in the same form.
+    pub remote_id: Option<String>,
+    /// The Subscriber-ID, in the same form.
+    pub subscriber_id: Option<String>,
+    /// The VPN; null for the global one.
+    pub vpn: Option<String>,
+    /// The subnet of the client's link; null if there is none, or if the server did not search it.
+    pub subnet: Option<String>,
+    /// The classes of the client; null if the configuration has changed since its last message.
+    pub classes: Option<Vec<String>>,
+    /// The type of the messages, such as `solicit`, `renew` or `unreadable`.
+    pub message: String,
+    /// The relay agent; null if there was none.
+    #[schema(value_type = Option<String>, format = Ipv6)]
+    pub relay: Option<Ipv6Addr>,
+    /// The first address that the client got, or else the one in its messages.
+    #[schema(value_type = Option<String>, format = Ipv6)]
+    pub address: Option<Ipv6Addr>,
+    /// The same for delegated prefixes.
+    pub prefix: Option<String>,
+    /// The type of the reply; null if none was sent.
+    pub reply: Option<String>,
+    /// The reason for no reply, or for an IA without a lease.
+    pub reason: Option<String>,
+    /// The meaning of the reason, and the next step.
+    pub advice: Option<String>,
+    /// The wait that keeps a lease from this client now; absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wait: Option<Wait>,
+}
+
+/// Converts the fields that both families have. The DUID is the client identifier, and addresses
+/// are left out.
+macro_rules! without_addresses {
+    ($($shared:ident)*) => {
+        impl From<ClientExchange> for ClientExchange6 {
+            fn from(it: ClientExchange) -> Self {
+                let (relay, address, prefix) = (None, None, None);
+                Self { $($shared: it.$shared,)* duid: it.client_id, relay, address, prefix }
+            }
+        }
+
+        impl From<ClientExchange6> for ClientExchange {
+            fn from(it: ClientExchange6) -> Self {
+                Self { $($shared: it.$shared,)* client_id: it.duid, relay: None, address: None }
+            }
+        }
+    };
+}
+
+without_addresses! {
+    seconds_ago count member mac circuit_id remote_id subscriber_id vpn subnet classes message reply
+    reason advice wait
+}

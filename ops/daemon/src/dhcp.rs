@@ -1,0 +1,91 @@
+//! Starts the packet path of a server, from `[dhcp]` and `[dhcp6]` of member.toml.
+
+use crate::answers;
+use crate::error::ServeError;
+use crate::feed::console_records::ConsoleRecords;
+use crate::feed::dhcpd_log;
+use crate::http::auth::token_store::TokenStore;
+use crate::running_member::RunningMember;
+use crate::verdict::findings::PacketPath;
+use ops_config::MemberConfig;
+use server_net::{ListenError, Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service};
+use server_rules::{MemberFacts, OfferLimits};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+
+/// Binds the sockets. A witness has none.
+pub(crate) fn bind(config: &MemberConfig) -> Result<Option<Listeners>, ServeError> {
+    if config.dhcp.is_none() && config.dhcp6.is_none() {
+        return Ok(None);
+    }
+    server_net::describe();
+    let mut net = NetConfig::default();
+    if let Some(dhcp) = config.dhcp.clone() {
+        (net.listen, net.vrf, net.interfaces) = (dhcp.listen, dhcp.vrf, dhcp.interfaces);
+        net.trust_option_82 = dhcp.trust_option_82;
+    }
+    if let Some(dhcp6) = config.dhcp6.clone() {
+        server_net::describe6();
+        (net.listen6, net.vrf6, net.interfaces6) = (dhcp6.listen, dhcp6.vrf, dhcp6.interfaces);
+    }
+    Listeners::bind(&net).map(Some).map_err(|error| match error {
+        ListenError::Bind { address, source } => {
+            let key = if address.is_ipv4() { "dhcp.listen" } else { "dhcp6.listen" };
+            ServeError::Listen { key, address, source }
+        }
+        ListenError::PacketSocket { .. } | ListenError::Interfaces { .. } => {
+            ServeError::Interfaces(error)
+        }
+        other => ServeError::Dhcp(other),
+    })
+}
+
+/// Returns the server identifier of DHCPv4, or 0.0.0.0 for a server of IPv6 alone.
+pub(crate) fn server_id(config: &MemberConfig) -> Ipv4Addr {
+    config.dhcp.as_ref().map_or(Ipv4Addr::UNSPECIFIED, |dhcp| dhcp.server_id)
+}
+
+/// Serves the sockets, and answers the questions of other servers about clients.
+pub(crate) fn serve(
+    config: &MemberConfig,
+    listeners: Listeners,
+    running: &RunningMember,
+    records: &Arc<ConsoleRecords>,
+    tokens: &Arc<TokenStore>,
+) -> Result<PacketThreads, ServeError> {
+    let me = MemberFacts {
+        id: config.id,
+        server_identifier: server_id(config),
+        addresses: listeners.addresses().iter().map(|address| *address.ip()).collect(),
+    };
+    let offers = Arc::new(OfferTable::new(OfferLimits::default()));
+    let (held, clock) = (Arc::clone(&offers), running.clone());
+    running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
+    let log = dhcpd_log::start(&config.log).map_err(ServeError::DhcpdLog)?;
+    let mut service = Service::new(running.member.clone(), me, offers).with_dhcpd_log(log);
+    let mut listen = Vec::new();
+    if let Some(dhcp) = &config.dhcp {
+        service = service.with_rates(Rates::default().within(dhcp.rates));
+        listen
+            .extend(dhcp.listen.iter().filter(|_| dhcp.vrf.is_none()).copied().map(SocketAddr::V4));
+    }
+    if let Some(dhcp6) = &config.dhcp6 {
+        service = service.with_rates6(Rates::default().within(dhcp6.rates));
+        listen.extend(
+            dhcp6.listen.iter().filter(|_| dhcp6.vrf.is_none()).copied().map(SocketAddr::V6),
+        );
+    }
+    let path = PacketPath {
+        recent: service.recent_clients(),
+        recent6: config.dhcp6.as_ref().map(|_| service.recent_clients6()),
+        has_ipv4: config.dhcp.is_some(),
+        health: service.socket_health(),
+        listen,
+    };
+    let (backend, records) = (running.clone(), Arc::clone(records));
+    let (console_url, tokens) = (config.console_url(), Arc::clone(tokens));
+    running.member.on_question(Arc::new(move |question| {
+        answers::answer(&question, &path, &backend, &records, &console_url, &tokens).into()
+    }));
+    server_net::run(listeners, Arc::new(service)).map_err(ServeError::Dhcp)
+}

@@ -1,0 +1,242 @@
+//! `/v1/leases6`: lists, shows and ends the leases of IPv6 addresses and delegated prefixes.
+
+use super::listing::{ClientFilter, FamilyFilter, Listing, parameter};
+use super::release::{end_lease, is_in_use, vacating};
+use super::{VpnQuery, meant_vpn};
+use crate::http::auth::callers::Caller;
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
+use crate::http::request::{Body, Path, Query};
+use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
+use crate::running_member::View;
+use crate::usage::next_space;
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::{Extension, Json};
+use ops_api::leases6::{
+    LEASE6_PATH, LEASES6_PATH, Lease6, Lease6Page, VACATE6_PATH, Vacate6, parse_lease,
+    subnet_of_lease,
+};
+use ops_api::tokens::Permission::{Operate, Read};
+use ops_config::value;
+use replication_ledger::{
+    Binding, BindingState, Command, Details6, Globals, LeaseKey, LedgerView, Octets, Prefix6,
+    VpnNumber,
+};
+use serde::Deserialize;
+use std::collections::BTreeSet;
+use utoipa::IntoParams;
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+struct Lease6Query {
+    /// Only leases of this VPN; empty for the global one. The default is all VPNs.
+    vpn: Option<String>,
+    /// This address or prefix, and the delegated prefix around it.
+    #[serde(alias = "address")]
+    ip: Option<String>,
+    /// The DUID in hexadecimal.
+    duid: Option<String>,
+    /// The hardware address, in any usual spelling.
+    mac: Option<String>,
+    /// The Interface-Id: text, or hexadecimal after `0x`.
+    #[serde(alias = "circuit-id")]
+    circuit_id: Option<String>,
+    /// The Remote-ID without its enterprise number, in the same form.
+    #[serde(alias = "remote-id")]
+    remote_id: Option<String>,
+    /// The Subscriber-ID, in the same form.
+    #[serde(alias = "subscriber-id")]
+    subscriber_id: Option<String>,
+    /// The Relay-ID, in the same form.
+    #[serde(alias = "relay-id")]
+    relay_id: Option<String>,
+    /// The name that the client sent, or its start, in upper or lower case.
+    hostname: Option<String>,
+    /// Leases inside this prefix, and prefixes that are delegated to clients in it.
+    subnet: Option<String>,
+    /// active, expired, released, declined, reset or free.
+    state: Option<String>,
+    /// `next` of the page before.
+    after: Option<String>,
+    /// The most leases on the page: 100 if absent, at most 10 000.
+    limit: Option<usize>,
+}
+
+/// The conditions of a listing that only IPv6 has.
+struct Filter6 {
+    vpn: Option<VpnNumber>,
+    ip: Option<Prefix6>,
+    duid: Option<Octets>,
+    subnet: Option<Prefix6>,
+}
+
+pub(super) fn routes() -> Vec<Route> {
+    let ending = |operation: Operation| {
+        operation.query::<VpnQuery>().returns_nothing().refuses(&[404]).refuses(CHANGE)
+    };
+    vec![
+        Operation::get(LEASES6_PATH, "Lists the IPv6 leases that match all parameters")
+            .query::<Lease6Query>()
+            .returns::<Lease6Page>()
+            .refuses(&[404])
+            .route(Read, list),
+        Operation::get(LEASE6_PATH, "Shows the lease of an IPv6 address, or the prefix around it")
+            .query::<VpnQuery>()
+            .returns::<Lease6>()
+            .refuses(&[404])
+            .route(Read, show),
+        ending(Operation::delete(LEASE6_PATH, "Ends an IPv6 lease or a quarantine"))
+            .route(Operate, release)
+            .checking_label(),
+        ending(Operation::post(VACATE6_PATH, "Frees an IPv6 address or prefix without a wait"))
+            .body::<Vacate6>()
+            .route(Operate, vacate)
+            .checking_label(),
+    ]
+}
+
+async fn list(
+    State(api): State<Api>,
+    Query(query): Query<Lease6Query>,
+) -> Result<Json<Lease6Page>, ApiError> {
+    let line = [query.circuit_id, query.remote_id, query.subscriber_id, query.relay_id];
+    let listing = Listing {
+        family: Filter6 {
+            vpn: query.vpn.as_deref().map(|text| meant_vpn(&api, text)).transpose()?,
+            ip: parameter("ip", query.ip, parse_lease)?,
+            duid: parameter("duid", query.duid, value::hex)?,
+            subnet: parameter("subnet", query.subnet, parse_lease)?,
+        },
+        client: ClientFilter::parse(query.mac, line, query.state, query.hostname)?,
+        after: parameter("after", query.after, parse_cursor)?,
+        limit: query.limit,
+    };
+    let now = api.now();
+    let page = move || listing.page(&api.backend, |it, view| Lease6::from_binding(it, view, now));
+    let (items, last) = blocking(page).await?;
+    Ok(Json(Lease6Page { items, next: last.map(cursor) }))
+}
+
+/// Returns the `next` of a page that ends with this key.
+pub(crate) fn cursor(key: LeaseKey) -> String {
+    format!("{:016x}", key.to_bits())
+}
+
+pub(crate) fn parse_cursor(text: &str) -> Result<LeaseKey, String> {
+    let key = u64::from_str_radix(text, 16).map(LeaseKey::from_bits);
+    key.map_err(|_| format!("`{text}` is not the `next` of a page"))
+}
+
+impl FamilyFilter for Filter6 {
+    fn admits(&self, binding: &Binding) -> bool {
+        let Some(lease @ Details6 { prefix, .. }) = binding.ipv6() else { return false };
+        let has =
+            |it: Prefix6| it.covers(prefix) || !prefix.is_address() && it.contains(lease.link());
+        self.vpn.is_none_or(|own| own == lease.vpn())
+            && self.ip.is_none_or(|ip| prefix.covers(&ip))
+            && self.duid.as_ref().is_none_or(|own| **own == *lease.duid())
+            && self.subnet.is_none_or(has)
+    }
+
+    fn place_from(&self, binding: &Binding) -> Option<LeaseKey> {
+        // All bindings of a space are in one VPN, and its addresses are in one /64.
+        let may_match = binding.ipv6().is_some_and(|Details6 { device, prefix, .. }| {
+            let is_near = |subnet: Prefix6| subnet.overlaps(&Prefix6::new(prefix.address, 64));
+            self.vpn.is_none_or(|own| own == device.vpn)
+                && (!prefix.is_address() || self.subnet.is_none_or(is_near))
+        });
+        if may_match { Some(binding.address) } else { next_space(binding.address) }
+    }
+
+    fn candidates(&self, view: &View<'_>) -> Option<Vec<LeaseKey>> {
+        let Some(ip) = self.ip else {
+            return Some(view.bindings_of_duid(self.duid.as_ref()?).map(|it| it.address).collect());
+        };
+        let vpns: BTreeSet<VpnNumber> =
+            view.globals().spaces.iter().map(|(_, it)| it.vpn).collect();
+        let around = vpns.into_iter().flat_map(|vpn| view.bindings_around(vpn, ip.address));
+        Some(around.map(|binding| binding.address).collect())
+    }
+}
+
+/// Returns the record that has all of `ip`. Records of several lengths may have it, but at most one
+/// of them is in use [AV-S3]. Otherwise the newest one counts.
+fn lease_around(view: &impl LedgerView, vpn: VpnNumber, ip: Prefix6) -> Option<&Binding> {
+    view.bindings_around(vpn, ip.address)
+        .filter(|binding| binding.ipv6().is_some_and(|it| it.prefix.covers(&ip)))
+        .max_by_key(|binding| (binding.state != BindingState::Free, binding.changed_index))
+}
+
+/// Returns the lease that the path of a call names. A caller that is limited to a label gets only
+/// those that it may end.
+pub(super) fn meant(
+    api: &Api,
+    ip: &str,
+    query: VpnQuery,
+    label: Option<String>,
+) -> Result<(Binding, Lease6), ApiError> {
+    let prefix = parse_lease(ip).map_err(|reason| ApiError::BadRequest { reason })?;
+    let name = query.vpn.unwrap_or_default();
+    let vpn = meant_vpn(api, &name)?;
+    api.backend.read(|view| {
+        let found = lease_around(view, vpn, prefix)
+            .and_then(|it| Some((it, it.ipv6()?, Lease6::from_binding(it, view, api.now())?)));
+        let Some((binding, details, lease)) = found else {
+            let place = if name.is_empty() { name } else { format!(" in VPN {name}") };
+            return Err(ApiError::NotFound { what: format!("active lease of {ip}{place}") });
+        };
+        if let Some(label) = label.filter(|label| !has_label(details, label, view.globals())) {
+            let reason = format!("the client of {} is in none of them", lease.assignment.prefix);
+            return Err(ApiError::OutsideLabel { label, reason });
+        }
+        Ok((binding.clone(), lease))
+    })
+}
+
+/// Subnets with different labels may share a prefix pool, so only the client's subnet counts.
+fn has_label(details: &Details6, label: &str, globals: &Globals) -> bool {
+    subnet_of_lease(details, globals).is_some_and(|it| it.description.has_label(label))
+}
+
+async fn show(
+    State(api): State<Api>,
+    Path(ip): Path<String>,
+    Query(query): Query<VpnQuery>,
+) -> Result<Json<Lease6>, ApiError> {
+    meant(&api, &ip, query, None).map(|(_, lease)| Json(lease))
+}
+
+async fn release(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
+    Path(ip): Path<String>,
+    Query(query): Query<VpnQuery>,
+) -> Result<StatusCode, ApiError> {
+    let (binding, _) = meant(&api, &ip, query, label)?;
+    let end = match binding.state {
+        BindingState::Declined => vacating(&binding),
+        _ => Command::Reset { address: binding.address },
+    };
+    end_lease(&api, end, binding.address, caller, "lease release").await
+}
+
+async fn vacate(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    Extension(Caller { label, .. }): Extension<Caller>,
+    Path(ip): Path<String>,
+    Query(query): Query<VpnQuery>,
+    Body(shown): Body<Vacate6>,
+) -> Result<StatusCode, ApiError> {
+    let (binding, lease) = meant(&api, &ip, query, label)?;
+    // The same moment of the log's time may be shown a second apart.
+    if lease.assignment.duid != shown.duid || lease.cltt.abs_diff(shown.cltt) > 1 {
+        return Err(is_in_use(&lease.assignment.duid));
+    }
+    end_lease(&api, vacating(&binding), binding.address, caller, "lease release --now").await
+}

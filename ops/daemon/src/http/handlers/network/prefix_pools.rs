@@ -1,0 +1,100 @@
+//! `/v1/pools6`: the pools of delegated prefixes.
+
+use super::change::{Changer, refusal};
+use super::classes::RemoveQuery;
+use super::{changing, objects};
+use crate::http::error::ApiError;
+use crate::http::handlers::subnets::shown_pool;
+use crate::http::openapi::Operation;
+use crate::http::request::{Body, Path};
+use crate::http::routes::Route;
+use crate::http::state::{Api, blocking};
+use crate::usage6::{Pool6, usage6};
+use axum::Json;
+use axum::extract::State;
+use ops_api::network::NetworkOutcome;
+use ops_api::subnets6::{PREFIX_POOL_PATH, PREFIX_POOLS_PATH, PrefixPool, PrefixPoolPage};
+use ops_api::tokens::Permission::{Network, Read};
+use ops_config::edit::{Edit, Family, PrefixPoolEntry};
+use std::collections::BTreeMap;
+
+/// Subnets of several labels may share a pool, so a limited caller changes none.
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(PREFIX_POOLS_PATH, "Lists the prefix pools, and how much of each is used")
+            .returns::<PrefixPoolPage>()
+            .route(Read, list),
+        Operation::get(PREFIX_POOL_PATH, "Shows a prefix pool")
+            .returns::<PrefixPoolEntry>()
+            .refuses(&[404])
+            .route(Read, show),
+        changing(Operation::post(PREFIX_POOLS_PATH, "Adds a prefix pool"))
+            .body::<PrefixPoolEntry>()
+            .route(Network, add),
+        changing(Operation::put(PREFIX_POOL_PATH, "Adds or replaces a prefix pool"))
+            .body::<PrefixPoolEntry>()
+            .route(Network, put),
+        changing(Operation::delete(PREFIX_POOL_PATH, "Removes a prefix pool"))
+            .query::<RemoveQuery>()
+            .route(Network, remove),
+    ]
+}
+
+async fn list(State(api): State<Api>) -> Result<Json<PrefixPoolPage>, ApiError> {
+    let objects = objects(&api, Family::Ipv6).await?;
+    let pools = blocking(move || usage6(&api.backend)).await;
+    let pools: BTreeMap<_, _> = pools.iter().map(|usage| (&usage.pool, usage)).collect();
+    let mut subnets: BTreeMap<&String, Vec<String>> = BTreeMap::new();
+    for subnet in &objects.subnets {
+        for name in &subnet.prefix_pools {
+            subnets.entry(name).or_default().push(objects.key(subnet).text);
+        }
+    }
+    let items = objects.prefix_pools.iter().filter_map(|entry| {
+        let usage = pools.get(&Pool6::Prefixes(entry.name.clone()))?;
+        Some(PrefixPool {
+            settings: entry.clone(),
+            subnets: subnets.remove(&entry.name).unwrap_or_default(),
+            usage: shown_pool(&entry.prefix, usage.size, &usage.states, &usage.free),
+            waiting: usage.waiting,
+        })
+    });
+    Ok(Json(PrefixPoolPage { items: items.collect(), next: None }))
+}
+
+async fn show(
+    State(api): State<Api>,
+    Path(name): Path<String>,
+) -> Result<Json<PrefixPoolEntry>, ApiError> {
+    let objects = objects(&api, Family::Ipv6).await?;
+    let position = objects.find_prefix_pool(&name).map_err(|it| refusal(it, Family::Ipv6, None))?;
+    Ok(Json(objects.prefix_pools[position].clone()))
+}
+
+async fn add(
+    changer: Changer,
+    Body(entry): Body<PrefixPoolEntry>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    changer.make(Edit::AddPrefixPool(entry), "prefix-pool add").await
+}
+
+async fn put(
+    changer: Changer,
+    Path(name): Path<String>,
+    Body(entry): Body<PrefixPoolEntry>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    if entry.name != name {
+        let reason =
+            format!("the URL names {name}, and the pool is {}; a pool keeps its name", entry.name);
+        return Err(ApiError::BadRequest { reason });
+    }
+    changer.make(Edit::PutPrefixPool(entry), "prefix-pool set").await
+}
+
+async fn remove(
+    changer: Changer<RemoveQuery>,
+    Path(name): Path<String>,
+) -> Result<Json<NetworkOutcome>, ApiError> {
+    let edit = Edit::RemovePrefixPool(name, changer.query.version.clone());
+    changer.make(edit, "prefix-pool remove").await
+}

@@ -1,0 +1,95 @@
+//! `/v1/why6`: the recent messages of a DHCPv6 client.
+
+use super::{WhyQuery, answer_with, ask, search_by};
+use crate::http::error::ApiError;
+use crate::http::openapi::Operation;
+use crate::http::request::Query;
+use crate::http::routes::Route;
+use crate::http::state::Api;
+use crate::questions::ServerQuestion;
+use crate::running_member::RunningMember;
+use crate::waits;
+use axum::Json;
+use axum::extract::State;
+use ops_api::tokens::Permission::Read;
+use ops_api::why6::{ClientExchange6, WHY6_PATH, Why6};
+use replication_ledger::LedgerView;
+use serde::Deserialize;
+use server_net::RecentClientTable;
+use server_rules::{ClientSearch, V6};
+use utoipa::IntoParams;
+
+/// The query of the URL: one key of the client, or `unserved`.
+#[derive(Debug, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+struct Why6Query {
+    /// The hardware address, in any usual spelling.
+    mac: Option<String>,
+    /// The DUID in hexadecimal.
+    duid: Option<String>,
+    /// The Interface-Id: text, or hexadecimal after `0x`.
+    circuit_id: Option<String>,
+    /// The Remote-ID without its enterprise number, in the same form.
+    remote_id: Option<String>,
+    /// The Subscriber-ID, in the same form.
+    subscriber_id: Option<String>,
+    /// An address that the client has or requested, or one inside its prefix.
+    #[serde(alias = "address")]
+    ip: Option<String>,
+    /// `true`: all clients that were refused a lease for their newest message.
+    unserved: Option<bool>,
+}
+
+pub(super) fn route() -> Route {
+    let summary = "Shows the recent messages of a DHCPv6 client, and the reasons for the replies";
+    Operation::get(WHY6_PATH, summary).query::<Why6Query>().returns::<Why6>().route(Read, show)
+}
+
+async fn show(
+    State(api): State<Api>,
+    Query(query): Query<Why6Query>,
+) -> Result<Json<Why6>, ApiError> {
+    let Why6Query { mac, duid: client_id, circuit_id, remote_id, subscriber_id, ip, unserved } =
+        query;
+    let query = WhyQuery { mac, client_id, circuit_id, remote_id, subscriber_id, ip, unserved };
+    api.backend
+        .read(|view| search(&query, view))
+        .map_err(|reason| ApiError::BadRequest { reason })?;
+    let (mut items, servers) = ask::<ClientExchange6>(&api, ServerQuestion::Why6, &query).await;
+    items.sort_by(|one, other| one.seconds_ago.total_cmp(&other.seconds_ago));
+    Ok(Json(Why6 { items, next: None, servers }))
+}
+
+/// Answers the question of a member. `recent` is `None` at a server without DHCPv6.
+pub(crate) fn answer(
+    question: &[u8],
+    recent: Option<&RecentClientTable<V6>>,
+    backend: &RunningMember,
+) -> Vec<u8> {
+    let search = || {
+        let recent = recent.ok_or("its member.toml has no [dhcp6]")?;
+        let query = serde_json::from_slice(question).map_err(|error| error.to_string())?;
+        Ok((backend.read(|view| search(&query, view))?, recent))
+    };
+    let status = backend.status();
+    answer_with(search(), backend, |client, position, shared| {
+        let exchange = &client.exchanges[position];
+        let wait =
+            || backend.read(|view| waits::of_client6(&client.facts, exchange, &status, view));
+        ClientExchange6 {
+            relay: Some(exchange.relay).filter(|relay| !relay.is_unspecified()),
+            address: exchange.address.address,
+            prefix: exchange.address.prefix.map(|prefix| prefix.to_string()),
+            wait: (position == 0).then(wait).flatten(),
+            ..shared.into()
+        }
+    })
+}
+
+fn search(query: &WhyQuery, view: &impl LedgerView) -> Result<ClientSearch<V6>, String> {
+    search_by(query, "duid", &|text| {
+        let ip = text.parse().map_err(|_| "write an IPv6 address, such as 2001:db8:1::7")?;
+        let holder = super::holder(view, |vpn| view.bindings_around(vpn, ip));
+        Ok(ClientSearch::Address(ip, holder))
+    })
+}

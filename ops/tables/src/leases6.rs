@@ -1,0 +1,152 @@
+//! IPv6 leases as rows.
+
+use crate::leases::{check_length, moment, text, wrong_unit};
+use crate::records::{Record, RowReader, first_keys};
+use ops_api::lease_file6::LeaseRecord6;
+use ops_api::leases::LeaseRecord;
+use ops_config::value;
+use std::io::Read;
+
+/// True if a file of leases begins like one of IPv6.
+pub fn has_ipv6_leases(file: impl Read) -> bool {
+    first_keys::<LeaseRecord6>(file)
+        .iter()
+        .any(|key| ["prefix", "duid", "iaid"].contains(&&key[..]))
+}
+
+impl Record for LeaseRecord6 {
+    const COLUMNS: &'static [&'static str] = &[
+        "prefix",
+        "vpn",
+        "duid",
+        "iaid",
+        "mac",
+        "hostname",
+        "expires",
+        "preferred_until",
+        "cltt",
+        "relay_path",
+        "state",
+    ];
+    const ALIASES: &'static [(&'static str, &'static str)] =
+        &[("ip", "prefix"), ("address", "prefix"), ("macaddress", "mac")];
+    const POWERSHELL: &'static [(&'static str, &'static str)] = &[];
+
+    fn cells(&self) -> Vec<String> {
+        vec![
+            self.prefix.clone(),
+            text(self.vpn.as_ref()),
+            text(self.duid.as_ref()),
+            text(self.iaid.as_ref()),
+            text(self.mac.as_ref()),
+            text(self.hostname.as_ref()),
+            text(self.expires.as_ref()),
+            text(self.preferred_until.as_ref()),
+            text(self.cltt.as_ref()),
+            text(self.relay_path.as_ref()),
+            text(self.state.as_ref()),
+        ]
+    }
+
+    fn from_row(row: &mut RowReader<'_>) -> Option<LeaseRecord6> {
+        check_length(row);
+        let Some(prefix) = row.text("prefix") else {
+            row.fail("prefix", "is missing");
+            return None;
+        };
+        Some(LeaseRecord6 {
+            prefix,
+            vpn: row.text("vpn"),
+            duid: row.text("duid"),
+            iaid: iaid(row),
+            mac: row.text("mac"),
+            hostname: row.text("hostname"),
+            expires: moment(row, "expires"),
+            preferred_until: moment(row, "preferred_until"),
+            cltt: moment(row, "cltt"),
+            relay_path: row.text("relay_path"),
+            state: row.one("state").map(str::to_lowercase),
+        })
+    }
+
+    fn mistakes(&self) -> Vec<String> {
+        let times = [
+            ("expires", self.expires),
+            ("preferred_until", self.preferred_until),
+            ("cltt", self.cltt),
+        ];
+        let of_times = times.map(|(column, time)| Some(format!("{column}: {}", wrong_unit(time)?)));
+        self.values().err().into_iter().flatten().chain(of_times.into_iter().flatten()).collect()
+    }
+
+    fn warning(columns: &[&str]) -> Option<&'static str> {
+        LeaseRecord::warning(columns)
+    }
+}
+
+/// Reads a decimal number, or four octets as dhclient writes them.
+fn iaid(row: &mut RowReader<'_>) -> Option<u32> {
+    let text = row.one("iaid")?;
+    let read = match text.contains(':') {
+        true => value::hex(text).ok().and_then(|it| it[..].try_into().ok()).map(u32::from_be_bytes),
+        false => text.parse().ok(),
+    };
+    if read.is_none() {
+        row.fail("iaid", &format!("`{text}` is no IAID; write for example 7 or 00:00:00:07"));
+    }
+    // The value is wrong, and must not be reported as missing, too.
+    read.or(Some(0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Times, read_all};
+
+    fn read(file: &str) -> Result<Vec<LeaseRecord6>, String> {
+        let times = Times::new(jiff::tz::TimeZone::UTC);
+        read_all(file.as_bytes(), times, 10).map_err(|problems| problems.to_string())
+    }
+
+    #[test]
+    fn tables_and_json_lines_are_read_with_any_line_end() {
+        let lease = LeaseRecord6 {
+            prefix: "2001:db8::/56".to_owned(),
+            duid: Some("00:03:07".to_owned()),
+            iaid: Some(258),
+            expires: Some(2_000_000_000),
+            ..LeaseRecord6::default()
+        };
+        let json = serde_json::to_string(&lease).expect("JSON");
+        let row = "2001:db8::/56;00:03:07;00:00:01:02;2033-05-18 03:33:20";
+        for file in
+            [format!("{json}\n{json}\n"), format!("Homes\nAddress;DUID;IAID;Expires\n{row}\n{row}")]
+        {
+            for file in ["\n", "\r\n", "\r"].map(|end| file.replace('\n', end)) {
+                assert!(has_ipv6_leases(file.as_bytes()), "{file:?}");
+                assert_eq!(read(&file), Ok(vec![lease.clone(); 2]), "{file:?}");
+            }
+        }
+        for file in
+            ["", "ip,mac,hostname\n10.0.0.1,,duid", r#"{"ip":"10.0.0.1","hostname":"duid"}"#]
+        {
+            assert!(!has_ipv6_leases(file.as_bytes()), "{file:?}");
+        }
+    }
+
+    #[test]
+    fn mistakes_name_their_column() {
+        let check = |row: &str, expected: &str| {
+            let said = read(&format!("prefix,duid,iaid,expires,state\n{row}")).expect_err(row);
+            assert!(said.contains(expected) && said.lines().count() == 1, "{row}: {said}");
+        };
+        check("10.0.0.1,000307,1,never,", "prefix: `10.0.0.1` is no IPv6 address");
+        check("2001:db8::1/56,000307,1,never,", "prefix: `2001:db8::1/56`");
+        check("2001:db8::1,,1,never,", "duid: is missing");
+        check("2001:db8::1,0003,1,never,", "duid: `0003` does not have 3 to 130");
+        check("2001:db8::1,000307,,never,", "iaid: is missing");
+        check("2001:db8::1,000307,1.7E+08,never,", "iaid: `1.7E+08` is no IAID");
+        check("2001:db8::/56,,,never,declined", "state: only addresses");
+        check("2001:db8::1,000307,1", "expires: the row ends");
+    }
+}
