@@ -3,7 +3,7 @@
 use crate::prefix::Prefix;
 use ops_config::limits::{EXPRESSION_DEPTH_MAX, EXPRESSION_LEN_MAX, EXPRESSION_QUESTIONS_MAX};
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, Ipv6Addr};
 
 /// A condition for a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +44,7 @@ pub(crate) struct Field {
 pub(crate) enum Kind {
     Number,
     Address,
+    Address6,
     Octets,
     /// Text, or octets if it is not printable.
     Any,
@@ -358,6 +359,9 @@ impl Part {
             }
             (Kind::Address, Ok(octets)) if is_whole => Ok(Ipv4Addr::from(octets).to_string()),
             (Kind::Address, Err(_)) if is_whole => Err("An address has four octets.".to_owned()),
+            (Kind::Address6, _) if is_whole => <[u8; 16]>::try_from(value)
+                .map(|octets| Ipv6Addr::from(octets).to_string())
+                .map_err(|_| "An IPv6 address has 16 octets.".to_owned()),
             (Kind::Octets, _) if value.len() > 1 => Ok(pairs(value)),
             (Kind::Octets, _) if value.len() == 1 => Ok(format!("0x{}", pairs(value))),
             _ => Ok(octets(value)),

@@ -55,7 +55,7 @@ impl Sources for Texts {
 
 /// Returns all texts of an import.
 pub(crate) fn shown(import: &Import) -> String {
-    let leases: Vec<String> = import.leases.lines().collect();
+    let leases: Vec<String> = import.leases.lines().chain(import.leases.lines6()).collect();
     format!(
         "{}\n{}\n{}\n{}",
         import.network,

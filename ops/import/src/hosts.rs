@@ -5,6 +5,7 @@ use crate::options::Definitions;
 use crate::parameters::Parameters;
 use crate::prefix::Prefix;
 use crate::report::{FileLine, ImportReport};
+use crate::v6::hosts::Host6;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use server_wire::options::format::hexadecimal;
@@ -23,6 +24,22 @@ pub(crate) enum KeyKind {
     RemoteId,
     SubscriberId,
     RelayId,
+    Duid,
+}
+
+impl KeyKind {
+    /// Returns its name in a reservation.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            KeyKind::Mac => "mac",
+            KeyKind::ClientId => "client-id",
+            KeyKind::CircuitId => "circuit-id",
+            KeyKind::RemoteId => "remote-id",
+            KeyKind::SubscriberId => "subscriber-id",
+            KeyKind::RelayId => "relay-id",
+            KeyKind::Duid => "duid",
+        }
+    }
 }
 
 /// A key with its octets.
@@ -43,6 +60,7 @@ pub(crate) struct Host {
     pub(crate) classes: BTreeSet<String>,
     pub(crate) blocked: bool,
     pub(crate) note: Option<String>,
+    pub(crate) ipv6: Option<Box<Host6>>,
 }
 
 /// A line of the host file.
@@ -77,6 +95,8 @@ struct HostLine<'h> {
     blocked: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<&'h str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ipv6: Option<Value>,
 }
 
 impl Host {
@@ -92,6 +112,7 @@ impl Host {
             classes: BTreeSet::new(),
             blocked: false,
             note: None,
+            ipv6: None,
         }
     }
 
@@ -117,6 +138,7 @@ impl Host {
             classes: &self.classes,
             blocked: self.blocked,
             note: self.note.as_deref(),
+            ipv6: self.ipv6.as_ref().map(|own| own.table(keys(KeyKind::Duid))),
         };
         // These values always have a JSON form.
         serde_json::to_string(&line).unwrap_or_default()
@@ -132,10 +154,10 @@ impl Host {
 }
 
 /// Returns a key as in `[[subnet.reservation]]`.
-fn key_text(kind: KeyKind, octets: &[u8]) -> String {
+pub(crate) fn key_text(kind: KeyKind, octets: &[u8]) -> String {
     let is_text = octets.iter().all(|octet| (0x20..0x7f).contains(octet));
     match kind {
-        KeyKind::Mac | KeyKind::ClientId => hexadecimal(octets),
+        KeyKind::Mac | KeyKind::ClientId | KeyKind::Duid => hexadecimal(octets),
         _ if is_text && !octets.starts_with(b"0x") => String::from_utf8_lossy(octets).into_owned(),
         _ => format!("0x{}", hexadecimal(octets)),
     }
@@ -190,7 +212,6 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
         }
     }
     separate_keys(&mut settled, &prefix_of, &network.links(), report);
-    name(&mut settled);
     settled
 }
 
@@ -271,7 +292,7 @@ fn separate_keys(
 }
 
 /// Gives every host a unique name with permitted characters.
-fn name(hosts: &mut [Host]) {
+pub(crate) fn name(hosts: &mut [Host]) {
     let mut numbers: BTreeMap<String, u32> = BTreeMap::new();
     for host in hosts {
         let fits = |c: char| if c.is_ascii_alphanumeric() || "-_.:".contains(c) { c } else { '-' };

@@ -1,6 +1,7 @@
 //! The lease file: the present leases.
 
 use crate::prefix::Prefix;
+use crate::v6::leases::Leases6;
 use ops_config::value::client_text;
 use serde::Serialize;
 use server_wire::options::format::hexadecimal;
@@ -33,6 +34,15 @@ pub(crate) struct Lease {
 }
 
 impl Lease {
+    /// Returns a value that is greater for the record that counts.
+    pub(crate) fn age(&self) -> impl Ord + use<> {
+        (self.cltt, self.state, self.expires.is_none(), self.expires)
+    }
+
+    pub(crate) fn runs_at(&self, now: i64) -> bool {
+        self.state != LeaseState::Free && self.expires.is_none_or(|end| end > now)
+    }
+
     /// Returns a lease whose client is not known yet.
     pub(crate) fn new(cltt: i64, expires: Option<i64>) -> Lease {
         Lease {
@@ -68,36 +78,39 @@ struct LeaseLine {
 pub struct Leases {
     by_address: BTreeMap<Ipv4Addr, Lease>,
     /// The number of leases that are left out because no subnet has their address.
-    outside: usize,
+    pub(crate) outside: usize,
+    pub(crate) ipv6: Leases6,
+    /// The number of files with IPv6 records.
+    pub(crate) ipv6_files_len: usize,
 }
 
 impl Leases {
     /// Adds the records of another server of the same network. The newer record of an address
     /// counts. If both have the same age, the one with a client counts.
     pub(crate) fn join(&mut self, other: BTreeMap<Ipv4Addr, Lease>) {
-        for (address, lease) in other {
-            let age =
-                |lease: &Lease| (lease.cltt, lease.state, lease.expires.is_none(), lease.expires);
-            match self.by_address.get(&address) {
-                Some(known) if age(known) >= age(&lease) => {}
-                _ => {
-                    self.by_address.insert(address, lease);
-                }
-            }
-        }
+        keep_newer(&mut self.by_address, other, |lease| lease);
+    }
+
+    /// Does the same for IPv6.
+    pub(crate) fn join6(&mut self, other: Leases6) {
+        self.ipv6_files_len += usize::from(!other.is_empty());
+        keep_newer(&mut self.ipv6, other, |lease| &lease.common);
+    }
+
+    /// Returns the lines of the IPv6 lease file, by address.
+    pub fn lines6(&self) -> impl ExactSizeIterator<Item = String> {
+        self.ipv6.iter().map(|(prefix, lease)| lease.line(*prefix))
     }
 
     /// Keeps the leases that run at this time and are in these subnets, which are sorted.
     pub(crate) fn retain_running(&mut self, now: i64, prefixes: &[Prefix]) {
-        self.by_address.retain(|_, lease| {
-            lease.state != LeaseState::Free && lease.expires.is_none_or(|end| end > now)
-        });
+        self.by_address.retain(|_, lease| lease.runs_at(now));
         let all = self.by_address.len();
         self.by_address.retain(|address, _| Prefix::find(prefixes, *address).is_some());
         self.outside = all - self.by_address.len();
     }
 
-    /// Returns the number of leases.
+    /// Returns the number of IPv4 leases.
     pub fn len(&self) -> usize {
         self.by_address.len()
     }
@@ -113,7 +126,7 @@ impl Leases {
     }
 
     /// Returns the lines of the lease file, by address.
-    pub fn lines(&self) -> impl Iterator<Item = String> {
+    pub fn lines(&self) -> impl ExactSizeIterator<Item = String> {
         self.by_address.iter().map(|(ip, lease)| {
             let hex = |octets: &Option<Box<[u8]>>| {
                 octets.as_deref().map(|octets| hexadecimal(octets).replace(':', ""))
@@ -137,6 +150,18 @@ impl Leases {
             // These values always have a JSON form.
             serde_json::to_string(&line).unwrap_or_default()
         })
+    }
+}
+
+fn keep_newer<K: Ord, L>(
+    all: &mut BTreeMap<K, L>,
+    other: BTreeMap<K, L>,
+    common: fn(&L) -> &Lease,
+) {
+    for (key, lease) in other {
+        if all.get(&key).is_none_or(|known| common(known).age() < common(&lease).age()) {
+            all.insert(key, lease);
+        }
     }
 }
 

@@ -34,6 +34,7 @@ mod report;
 mod settle;
 mod sources;
 mod toml_text;
+mod v6;
 mod windows;
 
 pub use dnsmasq::ServerAddress;
@@ -51,6 +52,8 @@ use thiserror::Error;
 pub struct Import {
     /// The text of network.toml.
     pub network: String,
+    /// True if it has a DHCPv6 part.
+    pub has_ipv6: bool,
     /// The lines of the host file.
     pub hosts: Vec<String>,
     /// The present leases.
@@ -102,12 +105,26 @@ pub fn isc_dhcpd(
     sources: &mut dyn Sources,
     now: i64,
 ) -> Result<Import, ImportError> {
-    isc::import(config, leases, sources, now)
+    isc::import(Some(config), None, leases, sources, now)
 }
 
-/// Imports kea-dhcp4.conf, optionally kea-dhcp-ddns.conf, and the lease files of one or several
-/// servers (memfile). These include the files of Kea's clean-up process. `now` is in seconds since
-/// 1970.
+/// Like [`isc_dhcpd`], with the configuration of `dhcpd -6` beside that for IPv4 or in its place.
+///
+/// # Errors
+/// A file cannot be read or is of another format.
+pub fn isc_dhcpd6(
+    config: Option<&str>,
+    config6: &str,
+    leases: &[String],
+    sources: &mut dyn Sources,
+    now: i64,
+) -> Result<Import, ImportError> {
+    isc::import(config, Some(config6), leases, sources, now)
+}
+
+/// Imports kea-dhcp4.conf, kea-dhcp6.conf or both, optionally kea-dhcp-ddns.conf, and the lease
+/// files of one or several servers (memfile). These include the files of Kea's clean-up process.
+/// `now` is in seconds since 1970.
 ///
 /// # Errors
 /// A file cannot be read or is of another format.

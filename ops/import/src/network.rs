@@ -6,10 +6,12 @@ use crate::parameters::Parameters;
 use crate::prefix::Prefix;
 use crate::report::{FileLine, ImportReport};
 use crate::toml_text::section;
+use crate::v6::Network6;
+use crate::v6::parameters::Parameters6;
 use ops_config::limits::EXPRESSION_RESERVATIONS_MAX;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 
 /// The comment of `[clients]`.
 const LIKE_BEFORE: &str = "\n# The old server had no limits for one line or hardware address, and \
@@ -28,7 +30,8 @@ pub(crate) struct Network {
     /// Comments of the operator, by the lines of their sections.
     pub(crate) comments: BTreeMap<FileLine, String>,
     /// The addresses of requestors.
-    pub(crate) requestors: Vec<Ipv4Addr>,
+    pub(crate) requestors: Vec<IpAddr>,
+    pub(crate) ipv6: Option<Network6>,
 }
 
 /// A `[[class]]`.
@@ -40,6 +43,8 @@ pub(crate) struct Class {
     pub(crate) parameters: Parameters,
     /// Limits on addresses, and `ignore`.
     pub(crate) rules: Vec<(&'static str, Value)>,
+    /// The settings of a class of DHCPv6 clients.
+    pub(crate) ipv6: Option<Box<Parameters6>>,
 }
 
 /// A `[[network]]`.
@@ -98,6 +103,7 @@ pub(crate) struct DnsKey {
     pub(crate) place: FileLine,
 }
 
+#[derive(Clone)]
 pub(crate) struct DnsZone {
     pub(crate) name: String,
     pub(crate) servers: Vec<String>,
@@ -168,6 +174,7 @@ impl Network {
             "# What all members share. Look at it, check it with `leasehold config check`, then \
              use\n# `leasehold config apply`. The comments say where a section comes from.\n",
         );
+        text.extend(self.ipv6.as_ref().map(Network6::head));
         for (key, value) in self.parameters.tables(&self.definitions) {
             if let Value::Object(table) = value
                 && !table.is_empty()
@@ -197,10 +204,13 @@ impl Network {
         for subnet in &self.subnets {
             subnet.write(&mut writer);
         }
+        self.ipv6.iter().for_each(|ipv6| ipv6.write(&mut writer));
         self.dns.write(&mut writer);
         let mut text = writer.text;
         if !self.requestors.is_empty() {
-            let permitted = self.requestors.iter().map(|address| json!(format!("{address}/32")));
+            let permitted = self.requestors.iter().map(|address| {
+                json!(format!("{address}/{}", if address.is_ipv4() { 32 } else { 128 }))
+            });
             text.push('\n');
             section(&mut text, "[leasequery]", &[("permitted", permitted.collect())]);
         }
@@ -209,14 +219,14 @@ impl Network {
 }
 
 /// Writes sections with comments about their old lines.
-struct SectionWriter<'n> {
+pub(crate) struct SectionWriter<'n> {
     text: String,
     definitions: &'n Definitions,
     comments: &'n BTreeMap<FileLine, String>,
 }
 
 impl SectionWriter<'_> {
-    fn section(&mut self, header: &str, place: &FileLine, keys: &[(&str, Value)]) {
+    pub(crate) fn section(&mut self, header: &str, place: &FileLine, keys: &[(&str, Value)]) {
         let comment = self.comments.get(place).map(|comment| format!(": {comment}"));
         // A comment ends with its line.
         let comment =
@@ -240,7 +250,7 @@ impl Class {
     /// Returns a class without settings.
     pub(crate) fn new(name: String, place: &FileLine, condition: Condition) -> Class {
         let (place, parameters) = (place.clone(), Parameters::default());
-        Class { name, place, condition, parameters, rules: Vec::new() }
+        Class { name, place, condition, parameters, rules: Vec::new(), ipv6: None }
     }
 
     fn write(&self, writer: &mut SectionWriter<'_>) {
@@ -253,6 +263,9 @@ impl Class {
             _ => keys.push(("match", json!(self.condition.text().unwrap_or_default()))),
         }
         keys.extend(self.rules.iter().cloned());
+        if let Some([(_, lease), _, (_, options)]) = self.ipv6.as_ref().map(|own| own.tables()) {
+            keys.extend([("family", json!("ipv6")), ("lease6", lease), ("options6", options)]);
+        }
         let tables = self.parameters.tables(writer.definitions).into_iter();
         keys.extend(tables.filter(|(key, _)| *key != "clients"));
         writer.section("[[class]]", &self.place, &keys);
@@ -370,7 +383,8 @@ impl Dns {
             if let Some(key) = &zone.key {
                 keys.push(("key", json!(key)));
             }
-            if !zone.name.to_ascii_lowercase().ends_with("in-addr.arpa") {
+            let name = zone.name.to_ascii_lowercase();
+            if !name.ends_with("in-addr.arpa") && !name.ends_with("ip6.arpa") {
                 keys.extend(self.take_over.map(|names| ("take_over", json!(names))));
             }
             writer.section("[[dns.zone]]", &zone.place, &keys);

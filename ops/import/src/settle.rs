@@ -9,9 +9,14 @@ use crate::leases::Leases;
 use crate::network::{Class, Network, Pool, Subnet};
 use crate::parameters::{LeaseTimes, Parameters};
 use crate::report::{FileLine, ImportReport};
+use crate::v6;
 use ops_config::limits::{CLASSES_MAX, CONDITIONALS_MAX};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
+
+/// The advice for a subnet that overlaps another one.
+pub(crate) const OVERLAP: &str = "It overlaps another subnet, and every address may lie in one \
+    subnet only. Make one subnet of both.";
 
 impl Network {
     /// Settles all parts, and returns their texts. `now` is in seconds since 1970.
@@ -26,16 +31,24 @@ impl Network {
         self.classes = generated.first.into_iter().chain(own).chain(generated.last).collect();
         self.settle(&hosts, &mut report);
         let prefixes: Vec<_> = self.subnets.iter().map(|subnet| subnet.prefix).collect();
-        let hosts = hosts::settle(hosts, &self, &mut report);
+        let mut hosts = hosts::settle(hosts, &self, &mut report);
         leases.retain_running(now, &prefixes);
+        leases.outside += match &mut self.ipv6 {
+            Some(ipv6) => {
+                ipv6.settle((&mut self.classes, &mut hosts), (&mut leases, now), &mut report)
+            }
+            None => v6::leases::leave_out(&mut leases.ipv6, now, &mut report),
+        };
+        hosts::name(&mut hosts);
         let hosts = hosts.into_iter().map(|host| host.line(&self.definitions)).collect();
-        Import { network: self.text(), hosts, leases, report }
+        Import { network: self.text(), has_ipv6: self.ipv6.is_some(), hosts, leases, report }
     }
 
     /// Settles all parts. Reports what is left out.
     fn settle(&mut self, hosts: &[Host], report: &mut ImportReport) {
         self.settle_conditionals(report);
-        self.settle_classes(hosts, report);
+        let pools = self.subnets.iter().flat_map(|subnet| &subnet.pools);
+        settle_classes(&mut self.classes, pools.map(|it| (&it.classes, &it.place)), hosts, report);
         if let Some(class) = self.classes.get(CLASSES_MAX) {
             report.missing(
                 &class.place,
@@ -54,12 +67,7 @@ impl Network {
         self.subnets.retain(|subnet| {
             let overlaps = widest.is_some_and(|last| subnet.prefix.first() <= last);
             if overlaps {
-                report.missing(
-                    &subnet.place,
-                    &format!("subnet {}", subnet.prefix),
-                    "It overlaps another subnet, and every address may lie in one subnet only. \
-                     Make one subnet of both.",
-                );
+                report.missing(&subnet.place, &format!("subnet {}", subnet.prefix), OVERLAP);
             } else {
                 widest = Some(subnet.prefix.last());
             }
@@ -129,58 +137,6 @@ impl Network {
         });
     }
 
-    /// Replaces each later class in an expression by its own expression, unless hosts name it.
-    fn spell_out_later_classes(&mut self, hosts: &[Host]) {
-        let of_hosts: BTreeSet<&String> = hosts.iter().flat_map(|host| &host.classes).collect();
-        let mut later: BTreeMap<String, Condition> = BTreeMap::new();
-        for class in self.classes.iter_mut().rev().take(CLASSES_MAX) {
-            class.condition = class.condition.replacing(&later, 0);
-            if !of_hosts.contains(&class.name) {
-                later.insert(class.name.clone(), class.condition.clone());
-            }
-        }
-    }
-
-    /// Adds missing classes that are used, and empties those that use a later one.
-    fn settle_classes(&mut self, hosts: &[Host], report: &mut ImportReport) {
-        let all: BTreeSet<String> = self.classes.iter().map(|class| class.name.clone()).collect();
-        let mut absent: BTreeMap<String, FileLine> = BTreeMap::new();
-        self.spell_out_later_classes(hosts);
-        let mut before: BTreeSet<&str> = BTreeSet::new();
-        for class in &mut self.classes {
-            if let Err(reason) = class.condition.text() {
-                let advice =
-                    format!("{reason} Write `match` by hand. Until then the class is empty.");
-                report.missing(&class.place, &class.name, advice);
-                class.condition = Condition::Nobody;
-            }
-            if class.condition == Condition::NEVER {
-                class.condition = Condition::Nobody;
-            }
-            let members = class.condition.members().into_iter();
-            let members: Vec<String> = members.map(str::to_owned).collect();
-            if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
-                let advice = "The expression asks for a class that comes later. Put that one \
-                    first, and write `match` by hand. Until then the class is empty.";
-                report.missing(&class.place, &class.name, advice);
-                class.condition = Condition::Nobody;
-            }
-            absent.extend(members.into_iter().map(|name| (name, class.place.clone())));
-            before.insert(&class.name);
-        }
-        let pools = self.subnets.iter().flat_map(|subnet| &subnet.pools);
-        let by_pool = pools.flat_map(|pool| pool.classes.iter().map(|name| (name, &pool.place)));
-        let by_host =
-            hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
-        absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
-        for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
-            let advice =
-                "No class has this name. It was added, and only hosts that name it are in it.";
-            report.changed(&place, &format!("class {name}"), advice);
-            self.classes.insert(0, Class::new(name, &place, Condition::Nobody));
-        }
-    }
-
     fn settle_lease_times(&mut self) {
         // Classes, pools and conditions have times of their own only.
         let alone =
@@ -235,6 +191,60 @@ impl Network {
                 links.insert(*relay, own.clone()).is_none()
             });
         }
+    }
+}
+
+/// Replaces each later class in an expression by its own expression, unless hosts name it.
+fn spell_out_later_classes(classes: &mut [Class], hosts: &[Host]) {
+    let of_hosts: BTreeSet<&String> = hosts.iter().flat_map(|host| &host.classes).collect();
+    let mut later: BTreeMap<String, Condition> = BTreeMap::new();
+    for class in classes.iter_mut().rev().take(CLASSES_MAX) {
+        class.condition = class.condition.replacing(&later, 0);
+        if !of_hosts.contains(&class.name) {
+            later.insert(class.name.clone(), class.condition.clone());
+        }
+    }
+}
+
+/// Adds missing classes that are used, and empties those that use a later one. `pools` has the
+/// classes and the line of each pool.
+pub(crate) fn settle_classes<'p>(
+    classes: &mut Vec<Class>,
+    pools: impl Iterator<Item = (&'p Vec<String>, &'p FileLine)>,
+    hosts: &'p [Host],
+    report: &mut ImportReport,
+) {
+    let all: BTreeSet<String> = classes.iter().map(|class| class.name.clone()).collect();
+    let mut absent: BTreeMap<String, FileLine> = BTreeMap::new();
+    spell_out_later_classes(classes, hosts);
+    let mut before: BTreeSet<&str> = BTreeSet::new();
+    for class in classes.iter_mut() {
+        if let Err(reason) = class.condition.text() {
+            let advice = format!("{reason} Write `match` by hand. Until then the class is empty.");
+            report.missing(&class.place, &class.name, advice);
+            class.condition = Condition::Nobody;
+        }
+        if class.condition == Condition::NEVER {
+            class.condition = Condition::Nobody;
+        }
+        let members = class.condition.members().into_iter();
+        let members: Vec<String> = members.map(str::to_owned).collect();
+        if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
+            let advice = "The expression asks for a class that comes later. Put that one \
+                    first, and write `match` by hand. Until then the class is empty.";
+            report.missing(&class.place, &class.name, advice);
+            class.condition = Condition::Nobody;
+        }
+        absent.extend(members.into_iter().map(|name| (name, class.place.clone())));
+        before.insert(&class.name);
+    }
+    let by_pool = pools.flat_map(|(names, place)| names.iter().map(move |name| (name, place)));
+    let by_host = hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
+    absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
+    for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
+        let advice = "No class has this name. It was added, and only hosts that name it are in it.";
+        report.changed(&place, &format!("class {name}"), advice);
+        classes.insert(0, Class::new(name, &place, Condition::Nobody));
     }
 }
 

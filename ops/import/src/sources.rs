@@ -1,6 +1,6 @@
 //! The input of an import: files, and the addresses of names.
 
-use std::io;
+use std::io::{self, Read};
 use std::net::Ipv4Addr;
 
 /// Provides files and addresses. An import does no input or output of its own.
@@ -24,6 +24,22 @@ pub trait Sources {
 
     /// Returns the IPv4 addresses of a name in DNS. Empty if it is unknown.
     fn addresses(&mut self, name: &str) -> Vec<Ipv4Addr>;
+}
+
+/// Reads a text file that may have passed through an editor: it loses its byte order mark, UTF-16
+/// becomes UTF-8, and lines that end with a carriage return alone get a line feed in its place.
+pub(crate) fn read_text(sources: &mut dyn Sources, path: &str) -> io::Result<Vec<u8>> {
+    let mut octets = sources.read(path)?;
+    if matches!(octets[..], [0xef | 0xfe | 0xff | 0, ..] | [_, 0, ..]) {
+        let encoded = std::mem::take(&mut octets);
+        ops_tables::decoded(&encoded[..])?.read_to_end(&mut octets)?;
+    }
+    let count = |end: u8| octets.iter().filter(|octet| **octet == end).count();
+    // A stray carriage return in a comment did not end it for the old server.
+    if count(b'\r') > 2 * count(b'\n') {
+        octets.iter_mut().filter(|octet| **octet == b'\r').for_each(|octet| *octet = b'\n');
+    }
+    Ok(octets)
 }
 
 #[cfg(test)]

@@ -42,7 +42,8 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     ("dhcp-", Missing, "The importer does not know this option. Look for it in the reference."),
 ];
 
-pub(super) const IPV6: &str = "Leasehold serves IPv4 only. Keep dnsmasq for IPv6.";
+pub(super) const IPV6: &str = "IPv6 is not imported from dnsmasq. Write a [[subnet6]], and keep \
+    dnsmasq for router advertisements.";
 
 /// Returns the weight and the advice for a line with this name.
 pub(super) fn of(name: &str) -> (Weight, &'static str) {

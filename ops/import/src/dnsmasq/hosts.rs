@@ -11,6 +11,7 @@ use crate::network::{Class, Reservation};
 use crate::parameters::{LeaseTimes, Parameters};
 use crate::prefix::Prefix;
 use crate::report::FileLine;
+use crate::sources::read_text;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
@@ -91,7 +92,7 @@ impl Importer<'_> {
         let folder = config.file.rfind('/').map_or("", |end| &config.file[..=end]);
         let above = folder.strip_suffix("dnsmasq.d/").into_iter();
         [folder].into_iter().chain(above).map(|folder| format!("{folder}{name}")).find_map(|path| {
-            let octets = self.sources.read(&path).ok()?;
+            let octets = read_text(self.sources, &path).ok()?;
             Some((path, String::from_utf8_lossy(&octets).into_owned()))
         })
     }

@@ -6,7 +6,7 @@ use crate::ImportError;
 use crate::leases::Lease;
 use crate::option_type::hexadecimal;
 use crate::report::{FileLine, ImportReport};
-use crate::sources::Sources;
+use crate::sources::{Sources, read_text};
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(super) fn read(
     report: &mut ImportReport,
 ) -> Result<BTreeMap<Ipv4Addr, Lease>, ImportError> {
     let unreadable = |source| ImportError::Unreadable { file: path.to_owned(), source };
-    let octets = sources.read(path).map_err(unreadable)?;
+    let octets = read_text(sources, path).map_err(unreadable)?;
     let (mut leases, file, mut done) = (BTreeMap::new(), Arc::<str>::from(path), 0);
     for (line, text) in (1..).zip(String::from_utf8_lossy(&octets).lines()) {
         done += text.len() + 1;

@@ -3,7 +3,7 @@
 use crate::ImportError;
 use crate::limits::{CONFIG_LEN_MAX, INCLUDE_DEPTH_MAX, INCLUDES_MAX};
 use crate::report::{FileLine, ImportReport};
-use crate::sources::Sources;
+use crate::sources::{Sources, read_text};
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
@@ -125,7 +125,7 @@ impl LineReader<'_> {
         if !self.seen.insert(path.to_owned()) {
             return Ok(Ok(()));
         }
-        let octets = match self.sources.read(path) {
+        let octets = match read_text(self.sources, path) {
             Ok(octets) => octets,
             Err(error) => return Ok(Err(error)),
         };

@@ -34,7 +34,7 @@ fn an_office_moves_in() {
             "match = 'option.host-name ignoring-case = \"bert\"'\naddress = \"10.0.10.31\"",
             "match = \"chaddr[0..3] = 00:20:e0 and not known\"\nignore = true",
             "ping_check = \"1s\"",
-            "Keep dnsmasq for IPv6.\n  dnsmasq.conf:22",
+            "for router advertisements.\n  dnsmasq.conf:22",
             "dnsmasq.conf:16: enable-tftp",
         ],
     );

@@ -10,7 +10,7 @@ const LOG: &str =
 const FAILOVER: &str = "Leasehold needs no failover declaration. All members know all leases, and \
     each answers when another one fails. Join the second server with `leasehold cluster token` and \
     `leasehold cluster join`.";
-const IPV6: &str = "Leasehold serves IPv4 only. Let the old server go on with `dhcpd -6`.";
+const IPV6: &str = "This statement is for `dhcpd -6`. Name its configuration with `-6`.";
 const OMAPI: &str =
     "The admin API replaces OMAPI. Make a token for each program with `leasehold token new`.";
 const PROGRAM: &str = "Statements cannot be executed. For leases that begin or end, use `leasehold \

@@ -15,9 +15,9 @@ use std::net::Ipv4Addr;
 pub(super) struct Around {
     pub(super) block: BlockIndex,
     /// The name of the network, and the position of its first subnet.
-    network: Option<(String, usize)>,
+    pub(super) network: Option<(String, usize)>,
     /// The position of the subnet.
-    subnet: Option<usize>,
+    pub(super) subnet: Option<usize>,
 }
 
 impl Importer<'_> {
@@ -34,7 +34,7 @@ impl Importer<'_> {
         }
     }
 
-    fn declaration(&mut self, statement: &Statement<'_>, around: &Around) {
+    pub(super) fn declaration(&mut self, statement: &Statement<'_>, around: &Around) {
         let (word, body) = (statement.word(0), statement.block.as_deref().unwrap_or_default());
         if let Some(comment) = statement.comment.as_deref().filter(|_| word != "host") {
             self.network.comments.insert(statement.place.clone(), comment.to_owned());
@@ -71,7 +71,7 @@ impl Importer<'_> {
         }
     }
 
-    fn add_block(&mut self, level: Level, around: &Around) -> BlockIndex {
+    pub(super) fn add_block(&mut self, level: Level, around: &Around) -> BlockIndex {
         self.blocks.0.push(Block { level, outer: Some(around.block), steps: Vec::new() });
         self.blocks.0.len() - 1
     }
@@ -181,7 +181,7 @@ impl Importer<'_> {
     }
 
     /// Returns the condition for the clients that get an address of a pool.
-    fn permitted(&mut self, permits: &[&Statement<'_>]) -> Condition {
+    pub(super) fn permitted(&mut self, permits: &[&Statement<'_>]) -> Condition {
         let (mut allowed, mut denied) = (Vec::new(), Vec::new());
         for permit in permits {
             let is_allowed = permit.word(0) == "allow";
@@ -217,9 +217,9 @@ impl Importer<'_> {
 }
 
 /// True if a group has subnets, also in groups inside it.
-fn has_subnets(statements: &[Statement<'_>]) -> bool {
+pub(super) fn has_subnets(statements: &[Statement<'_>]) -> bool {
     statements.iter().any(|statement| match &statement.word(0)[..] {
-        "subnet" | "shared-network" => true,
+        "subnet" | "subnet6" | "shared-network" => true,
         "group" => has_subnets(statement.block.as_deref().unwrap_or_default()),
         _ => false,
     })

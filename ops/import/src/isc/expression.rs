@@ -5,7 +5,7 @@
 //! have no result, which `not` leaves as it is: see [`Truth`].
 
 use super::lexer::Token;
-use super::options::{AGENT, Carrier, DHCP, OptionNames};
+use super::options::{AGENT, Carrier, DHCP, DHCP6, OptionNames};
 use crate::condition::{Condition, Field, Kind, Part, Relation};
 use crate::limits::DEPTH_MAX;
 use crate::names::relay_field;
@@ -287,6 +287,11 @@ impl<'t> ExpressionReader<'t> {
             ("lcase" | "ucase", [inner], _) => {
                 Data::Cased { inner: Box::new(inner.clone()), is_upper: name == "ucase" }
             }
+            // The first relay agent is the one nearest to the client.
+            ("v6relay", [_, Data::Part(part)], [Some(1), _]) if self.names.is_ipv6 => {
+                let field = Field::new(part.field.name.replace("option6.", "relay6."), Kind::Any);
+                Data::Part(Part { field, ..part.clone() })
+            }
             ("concat", _, _) => Data::Concat(arguments),
             _ => Data::Unknown(name.to_owned()),
         })
@@ -298,6 +303,11 @@ impl<'t> ExpressionReader<'t> {
         let Some(known) = self.names.find(&name) else {
             return Ok(Data::Unknown(format!("option {name}")));
         };
+        if let (DHCP6, true, Ok(code)) =
+            (&known.space[..], self.names.is_ipv6, known.code.try_into())
+        {
+            return Ok(Data::Part(crate::v6::options::field("option6", code).whole()));
+        }
         let code = u8::try_from(known.code).ok();
         let field = match (&known.space[..], code, self.names.carriers.get(&known.space)) {
             (DHCP, Some(code), _) => format!("option.{}", self.definitions.name(code)),

@@ -5,7 +5,7 @@ use super::statement::{Statement, StatementReader};
 use crate::ImportError;
 use crate::limits::{CONFIG_LEN_MAX, INCLUDE_DEPTH_MAX, INCLUDES_MAX};
 use crate::report::ImportReport;
-use crate::sources::Sources;
+use crate::sources::{Sources, read_text};
 use std::collections::BTreeMap;
 use std::io;
 
@@ -38,7 +38,7 @@ impl ConfigFiles {
             if files.contains_key(&path) {
                 continue;
             }
-            let file = sources.read(&path);
+            let file = read_text(sources, &path);
             if let Ok(octets) = &file {
                 octet_count += octets.len();
                 let mut reader = StatementReader::new(&path, octets);

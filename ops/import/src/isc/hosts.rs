@@ -30,6 +30,10 @@ impl Importer<'_> {
         for part in body {
             match &part.word(0)[..] {
                 "hardware" => self.hardware(part, &mut host),
+                "fixed-address" if self.names.is_ipv6 => others.push(part),
+                "fixed-address6" | "fixed-prefix6" | "host-identifier" if self.names.is_ipv6 => {
+                    self.host_part6(part, &mut host)
+                }
                 "fixed-address" => self.fixed_address(part, &mut host),
                 "host-identifier" => self.host_identifier(part, &mut host),
                 "deleted" => is_deleted = true,
@@ -73,12 +77,7 @@ impl Importer<'_> {
             12 => Some(KeyKind::RelayId),
             _ => None,
         });
-        let octets = match &given(part.tokens.get(3..).unwrap_or_default())[..] {
-            [Given::Word(word)] => hexadecimal(word),
-            [Given::Text(text)] => Some(text.clone()),
-            _ => None,
-        };
-        match kind.zip(octets) {
+        match kind.zip(part.octets(3)) {
             Some(key) => drop(host.keys.insert(key)),
             None => self.without_key(part),
         }

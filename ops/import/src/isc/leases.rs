@@ -1,21 +1,27 @@
 //! The lease file of dhcpd, dhcpd.leases.
 
 use super::lexer::Token;
-use super::options::given;
 use super::statement::{Statement, StatementReader};
+use super::v6::leases::leases_of_ia;
 use crate::ImportError;
 use crate::leases::{Lease, LeaseState};
 use crate::names::relay_code;
-use crate::option_type::{Given, hexadecimal};
 use crate::report::ImportReport;
-use crate::sources::Sources;
+use crate::sources::{Sources, read_text};
+use crate::v6::leases::Leases6;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-/// The newest lease of each address, and the other declarations of the file.
-pub(super) type LeaseFile = (BTreeMap<Ipv4Addr, Lease>, Vec<Statement<'static>>);
+/// The newest lease of each address and prefix, and the other declarations of a file.
+#[derive(Default)]
+pub(super) struct LeaseFile {
+    pub(super) ipv4: BTreeMap<Ipv4Addr, Lease>,
+    pub(super) ipv6: Leases6,
+    pub(super) server_duid: Option<Statement<'static>>,
+    pub(super) declarations: Vec<Statement<'static>>,
+}
 
 /// Reads a lease file. Its last statement may be incomplete, if dhcpd was writing it.
 pub(super) fn read(
@@ -24,13 +30,19 @@ pub(super) fn read(
     report: &mut ImportReport,
 ) -> Result<LeaseFile, ImportError> {
     let unreadable = |source| ImportError::Unreadable { file: path.to_owned(), source };
-    let octets = sources.read(path).map_err(unreadable)?;
+    let octets = read_text(sources, path).map_err(unreadable)?;
     let mut reader = StatementReader::new(path, &octets);
-    let (mut leases, mut declarations) = (BTreeMap::new(), Vec::new());
+    let (mut file, mut is_big_endian, mut is_first) = (LeaseFile::default(), false, true);
+    let unread = "This lease cannot be read. Its client gets an address when it renews.";
     loop {
         let statement = match reader.next() {
             Ok(Some(statement)) => statement,
             Ok(None) => break,
+            Err(ImportError::Syntax { place, .. }) if reader.is_at_end() && is_first => {
+                let advice = "This is no lease file of dhcpd. Name dhcpd.leases or dhcpd6.leases.";
+                report.missing(&place, "the whole file", advice);
+                break;
+            }
             Err(ImportError::Syntax { place, reason }) if reader.is_at_end() => {
                 let advice =
                     format!("The file ends here too early: {reason}. All before it was read.");
@@ -39,50 +51,46 @@ pub(super) fn read(
             }
             Err(error) => return Err(error),
         };
+        is_first = false;
         sources.show_progress(reader.position());
         match &statement.word(0)[..] {
             "lease" => match (statement.word(1).parse(), lease(&statement)) {
                 (Ok(address), Some(lease)) => {
-                    leases.insert(address, lease);
+                    file.ipv4.insert(address, lease);
                 }
-                _ => {
-                    let advice =
-                        "This lease cannot be read. Its client gets an address when it renews.";
-                    report.missing(&statement.place, &statement.shown(), advice);
-                }
+                _ => report.missing(&statement.place, &statement.shown(), unread),
             },
-            "host" | "group" | "class" | "subclass" => declarations.push(statement.into_owned()),
-            // dhcpd needs these only for itself.
-            "authoring-byte-order" | "failover" | "server-duid" => {}
+            "ia-na" | "ia-ta" | "ia-pd" => match leases_of_ia(&statement, is_big_endian) {
+                Some(leases) => file.ipv6.extend(leases),
+                None => report.missing(&statement.place, &statement.shown(), unread),
+            },
+            "authoring-byte-order" => is_big_endian = statement.word(1) == "big-endian",
+            "server-duid" => file.server_duid = Some(statement.into_owned()),
+            "host" | "group" | "class" | "subclass" => {
+                file.declarations.push(statement.into_owned())
+            }
+            // dhcpd needs this only for itself.
+            "failover" => {}
             _ => {
-                let advice = "This is no IPv4 lease.";
-                report.unneeded(&statement.place, &statement.shown(), advice);
+                let advice =
+                    "This is no lease of dhcpd. Copy the file again while dhcpd is stopped.";
+                report.missing(&statement.place, &statement.shown(), advice);
             }
         }
     }
-    Ok((leases, declarations))
+    Ok(file)
 }
 
 fn lease(statement: &Statement<'_>) -> Option<Lease> {
     let mut lease = Lease::new(0, Some(0));
     let (mut starts, mut relay) = (None, BTreeMap::new());
     for part in statement.block.as_deref()? {
-        let octets = |from| match &given(part.tokens.get(from..).unwrap_or_default())[..] {
-            [Given::Text(text)] => Some(text.clone()),
-            [Given::Word(word)] => hexadecimal(word),
-            _ => None,
-        };
+        let octets = |from| part.octets(from);
         match &part.word(0)[..] {
             "starts" => starts = time(part)?,
             "ends" => lease.expires = time(part)?,
             "cltt" => lease.cltt = time(part)?.unwrap_or_default(),
-            "binding" => {
-                lease.state = match &part.word(2)[..] {
-                    "active" => LeaseState::Leased,
-                    "abandoned" => LeaseState::Declined,
-                    _ => LeaseState::Free,
-                };
-            }
+            "binding" => lease.state = binding_state(part),
             "abandoned" => lease.state = LeaseState::Declined,
             "hardware" if part.word(1) == "ethernet" => {
                 lease.mac = octets(2).map(Into::into);
@@ -115,9 +123,18 @@ fn lease(statement: &Statement<'_>) -> Option<Lease> {
     Some(lease)
 }
 
+/// Reads `binding state STATE`.
+pub(super) fn binding_state(part: &Statement<'_>) -> LeaseState {
+    match &part.word(2)[..] {
+        "active" => LeaseState::Leased,
+        "abandoned" => LeaseState::Declined,
+        _ => LeaseState::Free,
+    }
+}
+
 /// Returns the time of `ends 4 2026/12/17 10:00:00`, `ends epoch 1766000000` or `ends never`, in
 /// seconds since 1970. The inner `None` is never. The outer one is an invalid time.
-fn time(part: &Statement<'_>) -> Option<Option<i64>> {
+pub(super) fn time(part: &Statement<'_>) -> Option<Option<i64>> {
     if part.word(1) == "never" {
         return Some(None);
     }

@@ -21,6 +21,7 @@ mod scope;
 mod spaces;
 mod statement;
 mod steps;
+mod v6;
 
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::Host;
@@ -45,28 +46,42 @@ const DEFAULT_SECONDS: u32 = 43_200;
 const MIN_SECONDS: u32 = 300;
 const MAX_SECONDS: u32 = 86_400;
 
-/// See [`crate::isc_dhcpd`].
+/// See [`crate::isc_dhcpd`] and [`crate::isc_dhcpd6`].
 pub(crate) fn import(
-    config: &str,
+    config: Option<&str>,
+    config6: Option<&str>,
     lease_files: &[String],
     sources: &mut dyn Sources,
     now: i64,
 ) -> Result<Import, ImportError> {
-    let mut report = ImportReport::default();
-    let files = ConfigFiles::read(config, sources)?;
-    let statements = files.statements(config, &mut report)?;
-    let mut importer = Importer::new(sources, report);
-    importer.block(&statements, &Around::default());
-    drop(statements);
-    let mut leases = Leases::default();
-    for file in lease_files {
-        let (found, declarations) =
-            leases::read(file, &mut importer.sources, &mut importer.report)?;
-        leases.join(found);
-        // These hosts were added while dhcpd ran.
-        importer.block(&declarations, &Around::default());
+    let mut importer = Importer::new(sources, ImportReport::default());
+    if let Some(config) = config {
+        let files = ConfigFiles::read(config, &mut importer.sources)?;
+        let statements = files.statements(config, &mut importer.report)?;
+        importer.block(&statements, &Around::default());
     }
-    Ok(importer.finish(leases, now))
+    let (mut leases, mut stored6) = (Leases::default(), Vec::new());
+    for file in lease_files {
+        let mut file = leases::read(file, &mut importer.sources, &mut importer.report)?;
+        // dhcpd writes a DUID into its file for IPv4, too.
+        stored6.extend(file.server_duid.filter(|_| file.ipv4.is_empty()));
+        // These hosts were added while dhcpd ran.
+        match file.ipv6.is_empty() && config.is_some() {
+            true => importer.block(&file.declarations, &Around::default()),
+            false => stored6.append(&mut file.declarations),
+        }
+        leases.join(file.ipv4);
+        leases.join6(file.ipv6);
+    }
+    let hosts = if config.is_some() { importer.finish() } else { Vec::new() };
+    let Importer { mut network, generated, mut report, .. } = importer;
+    if let Some(config) = config6 {
+        let mut importer = Importer::new(sources, report);
+        let network6 = v6::read(&mut importer, config, &stored6)?;
+        network.add_ipv6(network6, importer.network);
+        report = importer.report;
+    }
+    Ok(network.into_import(generated, hosts, (leases, now), report))
 }
 
 /// Reads addresses as dhcpd does, and records that DNS was queried.
@@ -176,7 +191,8 @@ impl<'s> Importer<'s> {
         }
     }
 
-    fn finish(mut self, leases: Leases, now: i64) -> Import {
+    /// Completes the IPv4 part of the network, and returns its hosts.
+    fn finish(&mut self) -> Vec<Host> {
         self.define_spaces();
         self.report_minimums();
         let has_other_masks = self.has_other_masks();
@@ -193,7 +209,7 @@ impl<'s> Importer<'s> {
         self.network.serve_like_others(&[]);
         self.serve_bootp(&hosts);
         self.finish_dns();
-        self.network.into_import(self.generated, hosts, (leases, now), self.report)
+        hosts
     }
 
     fn all_steps(&self) -> impl Iterator<Item = &scope::Step> {

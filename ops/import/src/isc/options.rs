@@ -4,15 +4,20 @@ use super::lexer::Token;
 use super::statement::Statement;
 use crate::names::{option_code, relay_code};
 use crate::option_type::{Atom, Given, Repeat, ValueType};
+use crate::v6::options as options6;
 use server_wire::{Format, OptionCode};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The space of standard options.
 pub(super) const DHCP: &str = "dhcp";
+/// The space of standard DHCPv6 options.
+pub(super) const DHCP6: &str = "dhcp6";
 /// The space of option 82.
 pub(super) const AGENT: &str = "agent";
 /// The space in which an enterprise number has a space of its own (option 125).
 const ENTERPRISES: &str = "vendor";
+/// The same for option 17 of DHCPv6.
+const ENTERPRISES6: &str = "vsio";
 
 /// An option that dhcpd.conf can name.
 #[derive(Clone, Debug)]
@@ -49,6 +54,8 @@ impl Default for Widths {
 /// Every option by space and name.
 #[derive(Default)]
 pub(super) struct OptionNames {
+    /// True for the configuration of `dhcpd -6`.
+    pub(super) is_ipv6: bool,
     own: BTreeMap<(String, String), KnownOption>,
     pub(super) carriers: BTreeMap<String, Carrier>,
     pub(super) widths: BTreeMap<String, Widths>,
@@ -82,6 +89,11 @@ impl OptionNames {
         let (space, name) = word.split_once('.').unwrap_or((DHCP, &word));
         if let Some(own) = self.own.get(&(space.to_owned(), name.to_owned())) {
             return Some(own.clone());
+        }
+        if space == DHCP6 && self.is_ipv6 {
+            let code = options6::option_code(name)?;
+            let (space, value_type) = (space.to_owned(), options6::value_type(code));
+            return Some(KnownOption { space, code: code.into(), value_type, encapsulates: None });
         }
         let code = match space {
             DHCP => option_code(name)?,
@@ -129,6 +141,7 @@ impl OptionNames {
         if let Some(inner) = &encapsulates {
             let carrier = match (space, u8::try_from(code)) {
                 (DHCP, Ok(code)) => Carrier::Option(code),
+                (ENTERPRISES6, _) if self.is_ipv6 => Carrier::Enterprise(code),
                 (ENTERPRISES, _) => Carrier::Enterprise(code),
                 _ => return Err("Spaces within spaces cannot be configured.".to_owned()),
             };
@@ -197,6 +210,10 @@ fn atom(tokens: &[Token<'_>]) -> Option<Atom> {
 
 /// Parses the values of an `option` statement: words, texts, and octets such as `0:16:3e`.
 pub(super) fn given(tokens: &[Token<'_>]) -> Vec<Given> {
+    tokens.split(|token| *token == Token::Sign(',')).flat_map(between_commas).collect()
+}
+
+fn between_commas(tokens: &[Token<'_>]) -> Vec<Given> {
     let mut given: Vec<Given> = Vec::new();
     let mut goes_on = false;
     for token in tokens {
@@ -205,6 +222,8 @@ pub(super) fn given(tokens: &[Token<'_>]) -> Vec<Given> {
                 word.push(':');
                 goes_on = true;
             }
+            // An IPv6 address may begin with a colon.
+            (Token::Sign(':'), None) => given.push(Given::Word(":".to_owned())),
             (Token::Word(next), Some(Given::Word(word))) if goes_on => {
                 word.push_str(next);
                 goes_on = false;

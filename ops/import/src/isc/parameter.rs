@@ -27,7 +27,8 @@ impl Importer<'_> {
         scope: &mut Values,
         level: Level,
     ) {
-        match self.set(statement, scope, level) {
+        let set = if self.names.is_ipv6 { Self::set6 } else { Self::set };
+        match set(self, statement, scope, level) {
             Ok(()) => self.report_names(statement),
             Err(advice) => {
                 self.sources.has_asked = false;
@@ -36,7 +37,7 @@ impl Importer<'_> {
         }
     }
 
-    fn set(
+    pub(super) fn set(
         &mut self,
         statement: &Statement<'_>,
         scope: &mut Values,
@@ -244,7 +245,7 @@ impl Importer<'_> {
     }
 
     /// Returns the octets of `option NAME VALUES` or `option NAME = EXPRESSION`.
-    fn option_value(
+    pub(super) fn option_value(
         &mut self,
         known: &KnownOption,
         tokens: &[Token<'_>],
@@ -343,7 +344,7 @@ fn client_rules(
     }
 }
 
-fn client(
+pub(super) fn client(
     scope: &mut Values,
     level: Level,
     key: &str,
@@ -353,7 +354,7 @@ fn client(
     Ok(())
 }
 
-fn seconds(statement: &Statement<'_>) -> Result<u32, String> {
+pub(super) fn seconds(statement: &Statement<'_>) -> Result<u32, String> {
     let word = decimal(&statement.word(1));
     // The highest number is infinite.
     let number =

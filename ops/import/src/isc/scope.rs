@@ -4,6 +4,7 @@ use crate::condition::Condition;
 use crate::hosts::HostKey;
 use crate::parameters::{Parameters, When};
 use crate::report::FileLine;
+use crate::v6::parameters::Parameters6;
 use std::collections::BTreeMap;
 
 /// The kind of a block.
@@ -41,6 +42,8 @@ impl Level {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Values {
     pub(super) parameters: Parameters,
+    /// The settings that only DHCPv6 has.
+    pub(super) ipv6: Option<Box<Parameters6>>,
     /// The values of options in spaces, by space and code.
     pub(super) in_spaces: BTreeMap<(String, u32), Vec<u8>>,
     /// The space that is sent in option 43.

@@ -1,8 +1,10 @@
 //! Statements: some words and a semicolon, or some words and a block of statements.
 
 use super::lexer::{Lexer, Token};
+use super::options::given;
 use crate::ImportError;
 use crate::limits::DEPTH_MAX;
+use crate::option_type::{Given, hexadecimal};
 use crate::report::FileLine;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -31,6 +33,20 @@ impl Statement<'_> {
     /// Returns the word or text at this position.
     pub(super) fn name(&self, position: usize) -> Option<String> {
         self.tokens.get(position)?.name().map(Cow::into_owned)
+    }
+
+    /// Returns the text or the octets in hexadecimal that fill the statement from this position on.
+    pub(super) fn octets(&self, position: usize) -> Option<Vec<u8>> {
+        match &given(self.tokens.get(position..)?)[..] {
+            [Given::Text(text)] => Some(text.clone()),
+            [Given::Word(word)] => hexadecimal(word),
+            _ => None,
+        }
+    }
+
+    /// Returns all after the first word, as it is written. Only spaces tell where `2001:db8::` ends.
+    pub(super) fn arguments(&self) -> &str {
+        self.source.split_once(char::is_whitespace).map_or("", |(_, rest)| rest.trim())
     }
 
     /// Returns the statement as a finding shows it.

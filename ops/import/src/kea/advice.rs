@@ -10,7 +10,7 @@ const CONTROL: &str = "The admin API replaces the control channel. Make a token 
     with `leasehold token new`.";
 const TUNING: &str = "Leasehold does this by itself.";
 const LOG: &str = "Where log lines go is said in `[log]` of member.toml.";
-const IPV6: &str = "Leasehold serves IPv4 only.";
+const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not served.";
 const CACHE: &str = "Each renewal is stored. It costs little.";
 const COMMENT: &str = "Only comments of networks, subnets, classes and reservations are carried \
     over.";
@@ -38,9 +38,9 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("sender-port", Unneeded, UPDATES),
     ("server-ip", Unneeded, UPDATES),
     ("server-port", Unneeded, UPDATES),
-    ("4o6-interface", Missing, IPV6),
-    ("4o6-interface-id", Missing, IPV6),
-    ("4o6-subnet", Missing, IPV6),
+    ("4o6-interface", Missing, OVER_IPV6),
+    ("4o6-interface-id", Missing, OVER_IPV6),
+    ("4o6-subnet", Missing, OVER_IPV6),
     (
         "adaptive-lease-time-threshold",
         Missing,
@@ -58,7 +58,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("control-socket", Unneeded, CONTROL),
     ("control-sockets", Unneeded, CONTROL),
     ("dhcp-queue-control", Unneeded, TUNING),
-    ("dhcp4o6-port", Unneeded, IPV6),
+    ("dhcp4o6-port", Unneeded, OVER_IPV6),
     (
         "early-global-reservations-lookup",
         Unneeded,
@@ -87,7 +87,14 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("pool-id", Unneeded, "Pools are named by their ranges."),
     ("reservations-out-of-pool", Unneeded, "A reserved address may lie in a pool or not."),
     ("sanity-checks", Unneeded, TUNING),
-    ("server-id", Unneeded, IPV6),
+    ("server-id", Unneeded, "Only a DHCPv6 server has a DUID."),
+    (
+        "relay-supplied-options",
+        Changed,
+        "Check that clients need no option that a relay agent supplies (RFC 6422).",
+    ),
+    ("pd-allocator", Unneeded, TUNING),
+    ("reservations-lookup-first", Unneeded, TUNING),
     ("server-tag", Unneeded, TUNING),
     ("stash-agent-options", Unneeded, "Leasehold always does this."),
     ("statistic-default-sample-age", Unneeded, "Metrics are at `/metrics`."),

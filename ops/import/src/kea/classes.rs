@@ -48,7 +48,7 @@ impl Importer<'_> {
                 [section.boolean("only-if-required"), section.boolean("only-in-additional-list")]
                     .contains(&Some(true));
             let has_test = section.peek("test").is_some_and(|test| !test.is_empty());
-            let condition = self.class_condition(&mut section, &name);
+            let condition = self.class_condition(&mut section, &name, false);
             let needs_host = condition.uses_known()
                 || condition.members().into_iter().any(|name| after_host.contains(name));
             let turn = match &name[..] {
@@ -136,14 +136,20 @@ impl Importer<'_> {
         }
     }
 
-    fn class_condition(&mut self, section: &mut KeaObject<'_>, name: &str) -> Condition {
+    pub(super) fn class_condition(
+        &mut self,
+        section: &mut KeaObject<'_>,
+        name: &str,
+        is_ipv6: bool,
+    ) -> Condition {
         let Some(node) = section.take("test").filter(|node| node.text() != Some("")) else {
             return Some(member(name))
                 .filter(|it| it.members().is_empty())
                 .unwrap_or(Condition::Nobody);
         };
         let text = node.text().unwrap_or_default();
-        let read = ExpressionReader::new(text, &self.network.definitions).condition();
+        let reader = ExpressionReader::new(text, &self.network.definitions);
+        let read = if is_ipv6 { reader.for_ipv6() } else { reader }.condition();
         let read = read.and_then(|condition| condition.text().map(|_| condition));
         read.unwrap_or_else(|reason| {
             let advice = format!(

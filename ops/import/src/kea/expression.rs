@@ -7,6 +7,9 @@ use crate::limits::DEPTH_MAX;
 use crate::names::{option_code, relay_code, relay_field};
 use crate::option_type::hexadecimal;
 use crate::options::Definitions;
+use crate::v6::options as options6;
+use crate::v6::vendor::ENTERPRISE_LEN;
+use server_wire::v6::OptionCode;
 
 /// A value in an expression.
 #[derive(Clone, Debug)]
@@ -24,6 +27,7 @@ pub(super) struct ExpressionReader<'t> {
     rest: &'t str,
     definitions: &'t Definitions,
     depth: usize,
+    is_ipv6: bool,
 }
 
 /// Fields of the header. The interface and the addresses of the datagram have no names here.
@@ -39,7 +43,12 @@ const FIELDS: &[(&str, &str, Kind)] = &[
 
 impl<'t> ExpressionReader<'t> {
     pub(super) fn new(text: &'t str, definitions: &'t Definitions) -> ExpressionReader<'t> {
-        ExpressionReader { rest: text, definitions, depth: 0 }
+        ExpressionReader { rest: text, definitions, depth: 0, is_ipv6: false }
+    }
+
+    /// Returns the reader for kea-dhcp6, whose options have other numbers.
+    pub(super) fn for_ipv6(self) -> ExpressionReader<'t> {
+        ExpressionReader { is_ipv6: true, ..self }
     }
 
     /// Parses a condition.
@@ -164,7 +173,13 @@ impl<'t> ExpressionReader<'t> {
             return self.quoted().map(|text| Data::Constant(text.into_bytes()));
         }
         if let Some(field) = self.field()? {
-            if self.takes(".hex") || self.takes(".text") {
+            let is_first_text = self.is_ipv6 && (self.takes(".data[0]") || self.takes(".data"));
+            if is_first_text && self.takes("[") {
+                return Err(
+                    "Only the first text of a vendor class has a fixed position.".to_owned()
+                );
+            }
+            if is_first_text || self.takes(".hex") || self.takes(".text") {
                 return Ok(Data::Part(field.whole()));
             }
             return Err("Our expressions read whole options only.".to_owned());
@@ -197,7 +212,15 @@ impl<'t> ExpressionReader<'t> {
                 _ => Err("Our expressions take fields only.".to_owned()),
             };
         }
+        if self.is_ipv6
+            && let Some(part) = self.part6()
+        {
+            return Ok(Data::Part(part));
+        }
         let word = self.word();
+        if let Ok(address) = word.parse::<std::net::Ipv6Addr>() {
+            return Ok(Data::Constant(address.octets().to_vec()));
+        }
         if let Some((_, name, kind)) = FIELDS.iter().find(|(old, ..)| *old == word) {
             return Ok(Data::Part(Field::new(*name, *kind).whole()));
         }
@@ -219,6 +242,9 @@ impl<'t> ExpressionReader<'t> {
     /// Parses `option[60]`, `option[43].option[1]`, `relay4[1]`, `vendor[4491]` or
     /// `vendor[4491].option[1]`.
     fn field(&mut self) -> Answer<Option<Field>> {
+        if self.is_ipv6 {
+            return self.field6();
+        }
         let any = |name: String| Ok(Some(Field::new(name, Kind::Any)));
         if self.takes("relay4[") {
             let name = self.index()?;
@@ -243,6 +269,43 @@ impl<'t> ExpressionReader<'t> {
             Some(inner) => any(format!("option.{code}.{inner}")),
             None => any(format!("option.{}", self.definitions.name(code))),
         }
+    }
+
+    /// Parses a link-address or an enterprise number.
+    fn part6(&mut self) -> Option<Part> {
+        if self.takes("relay6[-1].linkaddr") || self.takes("relay6[0].linkaddr") {
+            return Some(Field::new("link-address", Kind::Address6).whole());
+        }
+        let numbers = [
+            ("vendor.enterprise", OptionCode::VENDOR_OPTS),
+            ("vendor-class.enterprise", OptionCode::VENDOR_CLASS),
+        ];
+        let (_, code) = numbers.into_iter().find(|(old, _)| self.takes(old))?;
+        Some(options6::field("option6", code.0).whole().slice(0, Some(ENTERPRISE_LEN)))
+    }
+
+    /// Parses `option[15]`, `relay6[0].option[37]`, or a field for [`crate::v6::vendor`]. The
+    /// importer reports that our `relay6` is the relay agent nearest to the client.
+    fn field6(&mut self) -> Answer<Option<Field>> {
+        let vendors = [("vendor-class[", "option.124"), ("vendor[", "option.125")];
+        if let Some((_, option)) = vendors.into_iter().find(|(old, _)| self.takes(old)) {
+            let mut name = format!("{option}.{}", self.index()?.replace('*', "0"));
+            if self.takes(".option[") {
+                name = format!("{name}.{}", self.index()?);
+            }
+            return Ok(Some(Field::new(name, Kind::Any)));
+        }
+        let layers = [
+            ("option[", "option6"),
+            ("relay6[-1].option[", "relay6"),
+            ("relay6[0].option[", "relay6"),
+        ];
+        let Some((_, layer)) = layers.into_iter().find(|(old, _)| self.takes(old)) else {
+            return Ok(None);
+        };
+        let name = self.index()?;
+        let code = name.parse().ok().or_else(|| options6::option_code(name));
+        Ok(Some(options6::field(layer, code.ok_or("This option is not known.")?)))
     }
 
     fn inner_option(&mut self) -> Answer<Option<u8>> {
@@ -271,7 +334,7 @@ impl<'t> ExpressionReader<'t> {
     /// Parses letters, digits and the signs between them. The result may be empty.
     fn word(&mut self) -> &'t str {
         let text = self.rest.trim_start();
-        let is_inside = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+        let is_inside = |c: char| c.is_ascii_alphanumeric() || "._-:".contains(c);
         let (word, rest) = text.split_at(text.find(|c| !is_inside(c)).unwrap_or(text.len()));
         self.rest = rest;
         word

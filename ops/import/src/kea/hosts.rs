@@ -94,13 +94,7 @@ impl Importer<'_> {
                     one now. Make one host for each subnet if that matters.";
                 self.report.changed(&host.place, name, advice);
             }
-            if let Some(suffix) =
-                suffix.as_ref().map(|suffix| format!(".{}", suffix.to_lowercase()))
-                && !name.ends_with('.')
-                && !name.ends_with(&suffix)
-            {
-                name.push_str(&suffix);
-            }
+            qualify(name, suffix.as_deref());
         }
     }
 
@@ -211,6 +205,16 @@ impl Importer<'_> {
             host_name: host.host_name,
             parameters: host.parameters,
         });
+    }
+}
+
+/// Appends a suffix to a name in lower case, unless it has that or ends with a dot.
+pub(super) fn qualify(name: &mut String, suffix: Option<&str>) {
+    if let Some(suffix) = suffix.map(|suffix| format!(".{}", suffix.to_lowercase()))
+        && !name.ends_with('.')
+        && !name.ends_with(&suffix)
+    {
+        name.push_str(&suffix);
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::ImportError;
 use crate::limits::{CONFIG_LEN_MAX, DEPTH_MAX, INCLUDE_DEPTH_MAX, INCLUDES_MAX};
 use crate::report::FileLine;
-use crate::sources::Sources;
+use crate::sources::{Sources, read_text};
 use std::iter::Peekable;
 use std::sync::Arc;
 use std::vec::IntoIter;
@@ -63,9 +63,8 @@ struct TokenReader<'s> {
 impl TokenReader<'_> {
     fn read(&mut self, path: &str, depth: usize) -> Result<(), ImportError> {
         let unreadable = |source| ImportError::Unreadable { file: path.to_owned(), source };
-        let octets = self.sources.read(path).map_err(unreadable)?;
+        let octets = read_text(self.sources, path).map_err(unreadable)?;
         let text = String::from_utf8_lossy(&octets);
-        let text = text.trim_start_matches('\u{feff}');
         self.octet_count += octets.len();
         self.file_count += 1;
         if self.octet_count > CONFIG_LEN_MAX
@@ -75,7 +74,7 @@ impl TokenReader<'_> {
             return Err(ImportError::TooLarge { file: path.to_owned() });
         }
         let file: Arc<str> = path.into();
-        let (mut rest, mut line) = (text, 1);
+        let (mut rest, mut line) = (&text[..], 1);
         while let Some(first) = rest.chars().next() {
             let place = FileLine { file: Arc::clone(&file), line };
             let token_len = match first {
@@ -207,6 +206,12 @@ impl Parser {
 }
 
 impl Node {
+    /// Returns the last value with this key, if it is an object.
+    pub(super) fn get(&self, key: &str) -> Option<&Node> {
+        let Json::Object(entries) = &self.value else { return None };
+        entries.iter().rfind(|(known, _)| known == key).map(|(_, value)| value)
+    }
+
     /// Returns the text, number or word.
     pub(super) fn text(&self) -> Option<&str> {
         match &self.value {

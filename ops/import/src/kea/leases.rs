@@ -4,27 +4,32 @@
 //! writes the newest leases of `.2` and `.1` to `.output`, which becomes `.completed` and then
 //! `.2`. So `.output` is never complete, and `.completed` replaces `.2` and `.1`.
 
+use super::v6::leases::lease6;
 use crate::ImportError;
 use crate::leases::{Lease, LeaseState};
 use crate::option_type::hexadecimal;
 use crate::report::{FileLine, ImportReport};
-use crate::sources::Sources;
+use crate::sources::{Sources, read_text};
+use crate::v6::leases::Leases6;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+/// The newest record of each IPv4 address, and of each IPv6 address and prefix.
+type Records = (BTreeMap<Ipv4Addr, Lease>, Leases6);
+
 /// Reads the newest leases of one server. `path` is the file without a suffix.
 pub(super) fn read(
     path: &str,
     sources: &mut dyn Sources,
     report: &mut ImportReport,
-) -> Result<BTreeMap<Ipv4Addr, Lease>, ImportError> {
-    let mut leases = BTreeMap::new();
+) -> Result<Records, ImportError> {
+    let mut leases = Records::default();
     let mut add = |suffix: &str| {
         let file = format!("{path}{suffix}");
-        match sources.read(&file) {
+        match read_text(sources, &file) {
             Ok(octets) => {
                 let text = String::from_utf8_lossy(&octets);
                 let progress = |done| sources.show_progress(done);
@@ -50,18 +55,18 @@ pub(super) fn read(
 fn records(
     file: &str,
     text: &str,
-    leases: &mut BTreeMap<Ipv4Addr, Lease>,
+    leases: &mut Records,
     report: &mut ImportReport,
     mut progress: impl FnMut(usize),
 ) {
     let file: Arc<str> = file.into();
     let mut columns: Vec<&str> = Vec::new();
     let mut done = 0;
-    for (position, line) in text.lines().enumerate().filter(|(_, line)| !line.is_empty()) {
+    for (position, line) in text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty()) {
         done += line.len() + 1;
         progress(done);
         let values: Vec<&str> = line.split(',').collect();
-        if columns.is_empty() || line.starts_with("address,") {
+        if line.starts_with("address,") || columns.is_empty() && values.contains(&"address") {
             columns = values;
             continue;
         }
@@ -70,21 +75,23 @@ fn records(
             values.get(position).copied().filter(|value| !value.is_empty())
         };
         let address = column("address").and_then(|text| text.parse().ok());
-        match address.zip(lease(&column)) {
-            Some((address, lease)) => {
-                leases.insert(address, lease);
-            }
-            None => {
-                let place = FileLine { file: Arc::clone(&file), line: position as u32 + 1 };
-                let advice =
-                    "This record cannot be read. Its client gets an address when it renews.";
-                report.missing(&place, line, advice);
-            }
+        let place = || FileLine { file: Arc::clone(&file), line: position as u32 + 1 };
+        if let Some((address, lease)) = address.and_then(|ip| Some((ip, lease(&column)?))) {
+            leases.0.insert(address, lease);
+        } else if let Some((prefix, lease)) = lease6(&column, place()) {
+            leases.1.insert(prefix, lease);
+        } else if columns.is_empty() {
+            let advice = "Kea's heading `address,…` is missing before this line. Copy the file \
+                again as Kea wrote it, and do not save it in a spreadsheet.";
+            report.missing(&place(), line, advice);
+        } else {
+            let advice = "This record cannot be read. Its client gets an address when it renews.";
+            report.missing(&place(), line, advice);
         }
     }
 }
 
-fn lease<'r>(column: &impl Fn(&str) -> Option<&'r str>) -> Option<Lease> {
+pub(super) fn lease<'r>(column: &impl Fn(&str) -> Option<&'r str>) -> Option<Lease> {
     let lifetime: u32 = column("valid_lifetime")?.parse().ok()?;
     let expires: i64 = column("expire")?.parse().ok()?;
     let state = match column("state").unwrap_or("0") {
@@ -94,7 +101,7 @@ fn lease<'r>(column: &impl Fn(&str) -> Option<&'r str>) -> Option<Lease> {
     };
     let octets = |name| column(name).and_then(hexadecimal).map(Into::into);
     Some(Lease {
-        cltt: expires - i64::from(lifetime),
+        cltt: expires.saturating_sub(lifetime.into()),
         // Kea writes a lifetime of 0 for a removed lease.
         state: if lifetime == 0 { LeaseState::Free } else { state },
         expires: (lifetime != u32::MAX).then_some(expires),
@@ -107,10 +114,17 @@ fn lease<'r>(column: &impl Fn(&str) -> Option<&'r str>) -> Option<Lease> {
 
 /// Returns option 82 from the extended information, if Kea stores it.
 fn relay_agent_information(context: &str) -> Option<Box<[u8]>> {
-    let context: Value = serde_json::from_slice(&unescaped(context)).ok()?;
+    let context = user_context(context)?;
     let stored = &context["ISC"]["relay-agent-info"];
     let text = stored.as_str().or_else(|| stored["sub-options"].as_str())?;
     hexadecimal(text).map(Into::into)
+}
+
+/// Parses the JSON of a cell. Kea writes it bare, and other programs that save CSV put it in quotes.
+pub(super) fn user_context(cell: &str) -> Option<Value> {
+    let quoted = cell.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
+    let bare = quoted.map(|inner| inner.replace("\"\"", "\""));
+    serde_json::from_slice(&unescaped(bare.as_deref().unwrap_or(cell))).ok()
 }
 
 /// Returns the octets of a cell. Kea writes some as `&#x` and two hexadecimal digits.

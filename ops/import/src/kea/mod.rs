@@ -1,4 +1,4 @@
-//! Imports kea-dhcp4.conf and the lease files of Kea.
+//! Imports kea-dhcp4.conf, kea-dhcp6.conf and the lease files of Kea.
 //!
 //! [`json`] reads the file with its lines. Each object is a [`object::KeaObject`]. Kea's objects
 //! have about a hundred keys, and nearly every site uses different ones. So keys that the importer
@@ -18,6 +18,7 @@ mod options;
 mod parameters;
 mod precedence;
 mod subnets;
+mod v6;
 
 use crate::generated_classes::GeneratedClasses;
 use crate::hosts::Host;
@@ -33,7 +34,7 @@ use json::Node;
 use object::KeaObject;
 use options::OptionNames;
 use parameters::{Inherited, Level};
-use std::net::Ipv4Addr;
+use std::net::IpAddr;
 
 /// See [`crate::kea`].
 pub(crate) fn import(
@@ -47,23 +48,36 @@ pub(crate) fn import(
     let mut leases = Leases::default();
     let mut report = ImportReport::default();
     for file in lease_files {
-        leases.join(leases::read(file, sources, &mut report)?);
+        let (ipv4, ipv6) = leases::read(file, sources, &mut report)?;
+        leases.join(ipv4);
+        leases.join6(ipv6);
     }
-    let mut importer = Importer {
-        sources,
-        report,
-        network: Network::default(),
-        names: OptionNames::default(),
-        hosts: Vec::new(),
-        generated: GeneratedClasses::default(),
-        required: Required::default(),
-        flexible_key: None,
-        global_hosts_in: Vec::new(),
-        guards: Vec::new(),
-        updates_dns: None,
-    };
+    let mut ipv6 = None;
+    for node in files.iter().filter_map(|file| file.get("Dhcp6")) {
+        if ipv6.is_some() {
+            let advice = "Only one configuration of kea-dhcp6 is read. Import this one by itself.";
+            report.missing(&node.place, "\"Dhcp6\"", advice);
+        } else if let Some(section) = KeaObject::new(node, &mut report) {
+            let mut importer = Importer::new(sources, report);
+            let network6 = v6::read(&mut importer, section, lease_files);
+            ipv6 = Some((network6, importer.network, importer.updates_dns));
+            report = importer.report;
+        }
+    }
+    let mut importer = Importer::new(sources, report);
     for file in &files {
         importer.file(file);
+    }
+    // Both families use the zones of kea-dhcp-ddns.
+    let updates_ipv4 = importer.updates_dns.is_some();
+    importer.updates_dns = importer.updates_dns.or(ipv6.as_ref().and_then(|(.., on)| on.clone()));
+    importer.finish_dns();
+    if let Some((network6, mut beside, updates)) = ipv6 {
+        let zones = &mut importer.network.dns.zones;
+        if updates.is_some() {
+            beside.dns.zones = if updates_ipv4 { zones.clone() } else { std::mem::take(zones) };
+        }
+        importer.network.add_ipv6(network6, beside);
     }
     Ok(importer.finish(leases, now))
 }
@@ -87,7 +101,23 @@ struct Importer<'s> {
     updates_dns: Option<FileLine>,
 }
 
-impl Importer<'_> {
+impl<'s> Importer<'s> {
+    fn new(sources: &'s mut dyn Sources, report: ImportReport) -> Importer<'s> {
+        Importer {
+            sources,
+            report,
+            network: Network::default(),
+            names: OptionNames::default(),
+            hosts: Vec::new(),
+            generated: GeneratedClasses::default(),
+            required: Required::default(),
+            flexible_key: None,
+            global_hosts_in: Vec::new(),
+            guards: Vec::new(),
+            updates_dns: None,
+        }
+    }
+
     fn file(&mut self, file: &Node) {
         let Some(mut root) = KeaObject::new(file, &mut self.report) else { return };
         if let Some(node) = root.take("Dhcp4")
@@ -100,7 +130,9 @@ impl Importer<'_> {
         {
             self.ddns_server(section);
         }
-        for other in ["Dhcp6", "Control-agent", "Netconf", "Logging"] {
+        // An importer of its own has read this section.
+        root.take("Dhcp6");
+        for other in ["Control-agent", "Netconf", "Logging"] {
             if let Some(node) = root.take(other) {
                 let advice = "This section belongs to another program.";
                 self.report.unneeded(&node.place, &format!("\"{other}\""), advice);
@@ -156,7 +188,7 @@ impl Importer<'_> {
         } else if library.contains("libdhcp_lease_query") {
             let requestors = section.map(|mut section| section.texts("requesters"));
             let addresses =
-                requestors.iter().flatten().filter_map(|text| text.parse::<Ipv4Addr>().ok());
+                requestors.iter().flatten().filter_map(|text| text.parse::<IpAddr>().ok());
             self.network.requestors.extend(addresses);
         } else if library.contains("libdhcp_flex_id") {
             let text = section.as_mut().and_then(|section| section.text("identifier-expression"));
@@ -175,7 +207,6 @@ impl Importer<'_> {
     }
 
     fn finish(mut self, leases: Leases, now: i64) -> Import {
-        self.finish_dns();
         self.qualify_names();
         self.report_order_of_hosts();
         precedence::arrange(&mut self.network, &mut self.hosts, &mut self.report);

@@ -69,32 +69,14 @@ impl Importer<'_> {
         let name = section.text("name").unwrap_or_default().to_owned();
         let code = section.number("code").and_then(|code| u8::try_from(code).ok());
         let space = section.text("space").unwrap_or(DHCP4).to_owned();
-        let repeat = section.boolean("array").unwrap_or_default();
-        let records: Vec<String> = section
-            .text("record-types")
-            .unwrap_or_default()
-            .split(',')
-            .map(str::to_owned)
-            .collect();
+        let value_type = declared_type(&mut section);
         let encapsulates = section.text("encapsulate").map(str::to_owned);
-        let declared = section.text("type").unwrap_or("empty").to_owned();
         let shown = format!("the definition of {name}");
-        let atoms = match &declared[..] {
-            "empty" => Some(Vec::new()),
-            "record" => records.iter().map(|record| atom(record.trim())).collect(),
-            _ => atom(&declared).map(|atom| vec![atom]),
-        };
-        let (Some(atoms), Some(code)) = (atoms, code) else {
+        let (Some(value_type), Some(code)) = (value_type, code) else {
             let advice = "This definition cannot be read. Write an [[option_definition]].";
             self.report.missing(&section.place, &shown, advice);
             return;
         };
-        let repeat = match (repeat, atoms.len()) {
-            (false, _) => Repeat::Nothing,
-            (true, 1) => Repeat::All,
-            (true, _) => Repeat::Last,
-        };
-        let value_type = ValueType { atoms, repeat };
         if let Some(inner) = &encapsulates {
             self.names.carriers.insert(inner.clone(), code);
         }
@@ -173,19 +155,13 @@ impl Importer<'_> {
         let code = option.number("code").and_then(|code| u8::try_from(code).ok());
         let data = option.take("data").and_then(|node| node.text()).unwrap_or_default();
         let is_text = option.boolean("csv-format");
-        let always = option.boolean("always-send").unwrap_or_default();
-        let never = option.boolean("never-send").unwrap_or_default();
+        let sending = sending(&mut option);
         let shown = match name {
             "" => format!("option {}", code.unwrap_or_default()),
             name => format!("option {name}"),
         };
         let place = option.place.clone();
         option.finish(&mut self.report);
-        let sending = match (always, never) {
-            (_, true) => Sending::Never,
-            (true, false) => Sending::Always,
-            (false, false) => Sending::Usual,
-        };
         let fault = |advice: String| (format!("{shown}: {data}"), advice);
         let Some(code) = code.or_else(|| self.names.by_name(&space, name)) else {
             let advice = "This option is not known. Write it by number into `options`.";
@@ -248,6 +224,35 @@ impl Importer<'_> {
     }
 }
 
+/// Reads the type of an `option-def`. `None` if we have no such type.
+pub(super) fn declared_type(section: &mut KeaObject<'_>) -> Option<ValueType> {
+    let repeat = section.boolean("array").unwrap_or_default();
+    let records: Vec<String> =
+        section.text("record-types").unwrap_or_default().split(',').map(str::to_owned).collect();
+    let declared = section.text("type").unwrap_or("empty").to_owned();
+    let atoms = match &declared[..] {
+        "empty" => Some(Vec::new()),
+        "record" => records.iter().map(|record| atom(record.trim())).collect(),
+        _ => atom(&declared).map(|atom| vec![atom]),
+    }?;
+    let repeat = match (repeat, atoms.len()) {
+        (false, _) => Repeat::Nothing,
+        (true, 1) => Repeat::All,
+        (true, _) => Repeat::Last,
+    };
+    Some(ValueType { atoms, repeat })
+}
+
+pub(super) fn sending(option: &mut KeaObject<'_>) -> Sending {
+    let always = option.boolean("always-send").unwrap_or_default();
+    let never = option.boolean("never-send").unwrap_or_default();
+    match (always, never) {
+        (_, true) => Sending::Never,
+        (true, false) => Sending::Always,
+        (false, false) => Sending::Usual,
+    }
+}
+
 /// Parses octets in hexadecimal, or text in single quotes.
 pub(super) fn binary(data: &str) -> Result<Vec<u8>, String> {
     let text = data.trim().strip_prefix('\'').and_then(|text| text.strip_suffix('\''));
@@ -257,7 +262,7 @@ pub(super) fn binary(data: &str) -> Result<Vec<u8>, String> {
 }
 
 /// Splits values at commas. A comma within a text has a backslash before it.
-fn split(data: &str) -> Vec<String> {
+pub(super) fn split(data: &str) -> Vec<String> {
     let mut values = vec![String::new()];
     let mut characters = data.chars().peekable();
     while let Some(c) = characters.next() {

@@ -6,7 +6,7 @@ use crate::parameters::{Boot, LeasePart, LeaseTimes, Parameters};
 use std::net::Ipv4Addr;
 
 /// The lease time if the configuration has none, in seconds.
-const VALID_SECONDS: u32 = 7200;
+pub(super) const VALID_SECONDS: u32 = 7200;
 
 /// The settings of a level, and the lease times for inner levels.
 #[derive(Clone, Default)]
@@ -74,15 +74,11 @@ impl Importer<'_> {
             parameters.lease.min = min.or(Some(default));
             parameters.lease.max = max.or(Some(default));
         }
-        lease_parts(section, &mut parameters.lease);
+        lease_parts(section, &mut parameters.lease, false);
         parameters.lease.quarantine = section.number("decline-probation-period");
         parameters.options = self.options(section);
         client_rules(section, &mut parameters);
-        let mode = section.text("reservation-mode");
-        let uses_global_hosts =
-            section.boolean("reservations-global").or(mode.map(|it| it == "global"));
-        let has_own = mode.map(|mode| !matches!(mode, "global" | "disabled" | "off"));
-        let has_own = section.boolean("reservations-in-subnet").or(has_own);
+        let (uses_global_hosts, has_own) = reservation_modes(section);
         self.conflict_rules(section, is_global);
         Inherited {
             boot: parameters.boot.within(&outer.boot),
@@ -96,7 +92,7 @@ impl Importer<'_> {
     }
 
     /// Reads when names in DNS are written and replaced. Here that is the same for all subnets.
-    fn conflict_rules(&mut self, section: &mut KeaObject<'_>, is_global: bool) {
+    pub(super) fn conflict_rules(&mut self, section: &mut KeaObject<'_>, is_global: bool) {
         let mode =
             section.text("ddns-conflict-resolution-mode").filter(|it| *it != "check-with-dhcid");
         let is_off = section.boolean("ddns-use-conflict-resolution") == Some(false);
@@ -109,6 +105,16 @@ impl Importer<'_> {
         }
         self.network.dns.updates_on_renew |= section.boolean("ddns-update-on-renew") == Some(true);
     }
+}
+
+/// Reads whether the global reservations count, and whether those of subnets do.
+pub(super) fn reservation_modes(section: &mut KeaObject<'_>) -> (Option<bool>, Option<bool>) {
+    let mode = section.text("reservation-mode");
+    let uses_global_hosts =
+        section.boolean("reservations-global").or(mode.map(|it| it == "global"));
+    let has_own = mode.map(|mode| !matches!(mode, "global" | "disabled" | "off"));
+    let has_own = section.boolean("reservations-in-subnet").or(has_own);
+    (uses_global_hosts, has_own)
 }
 
 /// Returns the fields of the header. With `may_empty`, an empty value empties that of `outer`.
@@ -127,8 +133,9 @@ pub(super) fn boot(section: &mut KeaObject<'_>, may_empty: bool, outer: &Boot) -
     }
 }
 
-fn lease_parts(section: &mut KeaObject<'_>, lease: &mut LeaseTimes) {
-    let calculates = section.boolean("calculate-tee-times").unwrap_or_default();
+/// Reads T1 and T2. `calculates` is the default of `calculate-tee-times`.
+pub(super) fn lease_parts(section: &mut KeaObject<'_>, lease: &mut LeaseTimes, calculates: bool) {
+    let calculates = section.boolean("calculate-tee-times").unwrap_or(calculates);
     let mut fraction = |key| {
         let given: Option<f64> = section.text(key).and_then(|text| text.parse().ok());
         given.filter(|part| calculates && *part > 0.0 && *part < 1.0).map(LeasePart::Fraction)
@@ -147,6 +154,10 @@ fn client_rules(section: &mut KeaObject<'_>, parameters: &mut Parameters) {
     if let Some(given) = section.boolean("match-client-id") {
         parameters.set_client("ignore_client_id", !given);
     }
+    dns_rules(section, parameters);
+}
+
+pub(super) fn dns_rules(section: &mut KeaObject<'_>, parameters: &mut Parameters) {
     name_rules(section, "ddns-", parameters);
     if let Some(given) = section.boolean("ddns-send-updates") {
         parameters.set_dns("updates", given);

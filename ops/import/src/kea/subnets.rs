@@ -9,6 +9,7 @@ use crate::network::{Pool, SharedNetwork, Subnet};
 use crate::parameters::Parameters;
 use crate::prefix::Prefix;
 use std::net::Ipv4Addr;
+use std::str::FromStr;
 
 /// The settings of a shared network for its subnets.
 pub(super) struct Outer {
@@ -167,17 +168,17 @@ impl Importer<'_> {
 }
 
 /// Returns the classes that are evaluated on request in this place.
-fn required(section: &mut KeaObject<'_>) -> Vec<String> {
+pub(super) fn required(section: &mut KeaObject<'_>) -> Vec<String> {
     ["require-client-classes", "evaluate-additional-classes"].map(|key| section.texts(key)).concat()
 }
 
 /// Returns the condition that a client is in one class of each list.
-fn admitted(levels: &[Vec<String>]) -> Condition {
+pub(super) fn admitted(levels: &[Vec<String>]) -> Condition {
     Condition::all(levels.iter().map(|names| Condition::any(names.iter().map(|name| member(name)))))
 }
 
 /// Returns the classes of which a client must be in one. Empty if all clients are served.
-fn guards(section: &mut KeaObject<'_>) -> Vec<Vec<String>> {
+pub(super) fn guards(section: &mut KeaObject<'_>) -> Vec<Vec<String>> {
     let lists = ["client-class", "client-classes"].map(|key| section.texts(key));
     let is_everybody = |name: &String| member(name) == Condition::All(Vec::new());
     let limits = |names: &Vec<String>| !names.is_empty() && !names.iter().any(is_everybody);
@@ -185,7 +186,7 @@ fn guards(section: &mut KeaObject<'_>) -> Vec<Vec<String>> {
 }
 
 /// Reads `"relay": { "ip-addresses": […] }`.
-fn relays(section: &mut KeaObject<'_>) -> Vec<Ipv4Addr> {
+pub(super) fn relays<A: FromStr>(section: &mut KeaObject<'_>) -> Vec<A> {
     let mut report = crate::report::ImportReport::default();
     let mut sections = section.sections("relay", &mut report).into_iter();
     let texts = sections.next().map(|mut relay| {

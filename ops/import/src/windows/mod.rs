@@ -52,7 +52,7 @@ pub(crate) fn import(
                 report.missing(
                     &own.place,
                     "IPv6",
-                    "Leasehold serves IPv4 only. Keep the old server for IPv6.",
+                    "IPv6 is not imported from Windows. Write a [[subnet6]] for each scope.",
                 );
             }
             server.children.extend(own.children.into_iter().filter(|_| is_config));

@@ -1,0 +1,156 @@
+//! Statements with settings, as `dhcpd -6` understands them.
+
+use crate::hosts::Host;
+use crate::isc::Importer;
+use crate::isc::options::{Carrier, DHCP6};
+use crate::isc::parameter::{client, seconds};
+use crate::isc::scope::{Level, Values};
+use crate::isc::statement::Statement;
+use crate::options::Sending;
+use crate::report::Weight::{Changed, Unneeded};
+use crate::v6::hosts::key_of_option;
+use crate::v6::parse_prefix;
+use server_wire::v6::OptionCode;
+
+/// Statements that have a key for IPv4 only.
+const IPV4_ONLY: [&str; 15] = [
+    "always-broadcast",
+    "authoritative",
+    "filename",
+    "fixed-address",
+    "ignore-client-uids",
+    "max-lease-time",
+    "min-lease-time",
+    "next-server",
+    "not",
+    "ping-check",
+    "ping-timeout",
+    "ping-timeout-ms",
+    "server-name",
+    "site-option-space",
+    "vendor-option-space",
+];
+const NO_EFFECT: &str = "This has no effect on DHCPv6 clients.";
+const ONLY_IN_POOLS: &str = "dhcpd -6 ignores this, and refuses clients only in a `pool6`. To \
+    refuse them now, set `known_only` or block the host.";
+
+impl Importer<'_> {
+    /// Imports a statement. Those that both families share go to [`Importer::set`].
+    pub(in crate::isc) fn set6(
+        &mut self,
+        statement: &Statement<'_>,
+        scope: &mut Values,
+        level: Level,
+    ) -> Result<(), String> {
+        let (weight, advice) = match [0, 1, 2]
+            .map(|at| statement.word(at))
+            .each_ref()
+            .map(|it| &it[..])
+        {
+            ["preferred-lifetime", ..] => {
+                scope.ipv6.get_or_insert_default().preferred = Some(seconds(statement)?);
+                return Ok(());
+            }
+            ["option", _, "code"] => {
+                self.names.define(statement)?;
+                (Unneeded, "The values of this option are written by number.")
+            }
+            ["option", "space" | "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
+                return self.set(statement, scope, level);
+            }
+            ["option", "dhcp6.rapid-commit", _] => {
+                return client(scope, level, "rapid_commit", true.into());
+            }
+            ["option", name, _] if name.contains('.') => {
+                return self.option6(statement, scope, level);
+            }
+            ["option", ..] | [_, "bootp", _] => (Unneeded, NO_EFFECT),
+            [word, ..] if IPV4_ONLY.contains(&word) => (Unneeded, NO_EFFECT),
+            ["allow" | "deny" | "ignore", "booting" | "unknown-clients" | "unknown", _]
+            | ["boot-unknown-clients", ..] => (Unneeded, ONLY_IN_POOLS),
+            ["dhcpv6-set-tee-times", ..] => (Unneeded, "Every reply has T1 and T2."),
+            [
+                "dhcpv6-lease-file-name"
+                | "dhcpv6-pid-file-name"
+                | "local-address6"
+                | "bind-local-address6"
+                | "ddns-local-address6",
+                ..,
+            ] => (Unneeded, "Files and addresses belong to each server: see member.toml."),
+            ["limit-addrs-per-ia" | "limit-prefs-per-ia" | "prefix-length-mode", ..] => (
+                Changed,
+                "Each IA gets one lease. A prefix has the length that fits the client's hint best.",
+            ),
+            ["use-eui-64" | "persist-eui-64-leases" | "release-on-roam", ..] => (
+                Changed,
+                "Addresses are not made from hardware addresses, and last until they expire.",
+            ),
+            _ => return self.set(statement, scope, level),
+        };
+        self.report.add(weight, &statement.place, &statement.shown(), advice);
+        Ok(())
+    }
+
+    fn option6(
+        &mut self,
+        statement: &Statement<'_>,
+        scope: &mut Values,
+        level: Level,
+    ) -> Result<(), String> {
+        let unknown = "This DHCPv6 option is not known. Write it by number into `options6`.";
+        let known = self.names.find(&statement.word(1)).ok_or(unknown)?;
+        let enterprise = match (&known.space[..], self.names.carriers.get(&known.space)) {
+            (DHCP6, _) => None,
+            (_, Some(Carrier::Enterprise(number))) => Some(*number),
+            _ => return Err(unknown.to_owned()),
+        };
+        let code = u16::try_from(known.code).map_err(|_| unknown)?;
+        let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
+        match (enterprise, OptionCode(code), &octets[..]) {
+            (None, OptionCode::PREFERENCE, [value]) => {
+                client(scope, level, "preference", (*value).into())
+            }
+            _ => scope.ipv6.get_or_insert_default().options.set(
+                enterprise,
+                code,
+                octets,
+                Sending::Usual,
+            ),
+        }
+    }
+
+    /// Reads `fixed-address6`, `fixed-prefix6`, `host-identifier option NAME VALUE` or
+    /// `host-identifier v6relopt NUMBER NAME VALUE`.
+    pub(in crate::isc) fn host_part6(&mut self, part: &Statement<'_>, host: &mut Host) {
+        let read = if part.word(0) == "host-identifier" {
+            let at = if part.word(1) == "v6relopt" { 3 } else { 2 };
+            let known = self.names.find(&part.word(at)).filter(|known| known.space == DHCP6);
+            let key =
+                known.and_then(|it| key_of_option(it.code.try_into().ok()?, &part.octets(at + 1)?));
+            key.map(|key| _ = host.keys.insert(key))
+        } else {
+            let leases: Option<Vec<_>> = part.arguments().split(',').map(parse_prefix).collect();
+            leases.map(|leases| host.ipv6.get_or_insert_default().leases.extend(leases))
+        };
+        if read.is_none() {
+            let advice = "Hosts have no such key or address. Complete this one in the host file.";
+            self.report.missing(&part.place, &part.shown(), advice);
+        }
+    }
+}
+
+/// Reads `server-duid` of the configuration or of a lease file. `None` if dhcpd has generated a part
+/// of it.
+pub(super) fn server_duid(statement: &Statement<'_>) -> Option<Vec<u8>> {
+    let number = |at| statement.word(at).parse().ok().map(u32::to_be_bytes);
+    let (start, rest) = match (&statement.word(1)[..], &statement.word(2)[..]) {
+        ("llt", "ethernet") => ([[0, 1, 0, 1], number(3)?].concat(), 4),
+        ("en", _) => ([&[0, 2], &number(2)?[..]].concat(), 3),
+        ("ll", "ethernet") => (vec![0, 3, 0, 1], 3),
+        (kind, _) if statement.tokens.len() == 3 => {
+            (kind.parse::<u16>().ok()?.to_be_bytes().into(), 2)
+        }
+        _ => (Vec::new(), 1),
+    };
+    Some([start, statement.octets(rest)?].concat())
+}

@@ -1,0 +1,162 @@
+//! DHCPv6 options: their names and types in other servers, and their text in network.toml.
+
+use crate::condition::{Field, Kind};
+use crate::option_type::{Atom, Repeat, ValueType};
+use crate::options::{Sending, octets_text};
+use serde_json::{Map, Value, json};
+use server_wire::Format as Format4;
+use server_wire::v6::{Format, OptionCode};
+use std::collections::BTreeMap;
+
+/// Names of ISC dhcpd and Kea that differ from ours.
+const OLD_NAMES: &[(&str, u16)] = &[
+    ("clientid", 1),
+    ("oro", 6),
+    ("sip-server-dns", 21),
+    ("sip-servers-names", 21),
+    ("sip-server-addr", 22),
+    ("sip-servers-addresses", 22),
+    ("name-servers", 23),
+    ("domain-search", 24),
+    ("info-refresh-time", 32),
+    ("bcmcs-server-dns", 33),
+    ("bcms-server-d", 33),
+    ("bcmcs-server-addr", 34),
+    ("bcms-server-a", 34),
+    ("client-linklayer-addr", 79),
+    ("solmax-rt", 82),
+    ("dhcp4o6-server-addr", 88),
+    ("v6-captive-portal", 103),
+];
+
+/// Returns the option with this name in another server.
+pub(crate) fn option_code(name: &str) -> Option<u16> {
+    let old = OLD_NAMES.iter().find(|(old, _)| *old == name).map(|(_, code)| *code);
+    old.or_else(|| OptionCode::by_name(name).map(|code| code.0))
+}
+
+/// Returns the type in which other servers write a standard option.
+pub(crate) fn value_type(code: u16) -> ValueType {
+    ValueType::of_format(match OptionCode(code).definition().map(|known| known.format) {
+        Some(Format::AddressList) => {
+            return ValueType { atoms: vec![Atom::Address6], repeat: Repeat::All };
+        }
+        Some(Format::DomainList) => Format4::DomainList,
+        Some(Format::DomainName) => Format4::DomainName,
+        Some(Format::Text | Format::Url) => Format4::Text,
+        Some(Format::U8) => Format4::U8,
+        Some(Format::U16List) => Format4::U16List,
+        Some(Format::RefreshTime | Format::RetransmissionTime) => Format4::U32,
+        _ => Format4::Opaque,
+    })
+}
+
+/// Returns the field of an expression for an option. `layer` is `option6` or `relay6`.
+pub(crate) fn field(layer: &str, code: u16) -> Field {
+    let name = OptionCode(code).definition().map_or(code.to_string(), |it| it.name.to_owned());
+    Field::new(format!("{layer}.{name}"), Kind::Any)
+}
+
+/// The options of one level, by enterprise number and code. Only those within option 17 have an
+/// enterprise number.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Options6(BTreeMap<(Option<u32>, u16), (Vec<u8>, Sending)>);
+
+impl Options6 {
+    /// Sets an option.
+    ///
+    /// # Errors
+    /// network.toml cannot have it. The text is the advice.
+    pub(crate) fn set(
+        &mut self,
+        enterprise: Option<u32>,
+        code: u16,
+        octets: Vec<u8>,
+        sending: Sending,
+    ) -> Result<(), String> {
+        let option = OptionCode(code);
+        let is_refused = code == 0
+            || matches!(option, OptionCode::PREFERENCE | OptionCode::VENDOR_OPTS)
+            || !option.is_configurable();
+        let has_no_form =
+            option.definition().is_some_and(|known| plain(known.format, &octets).is_none());
+        match enterprise {
+            None if is_refused => Err("This option cannot be configured as it is here. docs/reference/options.md has those that can.".to_owned()),
+            None if has_no_form && sending != Sending::Never => {
+                Err(format!("This is no valid value of `{option}`. Write one into `options6`."))
+            }
+            Some(_) if sending == Sending::Never || octets.is_empty() => {
+                Err("Write `vendor-opts` with the values that these clients need.".to_owned())
+            }
+            _ => {
+                self.0.insert((enterprise, code), (octets, sending));
+                Ok(())
+            }
+        }
+    }
+
+    pub(crate) fn within(&self, outer: &Options6) -> Options6 {
+        Options6(outer.0.clone().into_iter().chain(self.0.clone()).collect())
+    }
+
+    /// Adds the outer sub-options of option 17 if this level has some. Here the whole option is
+    /// replaced, and in the old servers each sub-option.
+    pub(super) fn complete_vendors(&mut self, outer: &Options6) {
+        if self.0.keys().any(|(enterprise, _)| enterprise.is_some()) {
+            for (key, value) in outer.0.range((Some(0), 0)..) {
+                self.0.entry(*key).or_insert_with(|| value.clone());
+            }
+        }
+    }
+
+    /// True if both set one option.
+    pub(crate) fn overlaps(&self, other: &Options6) -> bool {
+        self.0.keys().any(|key| other.0.contains_key(key))
+    }
+
+    /// Returns the table `options`.
+    pub(super) fn table(&self) -> Value {
+        let (mut table, mut vendors, mut of_vendors) = (Map::new(), Value::Null, Sending::Usual);
+        for ((enterprise, code), (octets, sending)) in &self.0 {
+            if let Some(enterprise) = enterprise {
+                vendors[enterprise.to_string()][code.to_string()] = json!(octets_text(octets));
+                of_vendors = of_vendors.max(*sending);
+                continue;
+            }
+            let option = OptionCode(*code);
+            let value = match option.definition() {
+                Some(known) => {
+                    with_sending(plain(known.format, octets).unwrap_or_default(), *sending)
+                }
+                None if *sending == Sending::Never => json!({"code": code, "send": "never"}),
+                None => {
+                    let send = if *sending == Sending::Always { "always" } else { "usual" };
+                    json!({"code": code, "value": octets_text(octets), "send": send})
+                }
+            };
+            table.insert(option.to_string(), value);
+        }
+        if !vendors.is_null() {
+            table.insert(OptionCode::VENDOR_OPTS.to_string(), with_sending(vendors, of_vendors));
+        }
+        table.into()
+    }
+}
+
+fn with_sending(value: Value, sending: Sending) -> Value {
+    match sending {
+        Sending::Usual => value,
+        Sending::Always => json!({"value": value, "send": "always"}),
+        Sending::Never => json!({"send": "never"}),
+    }
+}
+
+/// Returns a value as an operator writes it. `None` if it does not have this format.
+fn plain(format: Format, octets: &[u8]) -> Option<Value> {
+    let texts = format.print_text(octets);
+    let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
+    (format.parse_text(&texts).ok()? == octets).then(|| match (format, &texts[..]) {
+        (Format::AddressList | Format::DomainList, _) | (_, [] | [_, _, ..]) => json!(texts),
+        (_, [text]) => json!(text),
+    })
+}
