@@ -1,6 +1,8 @@
 //! The fuzz targets of this crate. Each function panics if a check fails, and returns true if the
 //! octets are valid.
 
+mod imports;
+
 use ops_api::cluster::{Join, TargetMember};
 use ops_api::partner_down::PartnerDown;
 use ops_config::InvalidFile;
@@ -9,12 +11,13 @@ use replication_raft::ClusterKey;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use server_requestor::{
-    AnswerPart, Dialect, PrintedRecord, QueryFormat, Reconciler, ServerClock, ServerIndex,
-    Transactions, UnixSeconds, read,
+    AnswerPart, Dialect, Print, PrintedRecord, PrintedRecord6, Protocol, QueryFormat, QueryFormat6,
+    Reconciler, ServerClock, ServerIndex, Transactions, UnixSeconds,
 };
 use server_rules::NetworkIndex;
-use server_wire::{Framer, MESSAGE_LEN_MAX, Message};
+use server_wire::{Framer, MESSAGE_LEN_MAX};
 use std::fmt::Debug;
+use std::net::Ipv6Addr;
 
 /// A name, and a check that returns false if the octets cannot be decoded.
 pub type Target = (&'static str, fn(&[u8]) -> bool);
@@ -25,6 +28,10 @@ pub const TARGETS: &[Target] = &[
     ("member_toml", member_toml),
     ("api_body", api_body),
     ("leasequery_replies", leasequery_replies),
+    ("leasequery_replies6", leasequery_replies6),
+    ("import_kea6", imports::kea6),
+    ("import_dhcpd6", imports::dhcpd6),
+    ("lease_file6", imports::lease_file6),
 ];
 
 /// Parses network.toml. It is either refused with a line for each problem, or its settings are the
@@ -94,24 +101,41 @@ fn is_same<T: Serialize + DeserializeOwned + PartialEq + Debug>(body: &[u8]) -> 
 fn leasequery_replies(octets: &[u8]) -> bool {
     let Some((dialect, stream)) = octets.split_first() else { return false };
     let dialect = if *dialect == 0 { Dialect::Rfc } else { Dialect::Draft };
-    let format = QueryFormat { dialect, ..QueryFormat::default() };
+    replies(&QueryFormat { dialect, ..QueryFormat::default() }, stream, PrintedRecord::cells)
+}
+
+/// The same for DHCPv6, without a first octet. The requestor's DUID is 00:09:ee.
+fn leasequery_replies6(stream: &[u8]) -> bool {
+    replies(&QueryFormat6 { duid: vec![0, 9, 0xee] }, stream, PrintedRecord6::cells)
+}
+
+fn replies<F: Protocol, L: Print<Record = F::Record>>(
+    format: &F,
+    stream: &[u8],
+    cells: fn(&L) -> Vec<String>,
+) -> bool {
     let mut framer = Framer::new(format.framing(), MESSAGE_LEN_MAX);
     framer.push(stream);
     let (mut clock, received) = (ServerClock::default(), UnixSeconds::from_unix(1_000_000_000));
-    let (mut transactions, mut known) = (Transactions::new(dialect), Reconciler::new(true));
+    let (mut transactions, mut known) =
+        (Transactions::new(format.dialect()), Reconciler::new(true));
     transactions.ask(0, 7);
+    let (server, mut parts) = ((ServerIndex(0), (Ipv6Addr::LOCALHOST, 0).into()), Vec::new());
     while let Ok(Some(frame)) = framer.next_frame() {
-        let Ok(message) = Message::decode(frame) else { return false };
-        let reply = read(&message, &format, &mut clock, received, ServerIndex(0));
-        match reply.map(|reply| transactions.receive(reply)) {
-            Ok(Ok(AnswerPart::Record { record, .. })) => drop(known.add(record)),
-            Ok(Ok(AnswerPart::Complete { .. })) => {}
-            _ => return false,
+        let Ok(reply) = format.decode(frame, &mut clock, received, server) else { return false };
+        if F::receive_bulk(&mut transactions, reply, &mut parts).is_err() {
+            return false;
         }
     }
+    for part in parts {
+        if let AnswerPart::Record { record, .. } = part {
+            known.add(record);
+        }
+    }
+    assert_eq!(known.iter().count() + known.superseded().count(), known.len());
     for best in known.iter() {
         // Control characters could change the terminal.
-        let cells = PrintedRecord::from_best(best, &[]).cells().concat();
+        let cells = cells(&L::from_best(best, &[])).concat();
         assert!(!cells.chars().any(char::is_control), "{cells:?}");
     }
     transactions.outstanding_len() == 0

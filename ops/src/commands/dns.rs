@@ -1,21 +1,24 @@
 //! `leasehold dns`: the names of clients in DNS, and pending updates.
 
+use super::family::{Family, FamilyArgument};
+use super::pages;
 use crate::client::{AdminClient, AdminTarget, escape};
-use crate::terminal::output::{Listing, Output, Row};
+use crate::terminal::output::{Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, Name, NamePage, NameSync};
-use std::io;
-
-/// Names requested with one call.
-const PAGE_LEN: usize = 5000;
+use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Name6, NameSync};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// List the names of addresses in DNS
     List(ListArguments),
     /// Write all names to DNS again, for example after its server has lost them
-    Sync(AdminTarget),
+    Sync {
+        #[command(flatten)]
+        family: FamilyArgument,
+        #[command(flatten)]
+        target: AdminTarget,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -23,6 +26,8 @@ pub(crate) struct ListArguments {
     /// Only addresses with pending updates
     #[arg(long)]
     pending: bool,
+    #[command(flatten)]
+    family: FamilyArgument,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -32,67 +37,76 @@ pub(crate) struct ListArguments {
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::List(arguments) => list(&arguments),
-        Command::Sync(target) => sync(&AdminClient::new(&target)?),
+        Command::Sync { family, target } => {
+            sync(&AdminClient::new(&target)?, family.choose(false, false)?)
+        }
     }
 }
 
-fn sync(api: &AdminClient) -> Result<()> {
-    let (mut count, mut query) = (0, String::new());
-    loop {
-        let done: NameSync = api.post(&format!("{DNS_SYNC_PATH}{query}"), &())?;
-        count += done.addresses;
-        let Some(next) = done.next else { break };
-        query = format!("?after={}", escape(&next));
+fn sync(api: &AdminClient, family: Family) -> Result<()> {
+    let mut count = 0;
+    for (path, other) in [(DNS_SYNC_PATH, Family::Ipv6), (DNS6_SYNC_PATH, Family::Ipv4)] {
+        let mut next = (family != other).then(String::new);
+        while let Some(query) = next {
+            let done: NameSync = api.post(&format!("{path}{query}"), &())?;
+            count += done.addresses;
+            next = done.next.map(|next| format!("?after={}", escape(&next)));
+        }
     }
+    let flag = if family == Family::Ipv4 { "" } else { " --family all" };
     println!(
-        "the names of {count} addresses are written again; `leasehold dns list --pending` shows \
-         those that still wait"
+        "the names of {count} addresses are written again; `leasehold dns list --pending{flag}` \
+         shows those that still wait"
     );
     Ok(())
 }
 
 fn list(arguments: &ListArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let query = format!("limit={PAGE_LEN}&waiting={}", arguments.pending);
-    let out = io::BufWriter::new(io::stdout().lock());
-    let mut listing = Listing::new(out, arguments.output.output);
-    let mut after = String::new();
-    loop {
-        let page: NamePage = api.get(&format!("{DNS_PATH}?{query}{after}"))?;
-        listing.page(&page.items)?;
-        match page.next {
-            Some(next) => after = format!("&after={}", escape(&next)),
-            None => return Ok(listing.finish()?),
+    let query = format!("&waiting={}", arguments.pending);
+    arguments.family.choose(false, false)?.list(
+        arguments.output.output,
+        |listing| pages::for_each::<Name>(&api, DNS_PATH, &query, |page| listing.page(&page.items)),
+        |listing| {
+            pages::for_each::<Name6>(&api, DNS6_PATH, &query, |page| listing.page(&page.items))
+        },
+    )
+}
+
+/// Prints the names of one family, with the type of its address records.
+macro_rules! row {
+    ($name:ident, $record:literal) => {
+        impl Row for $name {
+            const COLUMNS: &'static [&'static str] =
+                &["ip", "vpn", "name", "records", "removing", "waiting", "result", "retry"];
+            const RARE: &'static [&'static str] = &["vpn"];
+
+            fn for_people(&self) -> Option<(&'static str, String)> {
+                let retry = jiff::Timestamp::from_second(self.retry?.try_into().ok()?).ok()?;
+                Some(("retry", retry.to_string()))
+            }
+
+            fn cells(&self) -> Vec<String> {
+                let records = match (self.forward, self.reverse) {
+                    (true, true) => concat!($record, " PTR"),
+                    (true, false) => $record,
+                    (false, true) => "PTR",
+                    (false, false) => "",
+                };
+                vec![
+                    self.ip.to_string(),
+                    self.vpn.clone().unwrap_or_default(),
+                    self.name.clone().unwrap_or_default(),
+                    records.to_owned(),
+                    self.removing.join(" "),
+                    if self.waiting { "yes" } else { "no" }.to_owned(),
+                    self.result.clone().unwrap_or_default(),
+                    self.retry.map(|retry| retry.to_string()).unwrap_or_default(),
+                ]
+            }
         }
-    }
+    };
 }
 
-impl Row for Name {
-    const COLUMNS: &'static [&'static str] =
-        &["ip", "vpn", "name", "records", "removing", "waiting", "result", "retry"];
-    const RARE: &'static [&'static str] = &["vpn"];
-
-    fn for_people(&self) -> Option<(&'static str, String)> {
-        let retry = jiff::Timestamp::from_second(self.retry?.try_into().ok()?).ok()?;
-        Some(("retry", retry.to_string()))
-    }
-
-    fn cells(&self) -> Vec<String> {
-        let records = match (self.forward, self.reverse) {
-            (true, true) => "A PTR",
-            (true, false) => "A",
-            (false, true) => "PTR",
-            (false, false) => "",
-        };
-        vec![
-            self.ip.to_string(),
-            self.vpn.clone().unwrap_or_default(),
-            self.name.clone().unwrap_or_default(),
-            records.to_owned(),
-            self.removing.join(" "),
-            if self.waiting { "yes" } else { "no" }.to_owned(),
-            self.result.clone().unwrap_or_default(),
-            self.retry.map(|retry| retry.to_string()).unwrap_or_default(),
-        ]
-    }
-}
+row!(Name, "A");
+row!(Name6, "AAAA");

@@ -8,16 +8,19 @@ mod config;
 mod console;
 mod demo;
 mod dns;
+mod family;
 mod host;
 mod import;
 mod lease;
 mod leasequery;
 mod network;
 mod old_names;
+mod pages;
 mod record_file;
 mod serve;
 mod setup;
 mod status;
+mod subscriber;
 mod support;
 mod token;
 mod wait;
@@ -35,7 +38,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-/// A highly available DHCPv4 server.
+/// A highly available DHCPv4 and DHCPv6 server.
 #[derive(Debug, Parser)]
 #[command(name = "leasehold", version, about, arg_required_else_help = true)]
 struct Cli {
@@ -65,6 +68,9 @@ enum Command {
     /// Show and change the pools of a subnet
     #[command(subcommand)]
     Pool(Box<network::pool::Command>),
+    /// Show and change the pools of delegated IPv6 prefixes
+    #[command(subcommand)]
+    PrefixPool(Box<network::prefix_pool::Command>),
     /// Show and change classes of clients
     #[command(subcommand)]
     Class(Box<network::class::Command>),
@@ -77,6 +83,8 @@ enum Command {
     /// Show and end leases
     #[command(subcommand)]
     Lease(lease::Command),
+    /// Show the hosts, leases and history of one device or line, in IPv4 and IPv6
+    Subscriber(Box<subscriber::Arguments>),
     /// Show why a client has no address: its newest messages, and what each server did about them
     Why(Box<why::Arguments>),
     /// Show why addresses are kept back, until when, and how to end that
@@ -137,10 +145,12 @@ pub fn run() -> ExitCode {
         Command::Config(command) => config::run(command),
         Command::Subnet(command) => network::subnet::run(*command),
         Command::Pool(command) => network::pool::run(*command),
+        Command::PrefixPool(command) => network::prefix_pool::run(*command),
         Command::Class(command) => network::class::run(*command),
         Command::Option(command) => network::option::run(command),
         Command::Host(command) => host::run(*command),
         Command::Lease(command) => lease::run(command),
+        Command::Subscriber(arguments) => subscriber::run(&arguments),
         Command::Why(arguments) => why::run(&arguments),
         Command::Wait(command) => wait::run(command),
         Command::Dns(command) => dns::run(command),

@@ -26,7 +26,7 @@ pub(crate) struct InputFile {
 /// The records that are read while the member is busy with those before them.
 const AHEAD_LEN: usize = 2 * CHANGES_LEN_MAX;
 
-trait Rereadable: Read + Seek + Send {}
+pub(crate) trait Rereadable: Read + Seek + Send {}
 
 impl<T: Read + Seek + Send> Rereadable for T {}
 
@@ -36,8 +36,18 @@ impl InputFile {
         &self,
         what: &'static str,
     ) -> Result<impl Iterator<Item = Result<(u64, T)>>> {
+        self.records_of(self.open()?, what)
+    }
+
+    /// Like [`InputFile::records`], for a caller that has looked into the file.
+    pub(crate) fn records_of<T: Record + Send + 'static>(
+        &self,
+        mut file: Box<dyn Rereadable>,
+        what: &'static str,
+    ) -> Result<impl Iterator<Item = Result<(u64, T)>>> {
         let path = self.file.display().to_string();
-        let (mut file, len) = self.open().with_context(|| format!("cannot read {path}"))?;
+        let len = file.seek(io::SeekFrom::End(0))?;
+        file.rewind()?;
         let counted = CountedReader::new(&mut file, CommandProgress::bytes("checking", Some(len)));
         let checked = ops_tables::check::<T>(counted, Times::new(TimeZone::system()));
         let checked = checked.map_err(|problems| {
@@ -60,16 +70,17 @@ impl InputFile {
         Ok(records.into_iter().chain(failure.map(|_| Err(anyhow!("the file was not read whole")))))
     }
 
-    /// Returns the file and its length. A pipe can be read only once, so it is kept in memory.
-    fn open(&self) -> io::Result<(Box<dyn Rereadable>, u64)> {
-        let mut file = File::open(&self.file)?;
-        let metadata = file.metadata()?;
-        if metadata.is_file() {
-            return Ok((Box::new(file), metadata.len()));
-        }
-        let mut octets = Vec::new();
-        let len = file.read_to_end(&mut octets)?;
-        Ok((Box::new(Cursor::new(octets)), len as u64))
+    /// Opens the file. A pipe can be read only once, so it is kept in memory.
+    pub(crate) fn open(&self) -> Result<Box<dyn Rereadable>> {
+        let opened = File::open(&self.file).and_then(|mut file| {
+            if file.metadata()?.is_file() {
+                return Ok(Box::new(file) as Box<dyn Rereadable>);
+            }
+            let mut octets = Vec::new();
+            file.read_to_end(&mut octets)?;
+            Ok(Box::new(Cursor::new(octets)))
+        });
+        opened.with_context(|| format!("cannot read {}", self.file.display()))
     }
 }
 
@@ -86,17 +97,19 @@ pub(crate) enum FileFormat {
 /// Writes records in the form that an import reads.
 pub(crate) enum OutputFile<W: Write> {
     JsonLines(W),
-    Csv(Box<TableWriter<W>>),
+    /// With the number of columns.
+    Csv(Box<TableWriter<W>>, usize),
 }
 
 impl<W: Write> OutputFile<W> {
-    pub(crate) fn new<T: Record>(out: W, format: FileFormat) -> io::Result<OutputFile<W>> {
+    /// `columns` are the first ones of the record, or all.
+    pub(crate) fn new(out: W, format: FileFormat, columns: &[&str]) -> io::Result<OutputFile<W>> {
         if format == FileFormat::Jsonl {
             return Ok(OutputFile::JsonLines(out));
         }
         let mut table = TableWriter::new(out);
-        table.row(T::COLUMNS)?;
-        Ok(OutputFile::Csv(Box::new(table)))
+        table.row(columns)?;
+        Ok(OutputFile::Csv(Box::new(table), columns.len()))
     }
 
     pub(crate) fn write(&mut self, record: &(impl Record + Serialize)) -> io::Result<()> {
@@ -105,14 +118,14 @@ impl<W: Write> OutputFile<W> {
                 serde_json::to_writer(&mut *out, record)?;
                 out.write_all(b"\n")
             }
-            OutputFile::Csv(table) => table.row(&record.cells()),
+            OutputFile::Csv(table, len) => table.row(&record.cells()[..*len]),
         }
     }
 
     pub(crate) fn finish(self) -> io::Result<()> {
         match self {
             OutputFile::JsonLines(mut out) => out.flush(),
-            OutputFile::Csv(mut table) => table.flush(),
+            OutputFile::Csv(mut table, _) => table.flush(),
         }
     }
 }

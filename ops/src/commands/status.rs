@@ -5,7 +5,7 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::{Result, ensure};
 use clap::Args;
-use ops_api::verdict::{PROBLEMS_PATH, ServiceProblem, Verdict};
+use ops_api::verdict::{PROBLEMS_PATH, ProblemKind, ServiceProblem, Verdict};
 use std::io;
 
 #[derive(Debug, Args)]
@@ -32,6 +32,16 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
     ensure!(verdict.all_served || !arguments.check, "not all clients are served");
     Ok(())
+}
+
+/// Prints a warning for each server that lacks an address family of the configuration.
+pub(super) fn warn_of_missing_families(api: &AdminClient) {
+    // A member of an earlier release has no verdict, and no IPv6 either.
+    let Ok(Verdict { items, .. }) = api.get(PROBLEMS_PATH) else { return };
+    for problem in items.iter().filter(|it| it.kind == ProblemKind::MissingFamily) {
+        let ServiceProblem { title, detail, advice, .. } = problem;
+        println!("WARNING    {}. {detail} {advice}", title.replace(char::is_control, "\u{fffd}"));
+    }
 }
 
 fn text(verdict: &Verdict) -> String {

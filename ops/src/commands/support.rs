@@ -9,7 +9,9 @@ use ops_api::cluster::CLUSTER_PATH;
 use ops_api::config::{CONFIG_HISTORY_PATH, CONFIG_PATH, Config};
 use ops_api::conflicts::CONFLICTS_PATH;
 use ops_api::health::METRICS_PATH;
+use ops_api::leases6::CONFLICTS6_PATH;
 use ops_api::subnets::SUBNETS_PATH;
+use ops_api::subnets6::{PREFIX_POOLS_PATH, SUBNETS6_PATH};
 use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -23,6 +25,9 @@ const CALLS: &[(&str, &str)] = &[
     ("config-history.json", CONFIG_HISTORY_PATH),
     ("subnets.json", SUBNETS_PATH),
     ("conflicts.json", CONFLICTS_PATH),
+    ("subnets6.json", SUBNETS6_PATH),
+    ("prefix-pools.json", PREFIX_POOLS_PATH),
+    ("conflicts6.json", CONFLICTS6_PATH),
     ("metrics.txt", METRICS_PATH),
 ];
 /// The programs of the machine, each with its name in the archive, the program and its arguments.
@@ -36,6 +41,7 @@ const PROGRAMS: &[(&str, &str, &[&str])] = &[
     ("service.txt", "systemctl", &["status", "--lines", "0", "--no-pager", "leasehold.service"]),
     ("addresses.txt", "ip", &["address"]),
     ("routes.txt", "ip", &["route"]),
+    ("routes6.txt", "ip", &["-6", "route"]),
     ("sockets.txt", "ss", &["-lntup"]),
     ("disks.txt", "df", &["-h"]),
 ];

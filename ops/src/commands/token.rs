@@ -148,9 +148,12 @@ fn write_profile(
 
 /// Returns the URL of a member's admin port for callers on other machines.
 fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
+    let own = cluster.members.iter().find(|member| member.id == cluster.member);
+    let own = own.and_then(|own| own.address.parse::<SocketAddr>().ok());
     let Some(address) = base.strip_prefix("https://") else {
+        let all = if own.is_some_and(|own| own.is_ipv6()) { "[::]" } else { "0.0.0.0" };
         bail!(
-            "{base} is for this machine only; set `admin.listen` in member.toml to \"0.0.0.0:6780\" \
+            "{base} is for this machine only; set `admin.listen` in member.toml to \"{all}:6780\" \
              and restart the member"
         );
     };
@@ -160,8 +163,6 @@ fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
         return Ok(base.to_owned());
     };
     // The port listens on all addresses, and the other members use one of them.
-    let own = cluster.members.iter().find(|member| member.id == cluster.member);
-    let own = own.and_then(|own| own.address.parse::<SocketAddr>().ok());
     let own = own.context("the member has no cluster yet; begin with `leasehold cluster init`")?;
     Ok(format!("https://{}", SocketAddr::new(own.ip(), local.port())))
 }

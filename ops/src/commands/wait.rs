@@ -1,15 +1,13 @@
 //! `leasehold wait`: the times in which addresses are kept back.
 
 use super::cluster::backup::date;
-use crate::client::{AdminClient, AdminTarget, escape};
-use crate::terminal::output::{Listing, Output, Row};
+use super::family::FamilyArgument;
+use super::pages;
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::output::{Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ops_api::waits::{WAITS_PATH, Wait, WaitPage};
-use std::io;
-
-/// The number of waits in one call.
-const PAGE_LEN: usize = 5000;
+use ops_api::waits::{WAITS_PATH, WAITS6_PATH, Wait};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -20,6 +18,8 @@ pub(crate) enum Command {
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     #[command(flatten)]
+    family: FamilyArgument,
+    #[command(flatten)]
     output: Output,
     #[command(flatten)]
     target: AdminTarget,
@@ -27,17 +27,11 @@ pub(crate) struct ListArguments {
 
 pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let out = io::BufWriter::new(io::stdout().lock());
-    let mut listing = Listing::new(out, arguments.output.output);
-    let mut after = String::new();
-    loop {
-        let page: WaitPage = api.get(&format!("{WAITS_PATH}?limit={PAGE_LEN}{after}"))?;
-        listing.page(&page.items)?;
-        match page.next {
-            Some(next) => after = format!("&after={}", escape(&next)),
-            None => return Ok(listing.finish()?),
-        }
-    }
+    arguments.family.choose(false, false)?.list(
+        arguments.output.output,
+        |out| pages::for_each::<Wait>(&api, WAITS_PATH, "", |page| out.page(&page.items)),
+        |out| pages::for_each::<Wait>(&api, WAITS6_PATH, "", |page| out.page(&page.items)),
+    )
 }
 
 /// Returns a wait as a sentence, with its end and its command.

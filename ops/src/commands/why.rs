@@ -1,20 +1,24 @@
 //! `leasehold why`: the reasons why a client has no address, or an unexpected one.
 
+use super::family::{Family, FamilyArgument};
 use super::wait;
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
+use ops_api::why6::{ClientExchange6, WHY6_PATH, Why6};
 use ops_config::value::display_duration;
 use serde::Serialize;
-use std::io::{self, Write};
-use std::net::Ipv4Addr;
+use std::io::{self, IsTerminal, Write};
+use std::net::IpAddr;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     #[command(flatten)]
     client: ClientArguments,
+    #[command(flatten)]
+    family: FamilyArgument,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -30,7 +34,10 @@ struct ClientArguments {
     /// The client with this client identifier
     #[arg(long, value_name = "HEX")]
     client_id: Option<String>,
-    /// The clients with this circuit-id
+    /// The DHCPv6 client with this DUID
+    #[arg(long, value_name = "HEX")]
+    duid: Option<String>,
+    /// The clients with this circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX")]
     circuit_id: Option<String>,
     /// The clients with this remote-id, such as that of a modem
@@ -39,31 +46,90 @@ struct ClientArguments {
     /// The clients with this subscriber-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
-    /// The client that has or requests this address. With the address of a relay agent: its
-    /// messages that could not be decoded
+    /// The client that has or requests this address, or a prefix around it. With the address of a
+    /// relay agent: its messages that could not be decoded
     #[arg(long)]
-    ip: Option<Ipv4Addr>,
+    ip: Option<IpAddr>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
-    let api = AdminClient::new(&arguments.target)?;
-    let why: Why = api.get(&format!("{WHY_PATH}?{}", arguments.client.query()))?;
-    for server in &why.servers {
-        if let Some(problem) = &server.problem {
-            let name = &server.name;
+    let ClientArguments { client_id, duid, ip, .. } = &arguments.client;
+    let needs_ipv4 = client_id.is_some() || matches!(ip, Some(IpAddr::V4(_)));
+    let needs_ipv6 = duid.is_some() || matches!(ip, Some(IpAddr::V6(_)));
+    let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
+    let (api, query) = (AdminClient::new(&arguments.target)?, arguments.client.query());
+    let ipv4 = || api.get::<Why>(&format!("{WHY_PATH}?{query}")).inspect(|it| warn(&it.servers));
+    let ipv6 = || api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).inspect(|it| warn(&it.servers));
+    if arguments.output.output != OutputFormat::Table {
+        return family.list(
+            arguments.output.output,
+            |listing| Ok(listing.page(&ipv4()?.items)?),
+            |listing| Ok(listing.page(&ipv6()?.items)?),
+        );
+    }
+    let mut out = io::BufWriter::new(io::stdout().lock());
+    let why = (family != Family::Ipv6).then(ipv4).transpose()?;
+    let why6 = (family != Family::Ipv4).then(ipv6).transpose()?;
+    let has_ipv4 = why.as_ref().is_some_and(|it| !it.items.is_empty());
+    let has_ipv6 = why6.as_ref().is_some_and(|it| !it.items.is_empty());
+    if let Some(why) = why.filter(|_| has_ipv4 || !has_ipv6) {
+        explain(&why.items, &why.servers, &mut out)?;
+        if family == Family::All {
+            writeln!(out)?;
+        }
+    }
+    if let Some(why) = why6.filter(|_| has_ipv6 || !has_ipv4) {
+        explain(&why.items, &why.servers, &mut out)?;
+    }
+    out.flush()?;
+    if family == Family::Ipv4 && !has_ipv4 && !needs_ipv4 && io::stderr().is_terminal() {
+        eprintln!("For a DHCPv6 client, add --family ipv6.");
+    }
+    Ok(())
+}
+
+fn warn(servers: &[AskedServer]) {
+    for AskedServer { name, problem, .. } in servers {
+        if let Some(problem) = problem {
             eprintln!("{name} did not answer, so what it received is missing here: {problem}");
         }
     }
-    let mut out = io::BufWriter::new(io::stdout().lock());
-    match arguments.output.output {
-        OutputFormat::Table => explain(&why, &mut out)?,
-        format => {
-            let mut listing = Listing::new(&mut out, format);
-            listing.page(&why.items)?;
-            listing.finish()?;
-        }
+}
+
+/// An exchange of either family.
+trait Explained: Clone + Into<ClientExchange> {
+    /// The names of a message and of the client identifier.
+    const MESSAGE: &str;
+    const IDENTIFIER: &str;
+    const PORT: u16;
+
+    /// Returns the texts of its relay agent and its leases.
+    fn addresses(&self) -> [String; 2];
+}
+
+impl Explained for ClientExchange {
+    const MESSAGE: &str = "message";
+    const IDENTIFIER: &str = "client-id ";
+    const PORT: u16 = server_wire::BOOTP_PORT_SERVER;
+
+    fn addresses(&self) -> [String; 2] {
+        [self.relay, self.address].map(or_empty)
     }
-    Ok(out.flush()?)
+}
+
+impl Explained for ClientExchange6 {
+    const MESSAGE: &str = "DHCPv6 message";
+    const IDENTIFIER: &str = "DUID ";
+    const PORT: u16 = server_wire::v6::PORT_SERVER;
+
+    fn addresses(&self) -> [String; 2] {
+        let leases = [or_empty(self.address), or_empty(self.prefix.as_ref())].join(" ");
+        [or_empty(self.relay), leases.trim().to_owned()]
+    }
+}
+
+fn or_empty(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
 }
 
 impl ClientArguments {
@@ -72,6 +138,7 @@ impl ClientArguments {
         let keys = [
             ("mac", &self.mac),
             ("client_id", &self.client_id),
+            ("duid", &self.duid),
             ("circuit_id", &self.circuit_id),
             ("remote_id", &self.remote_id),
             ("subscriber_id", &self.subscriber_id),
@@ -83,18 +150,20 @@ impl ClientArguments {
 }
 
 /// Prints each client with its exchanges, and then the meaning of the reasons.
-fn explain(why: &Why, out: &mut impl Write) -> io::Result<()> {
-    if why.items.is_empty() {
-        return nothing_received(&why.servers, out);
+fn explain<E: Explained>(
+    exchanges: &[E],
+    servers: &[AskedServer],
+    out: &mut impl Write,
+) -> io::Result<()> {
+    if exchanges.is_empty() {
+        return nothing_received::<E>(servers, out);
     }
-    let mut rest: Vec<&ClientExchange> = why.items.iter().collect();
-    while let Some(first) = rest.first().copied() {
-        let is_same = |item: &&ClientExchange| identity(item) == identity(first);
-        let (of_client, others) = rest.into_iter().partition::<Vec<_>, _>(is_same);
-        rest = others;
-        writeln!(out, "{}", heading(&of_client))?;
-        let rows: Vec<TableRow<'_>> =
-            of_client.into_iter().map(|item| TableRow(item, name_of(item, &why.servers))).collect();
+    let items: Vec<ClientExchange> = exchanges.iter().cloned().map(E::into).collect();
+    let row = |(item, exchange)| TableRow(item, name_of(item, servers), E::addresses(exchange));
+    let mut rest: Vec<TableRow<'_>> = items.iter().zip(exchanges).map(row).collect();
+    while let Some(first) = rest.first().map(|row| identity(row.0)) {
+        let rows: Vec<_> = rest.extract_if(.., |row| identity(row.0) == first).collect();
+        writeln!(out, "{}", heading(&rows, E::IDENTIFIER))?;
         let mut listing = Listing::new(&mut *out, OutputFormat::Table);
         listing.page(&rows)?;
         listing.finish()?;
@@ -105,7 +174,7 @@ fn explain(why: &Why, out: &mut impl Write) -> io::Result<()> {
         writeln!(out)?;
     }
     let mut explained: Vec<&str> = Vec::new();
-    for item in &why.items {
+    for item in &items {
         if let (Some(reason), Some(advice)) = (&item.reason, &item.advice)
             && !explained.contains(&reason.as_str())
         {
@@ -116,7 +185,7 @@ fn explain(why: &Why, out: &mut impl Write) -> io::Result<()> {
     Ok(())
 }
 
-fn nothing_received(servers: &[AskedServer], out: &mut impl Write) -> io::Result<()> {
+fn nothing_received<E: Explained>(servers: &[AskedServer], out: &mut impl Write) -> io::Result<()> {
     let since = servers.iter().filter_map(|server| {
         let seconds = server.started_seconds_ago?;
         Some(format!("{} (started {} ago)", server.name, display_duration(seconds)))
@@ -127,10 +196,12 @@ fn nothing_received(servers: &[AskedServer], out: &mut impl Write) -> io::Result
     }
     writeln!(
         out,
-        "No message of this client is known to {}. Either it sent none for a long time, or its \
+        "No {} of this client is known to {}. Either it sent none for a long time, or its \
          messages do not arrive: check the client and its line, then whether the relay agent sends \
-         to all servers (`tcpdump port 67`).",
-        since.join(" and ")
+         to all servers (`tcpdump port {}`).",
+        E::MESSAGE,
+        since.join(" and "),
+        E::PORT
     )
 }
 
@@ -139,10 +210,11 @@ fn identity(item: &ClientExchange) -> (&Option<String>, &Option<String>) {
 }
 
 /// Returns the heading of a client, with all its known identifiers.
-fn heading(items: &[&ClientExchange]) -> String {
-    let known = |field: fn(&ClientExchange) -> Option<String>| items.iter().find_map(|i| field(i));
+fn heading(rows: &[TableRow<'_>], identifier: &str) -> String {
+    let known =
+        |field: fn(&ClientExchange) -> Option<String>| rows.iter().find_map(|row| field(row.0));
     let parts = [
-        ("client-id ", known(|item| item.client_id.clone())),
+        (identifier, known(|item| item.client_id.clone())),
         ("circuit-id ", known(|item| item.circuit_id.clone())),
         ("remote-id ", known(|item| item.remote_id.clone())),
         ("subscriber-id ", known(|item| item.subscriber_id.clone())),
@@ -163,26 +235,24 @@ fn name_of<'a>(item: &ClientExchange, servers: &'a [AskedServer]) -> &'a str {
     server.map_or("", |server| &server.name)
 }
 
-/// An exchange below the heading of its client, with the name of the server.
+/// An exchange below the heading of its client, with the name of the server and its addresses.
 #[derive(Serialize)]
-struct TableRow<'a>(&'a ClientExchange, &'a str);
+struct TableRow<'a>(&'a ClientExchange, &'a str, [String; 2]);
 
 impl Row for TableRow<'_> {
     const COLUMNS: &'static [&'static str] =
         &["last", "times", "server", "message", "relay", "address", "reply", "reason"];
 
     fn cells(&self) -> Vec<String> {
-        let TableRow(item, server) = self;
-        let address =
-            |address: Option<Ipv4Addr>| address.map(|a| a.to_string()).unwrap_or_default();
+        let TableRow(item, server, [relay, leases]) = self;
         vec![
             // Whole seconds are enough for people.
             format!("{} ago", display_duration(item.seconds_ago as u64)),
             item.count.to_string(),
             (*server).to_owned(),
             item.message.clone(),
-            address(item.relay),
-            address(item.address),
+            relay.clone(),
+            leases.clone(),
             item.reply.clone().unwrap_or_default(),
             item.reason.clone().unwrap_or_default(),
         ]
@@ -211,8 +281,7 @@ impl Row for ClientExchange {
 
     fn cells(&self) -> Vec<String> {
         let or_empty = |text: &Option<String>| text.clone().unwrap_or_default();
-        let address =
-            |address: Option<Ipv4Addr>| address.map(|a| a.to_string()).unwrap_or_default();
+        let [relay, address] = self.addresses();
         vec![
             self.seconds_ago.to_string(),
             self.count.to_string(),
@@ -226,17 +295,48 @@ impl Row for ClientExchange {
             or_empty(&self.subnet),
             self.classes.as_ref().map(|classes| classes.join(" ")).unwrap_or_default(),
             self.message.clone(),
-            address(self.relay),
-            address(self.address),
+            relay,
+            address,
             or_empty(&self.reply),
             or_empty(&self.reason),
         ]
     }
 }
 
+impl Row for ClientExchange6 {
+    const COLUMNS: &'static [&'static str] = &[
+        "seconds_ago",
+        "count",
+        "member",
+        "mac",
+        "duid",
+        "circuit_id",
+        "remote_id",
+        "subscriber_id",
+        "vpn",
+        "subnet",
+        "classes",
+        "message",
+        "relay",
+        "address",
+        "prefix",
+        "reply",
+        "reason",
+    ];
+
+    fn cells(&self) -> Vec<String> {
+        let mut cells = ClientExchange::from(self.clone()).cells();
+        let relay = Self::COLUMNS.iter().take_while(|column| **column != "relay").count();
+        let own = [or_empty(self.relay), or_empty(self.address), or_empty(self.prefix.as_ref())];
+        cells.splice(relay..relay + 2, own);
+        cells
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::net::Ipv4Addr;
 
     fn exchange(member: u64, mac: &str, reason: Option<&str>) -> ClientExchange {
         ClientExchange {
@@ -270,7 +370,7 @@ mod tests {
         };
         let servers = vec![server(1, "a"), server(2, "b")];
         let mut out = Vec::new();
-        explain(&Why { items, next: None, servers }, &mut out).expect("memory takes it");
+        explain(&items, &servers, &mut out).expect("memory takes it");
         String::from_utf8(out).expect("it is text")
     }
 
@@ -302,8 +402,7 @@ no_address: What to do about no_address.
         let text = explained(Vec::new());
         assert!(text.contains("a (started 1h ago) and b (started 1h ago)"), "{text}");
         let mut out = Vec::new();
-        let why = Why { items: Vec::new(), next: None, servers: Vec::new() };
-        explain(&why, &mut out).expect("memory takes it");
+        explain::<ClientExchange>(&[], &[], &mut out).expect("memory takes it");
         assert!(out.starts_with(b"no server answered"));
     }
 }

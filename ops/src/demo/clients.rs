@@ -16,9 +16,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// The most clients that wait for an answer at the same time.
-const WAITING_MAX: usize = 64;
+pub(super) const WAITING_MAX: usize = 64;
 /// The timeout for a reply. Then the client repeats its message.
-const REPLY_TIMEOUT: Duration = Duration::from_millis(300);
+pub(super) const REPLY_TIMEOUT: Duration = Duration::from_millis(300);
 /// The most attempts. Then the client starts again with a DHCPDISCOVER.
 const TRIES_MAX: u32 = 8;
 /// The time for which the socket is read before the timeouts are checked.
@@ -27,7 +27,7 @@ const HTYPE_ETHERNET: u8 = 1;
 /// The part of an xid that numbers the client.
 const CLIENT_BITS: u32 = 16;
 /// The length of the buffer in octets. Every answer is shorter.
-const DATAGRAM_LEN: usize = 1500;
+pub(super) const DATAGRAM_LEN: usize = 1500;
 
 /// The clients' access to the servers.
 enum Access {
@@ -385,7 +385,7 @@ fn put(writer: &mut MessageWriter<'_>, code: OptionCode, value: &[u8]) -> Result
     writer.option(code, value).with_context(|| format!("option {code} does not fit"))
 }
 
-fn remote_id(number: usize) -> String {
+pub(super) fn remote_id(number: usize) -> String {
     format!("modem-{number}")
 }
 

@@ -5,11 +5,14 @@
 //! process that waits for the end of its standard input. So nothing is left behind, however the
 //! demonstration ends.
 
-use super::link::BroadcastLink;
+use super::link::{BroadcastLink, frame_socket};
+use super::routers::LINK_ADDRESS;
 use anyhow::{Context, Result, bail, ensure};
 use nix::sched::{CloneFlags, setns};
+use nix::sys::socket::SockProtocol;
 use std::fs::{self, File};
-use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4, SocketAddrV6, UdpSocket};
+use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
@@ -23,6 +26,9 @@ pub(super) const SERVERS: [Ipv4Addr; 2] =
 /// The address of the concentrator in this network. It is also giaddr, so this machine needs no
 /// route.
 pub(super) const GIADDR: Ipv4Addr = Ipv4Addr::new(198, 18, 77, 3);
+/// The same addresses for IPv6, in its network for measurements (RFC 5180).
+const SERVERS6: [Ipv6Addr; 2] = [uplink6(1), uplink6(2)];
+const ADDRESS6: Ipv6Addr = uplink6(3);
 /// The interface of this machine to the concentrator.
 const UPLINK: &str = "lhdemo";
 /// The Ethernet address of the subscribers' interface, which is that of the second client.
@@ -34,6 +40,10 @@ const PACKET_INTERVAL: Duration = Duration::from_millis(20);
 /// If no packet of a host arrives in this time, the host is refused.
 const CUT_OFF_AFTER: Duration = Duration::from_secs(1);
 const START_DEADLINE: Duration = Duration::from_secs(10);
+
+const fn uplink6(host: u16) -> Ipv6Addr {
+    Ipv6Addr::new(0x2001, 2, 0, 0x77, 0, 0, 0, host)
+}
 
 /// A network namespace. It exists as long as this value.
 struct Namespace(Child);
@@ -129,6 +139,8 @@ pub(super) struct DemoConcentrator {
     subscribers: Namespace,
     program: PathBuf,
     directory: PathBuf,
+    /// The DHCPv6 servers for the next start.
+    pub(super) servers6: Vec<SocketAddrV6>,
 }
 
 impl DemoConcentrator {
@@ -143,7 +155,6 @@ impl DemoConcentrator {
         let program = std::env::current_exe().context("the path of this program is unknown")?;
         let program = program.with_file_name("leasehold-relay");
         ensure!(program.exists(), "there is no {}", program.display());
-        output(Command::new("nft").arg("--version"), "nft").context("install Debian's nftables")?;
         ensure_unused(UPLINK_NETWORK)?;
         let (device, subscribers) = (Namespace::new()?, Namespace::new()?);
         let (middle, end) = (device.0.id(), subscribers.0.id());
@@ -177,13 +188,45 @@ impl DemoConcentrator {
         }
         let directory = directory.join("concentrator");
         fs::create_dir(&directory)?;
-        Ok(DemoConcentrator { relay: None, device, subscribers, program, directory })
+        Ok(DemoConcentrator {
+            relay: None,
+            device,
+            subscribers,
+            program,
+            directory,
+            servers6: Vec::new(),
+        })
+    }
+
+    /// Adds IPv6 to the network, and returns the addresses for the servers.
+    pub(super) fn add_ipv6(&self) -> Result<[Ipv6Addr; 2]> {
+        for address in SERVERS6 {
+            let line = format!("ip addr add {address}/64 dev {UPLINK} nodad");
+            output(Command::new("ip").args(line.split(' ').skip(1)), &line)?;
+        }
+        self.device.run(&format!("ip addr add {ADDRESS6}/64 dev up0 nodad"))?;
+        self.device.run(&format!("ip addr add {LINK_ADDRESS}/64 dev sub0 nodad"))?;
+        Ok(SERVERS6)
+    }
+
+    /// Returns the number of routes for delegated prefixes in the kernel.
+    pub(super) fn route_count(&self) -> Result<usize> {
+        let line = "ip -6 route show proto 67";
+        let routes = output(self.device.command().args(line.split(' ')), line)?;
+        Ok(String::from_utf8_lossy(&routes.stdout).lines().count())
+    }
+
+    /// Opens the link of the DHCPv6 clients.
+    pub(super) fn router_link(&self) -> Result<OwnedFd> {
+        self.subscribers.inside(|| frame_socket("eth0", SockProtocol::EthAll))
     }
 
     /// Starts `leasehold-relay` for these servers and waits until it answers.
     pub(super) fn start(&mut self, servers: &[SocketAddrV4]) -> Result<()> {
         let file = self.directory.join("relay.toml");
-        let names: Vec<String> = servers.iter().map(|server| format!("\"{server}\"")).collect();
+        let mut names: Vec<String> = servers.iter().map(|server| format!("\"{server}\"")).collect();
+        names.extend(self.servers6.iter().map(|server| format!("\"{server}\"")));
+        let port6 = self.servers6.first().map(|server| format!("tcp_port6 = {}\n", server.port()));
         // Port 67 may be in use here. Servers answer a relay agent at the port that it names.
         let port = servers.first().map_or(0, SocketAddrV4::port);
         let text = format!(
@@ -199,7 +242,7 @@ impl DemoConcentrator {
             names.join(", "),
             self.state_dir().display(),
         );
-        fs::write(&file, text)?;
+        fs::write(&file, text + &port6.unwrap_or_default())?;
         let log = File::options().create(true).append(true).open(self.directory.join("log"))?;
         let mut command = self.device.command();
         command.arg(&self.program).arg("run").arg(&file).stdin(Stdio::null()).stderr(log);
@@ -217,7 +260,7 @@ impl DemoConcentrator {
     /// Kills the program and deletes all its data in the kernel and on the disk.
     pub(super) fn lose_everything(&mut self) -> Result<()> {
         self.stop();
-        self.device.run("nft delete table netdev leasehold")?;
+        output(self.device.command().arg(&self.program).arg("unguard"), "leasehold-relay unguard")?;
         fs::remove_dir_all(self.state_dir()).context("the folder of the concentrator")
     }
 

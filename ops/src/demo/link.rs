@@ -23,14 +23,7 @@ pub(super) struct BroadcastLink {
 impl BroadcastLink {
     /// Opens both sockets on an interface of the network namespace of this thread.
     pub(super) fn open(interface: &str) -> Result<BroadcastLink> {
-        let (family, protocol) = (AddressFamily::Packet, SockProtocol::EthIp);
-        let frames = socket(family, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)
-            .context("no packet socket")?;
-        let address = getifaddrs()?
-            .filter(|each| each.interface_name == interface)
-            .find_map(|each| each.address?.as_link_addr().copied())
-            .with_context(|| format!("there is no interface {interface}"))?;
-        bind(frames.as_raw_fd(), &address).with_context(|| format!("cannot use {interface}"))?;
+        let frames = frame_socket(interface, SockProtocol::EthIp)?;
         let replies = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, BOOTP_PORT_CLIENT))?;
         Ok(BroadcastLink { frames, replies })
     }
@@ -45,4 +38,16 @@ impl BroadcastLink {
         send(self.frames.as_raw_fd(), &octets, MsgFlags::empty()).context("the link is gone")?;
         Ok(())
     }
+}
+
+/// Returns a socket for whole frames on an interface.
+pub(super) fn frame_socket(interface: &str, protocol: SockProtocol) -> Result<OwnedFd> {
+    let frames = socket(AddressFamily::Packet, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)
+        .context("no packet socket")?;
+    let address = getifaddrs()?
+        .filter(|each| each.interface_name == interface)
+        .find_map(|each| each.address?.as_link_addr().copied())
+        .with_context(|| format!("there is no interface {interface}"))?;
+    bind(frames.as_raw_fd(), &address).with_context(|| format!("cannot use {interface}"))?;
+    Ok(frames)
 }

@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail};
 use ops_api::health::{LIVEZ_PATH, READYZ_PATH};
 use replication_ledger::Role;
 use std::fs::{self, File};
-use std::net::{Ipv4Addr, SocketAddrV4, TcpListener, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddrV4, SocketAddrV6, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,6 +32,8 @@ pub(super) struct Process {
     pub(super) role: Role,
     /// The address for DHCP. A witness does not use it.
     pub(super) dhcp: SocketAddrV4,
+    /// The same for DHCPv6. `None` on a machine without IPv6.
+    pub(super) dhcp6: Option<SocketAddrV6>,
     /// The address for the other members.
     pub(super) peer: SocketAddrV4,
     /// The address of the admin port.
@@ -48,13 +50,14 @@ impl Process {
         name: &'static str,
         role: Role,
         dhcp: SocketAddrV4,
+        dhcp6: Option<SocketAddrV6>,
     ) -> Result<Process> {
         let home = directory.join(name);
         fs::create_dir_all(&home).with_context(|| format!("cannot make {}", home.display()))?;
         let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port(0)?);
         let admin = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port(6779 + id as u16)?);
         let config = home.join("member.toml");
-        fs::write(&config, member_toml(id, name, role, dhcp, peer, admin))
+        fs::write(&config, member_toml(id, name, role, dhcp, dhcp6, peer, admin))
             .with_context(|| format!("cannot write {}", config.display()))?;
         let log = home.join(LOG);
         let events =
@@ -68,7 +71,7 @@ impl Process {
             .stderr(events)
             .spawn()
             .with_context(|| format!("cannot start {}", program.display()))?;
-        Ok(Process { id, name, role, dhcp, peer, admin, home, child })
+        Ok(Process { id, name, role, dhcp, dhcp6, peer, admin, home, child })
     }
 
     /// Returns its data directory.
@@ -154,16 +157,20 @@ impl Members {
     }
 
     /// Starts a pair that serves clients at these addresses, and a witness.
-    pub(super) fn start(&mut self, servers: [Ipv4Addr; 2]) -> Result<()> {
+    pub(super) fn start(
+        &mut self,
+        servers: [Ipv4Addr; 2],
+        servers6: Option<[SocketAddrV6; 2]>,
+    ) -> Result<()> {
         // A concentrator uses the same port for all servers.
-        let port = free_dhcp_port(servers)?;
+        let port = free_dhcp_port(servers.map(IpAddr::V4))?;
         let [first, second] = servers.map(|address| SocketAddrV4::new(address, port));
-        for (id, name, role, dhcp) in [
-            (1, "dhcp-a", Role::Server, first),
-            (2, "dhcp-b", Role::Server, second),
-            (3, "witness", Role::Witness, first),
+        for (id, name, role, dhcp, dhcp6) in [
+            (1, "dhcp-a", Role::Server, first, servers6.map(|both| both[0])),
+            (2, "dhcp-b", Role::Server, second, servers6.map(|both| both[1])),
+            (3, "witness", Role::Witness, first, None),
         ] {
-            self.processes.push(Process::start(&self.directory, id, name, role, dhcp)?);
+            self.processes.push(Process::start(&self.directory, id, name, role, dhcp, dhcp6)?);
         }
         Ok(())
     }
@@ -188,6 +195,22 @@ impl Drop for Members {
     }
 }
 
+/// Returns the sockets of the pair for DHCPv6: at these addresses, or else on loopback.
+///
+/// # Errors
+/// This machine has no IPv6.
+pub(super) fn free_sockets6(addresses: Option<[Ipv6Addr; 2]>) -> Result<[SocketAddrV6; 2]> {
+    if let Some(addresses) = addresses {
+        let port = free_dhcp_port(addresses.map(IpAddr::V6))?;
+        return Ok(addresses.map(|address| SocketAddrV6::new(address, port, 0, 0)));
+    }
+    // Loopback has only one address, so the ports differ.
+    let bind = || UdpSocket::bind((Ipv6Addr::LOCALHOST, 0)).context("loopback has no ::1");
+    let (first, second) = (bind()?, bind()?);
+    Ok([first.local_addr()?, second.local_addr()?]
+        .map(|it| SocketAddrV6::new(Ipv6Addr::LOCALHOST, it.port(), 0, 0)))
+}
+
 /// Returns this port if it is free, or else another free one.
 fn free_tcp_port(wanted: u16) -> Result<u16> {
     let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, wanted))
@@ -198,7 +221,7 @@ fn free_tcp_port(wanted: u16) -> Result<u16> {
 
 /// Returns a port that is free at these addresses for UDP and TCP, because DHCP and leasequery over
 /// TCP use the same port.
-fn free_dhcp_port(addresses: [Ipv4Addr; 2]) -> Result<u16> {
+fn free_dhcp_port(addresses: [IpAddr; 2]) -> Result<u16> {
     /// The number of ports that are tried.
     const ATTEMPTS: u32 = 20;
     for _ in 0..ATTEMPTS {
@@ -218,15 +241,20 @@ fn member_toml(
     name: &str,
     role: Role,
     dhcp: SocketAddrV4,
+    dhcp6: Option<SocketAddrV6>,
     peer: SocketAddrV4,
     admin: SocketAddrV4,
 ) -> String {
     let role_name = role.as_str();
     let dhcp_section = match role {
         Role::Server => {
+            let section6 = dhcp6.map(|at| format!("\n[dhcp6]\nlisten = [\"{at}\"]\n"));
+            // Only a concentrator connects, and it is not on loopback.
+            let tcp6 = dhcp6.filter(|at| !at.ip().is_loopback()).map(|at| format!(", \"{at}\""));
+            let (section6, tcp6) = (section6.unwrap_or_default(), tcp6.unwrap_or_default());
             format!(
                 "\n[dhcp]\nlisten = [\"{dhcp}\"]\nserver_id = \"{}\"\n\n[leasequery]\n\
-                 listen_tcp = [\"{dhcp}\"]\n",
+                 listen_tcp = [\"{dhcp}\"{tcp6}]\n{section6}",
                 dhcp.ip()
             )
         }
@@ -246,7 +274,15 @@ mod tests {
     fn the_files_of_the_members_are_good() {
         let socket = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
         for role in [Role::Server, Role::Witness] {
-            let text = member_toml(1, "a", role, socket(1), socket(2), socket(3));
+            let text = member_toml(
+                1,
+                "a",
+                role,
+                socket(1),
+                "[2001:db8::1]:1".parse().ok(),
+                socket(2),
+                socket(3),
+            );
             let config = ops_config::member("m.toml", &text).expect("it is good");
             assert_eq!((config.role, config.dhcp.is_some()), (role, role == Role::Server));
         }

@@ -4,12 +4,13 @@
 //! an operator would check. For root, the clients are subscribers of an access concentrator, which
 //! is replaced by a new one. For other users, they are behind a relay agent on loopback. The
 //! servers are not special: they run this program's `serve`, and are configured through the admin
-//! API.
+//! API. If the machine has IPv6, each client also gets an IPv6 address and a delegated prefix.
 
 mod clients;
 mod concentrator;
 mod link;
 mod members;
+mod routers;
 
 use crate::client::{AdminClient, AdminTarget};
 use anyhow::{Context, Result, bail, ensure};
@@ -21,6 +22,8 @@ use ops_api::cluster::{
 };
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use replication_ledger::Role;
+use routers::DemoRouters;
+use server_wire::v6::MessageType;
 use std::io::{IsTerminal, Write};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
@@ -59,7 +62,21 @@ address = "10.77.0.7"
 hostname = "head-end"
 
 [leasequery]
-permitted = ["127.0.0.0/8", "198.18.77.3/32"]
+permitted = ["127.0.0.0/8", "198.18.77.3/32", "::1/128", "2001:2:0:77::3/128"]
+"#;
+
+/// The rest of the configuration, on a machine with IPv6.
+const NETWORK6: &str = r#"
+[[prefix_pool]]
+name = "homes"
+prefix = "2001:db8:1000::/36"
+length = 56
+
+[[subnet6]]
+prefix = "2001:db8:77::/64"
+network = "demo"
+pools = ["2001:db8:77:0:1::/80"]
+prefix_pools = ["homes"]
 "#;
 
 /// The options of the demo.
@@ -89,10 +106,15 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         }
     };
     let addresses = concentrator.as_ref().map_or(SERVERS, |_| concentrator::SERVERS);
-    start(&mut members, addresses, &stop)?;
+    let addresses6 = concentrator.as_ref().map(DemoConcentrator::add_ipv6).transpose();
+    let servers6 = addresses6.and_then(members::free_sockets6);
+    let servers6 = servers6.inspect_err(|error| println!("left out    IPv6: {error:#}")).ok();
+    members.start(addresses, servers6)?;
+    form_cluster(&mut members, &stop)?;
     let servers: Vec<SocketAddrV4> = members.servers().map(|server| server.dhcp).collect();
     let mut clients = match &mut concentrator {
         Some(concentrator) => {
+            concentrator.servers6.extend(servers6.iter().flatten());
             concentrator.start(&servers)?;
             println!("started     the access concentrator between the clients and the servers");
             DemoClients::on_link(concentrator.client_link()?, &servers, plan.clients)?
@@ -103,12 +125,18 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     let round = serve_clients(&mut clients, "clients", deadline, &stop)?;
     report(&members, &round);
     ensure_served(&round, plan.clients)?;
+    let routers = servers6.map(|servers| {
+        let link = concentrator.as_ref().map(DemoConcentrator::router_link).transpose()?;
+        serve_routers(DemoRouters::new(link, servers.to_vec(), plan.clients)?, &stop)
+    });
+    let routers = routers.transpose()?;
     match &mut concentrator {
         Some(concentrator) => replace_concentrator(concentrator, &clients, &servers)?,
         None => show_leasequery(&mut clients, &members)?,
     }
     if plan.kill_leader {
         kill_leader(&mut members, &mut clients, plan, &stop)?;
+        routers.map_or(Ok(()), |routers| renew_routers(routers, &stop))?;
     }
     show_where(&mut members, concentrator.as_ref(), plan);
     let over = || plan.exit_after.is_some_and(|after| began.elapsed() >= after);
@@ -135,6 +163,7 @@ fn replace_concentrator(
     ensure!(!passes, "{by_hand} has no lease and gets through");
     println!("refused     {by_hand}, which the same host took by hand");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
+    let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
     println!("killed      the concentrator, and deleted its files and its table in the kernel");
     let began = Instant::now();
@@ -146,6 +175,16 @@ fn replace_concentrator(
         "started     a new one: the servers sent it {before} leases after {:.2} s",
         began.elapsed().as_secs_f64()
     );
+    if routes > 0 {
+        while concentrator.route_count()? < routes {
+            ensure!(
+                began.elapsed() < ROUND_DEADLINE,
+                "the routes of the prefixes do not come back"
+            );
+        }
+        let seconds = began.elapsed().as_secs_f64();
+        println!("            and the routes of {routes} prefixes were back after {seconds:.2} s");
+    }
     ensure!(concentrator.passes(host)?, "{host} is refused now");
     println!("passes      {host} again");
     print!(
@@ -171,6 +210,9 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         let data = process.data();
         println!("try         leasehold cluster status --data {}", data.display());
         println!("            leasehold lease list --data {}", data.display());
+        if process.dhcp6.is_some() {
+            println!("            leasehold lease list --family ipv6 --data {}", data.display());
+        }
     }
     if let Some(concentrator) = concentrator {
         let state_dir = concentrator.state_dir();
@@ -212,9 +254,8 @@ fn watch_signals() -> Result<Arc<AtomicBool>> {
     Ok(stop)
 }
 
-/// Starts the members and joins them to a cluster, like an operator.
-fn start(members: &mut Members, servers: [Ipv4Addr; 2], stop: &AtomicBool) -> Result<()> {
-    members.start(servers)?;
+/// Joins the members to a cluster, like an operator.
+fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
     let mut apis = Vec::new();
     for process in &mut members.processes {
         apis.push(process.await_alive(stop)?);
@@ -234,8 +275,12 @@ fn start(members: &mut Members, servers: [Ipv4Addr; 2], stop: &AtomicBool) -> Re
         let _: Joined = api.post(JOIN_PATH, &join)?;
     }
     println!("cluster     {} of a pair and a witness", cluster.cluster.unwrap_or_default());
-    let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, NETWORK)?;
-    println!("network     10.77.0.0/16 in force as revision {}", outcome.revision);
+    let (more, also) = match members.processes[0].dhcp6 {
+        Some(_) => (NETWORK6, " and 2001:db8:77::/64"),
+        None => ("", ""),
+    };
+    let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, &[NETWORK, more].concat())?;
+    println!("network     10.77.0.0/16{also} in force as revision {}", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }
 
@@ -263,6 +308,25 @@ fn serve_clients(
         round.took.as_secs_f64()
     );
     Ok(round)
+}
+
+fn serve_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<DemoRouters> {
+    let began = Instant::now();
+    routers.round(&[MessageType::SOLICIT, MessageType::REQUEST], began + ROUND_DEADLINE, stop)?;
+    let (count, seconds) = (routers.leases.len(), began.elapsed().as_secs_f64());
+    println!("DHCPv6      {count} got an address and a prefix in {seconds:.2} s");
+    if let Some([address, prefix]) = routers.leases.first().map(Vec::as_slice) {
+        println!("            such as {} and {prefix}", address.address);
+    }
+    Ok(routers)
+}
+
+fn renew_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<()> {
+    let before = routers.leases.clone();
+    routers.round(&[MessageType::RENEW], Instant::now() + ROUND_DEADLINE, stop)?;
+    ensure!(routers.leases == before, "a client got another IPv6 address or prefix");
+    println!("            and its IPv6 address and prefix");
+    Ok(())
 }
 
 fn report(members: &Members, round: &Round) {

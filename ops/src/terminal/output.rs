@@ -66,6 +66,11 @@ impl<W: Write> Listing<W> {
         }
     }
 
+    /// Lets rows of another type follow. They get a table of their own, or go into the same array.
+    pub(crate) fn next_table(&mut self) -> io::Result<()> {
+        if std::mem::take(&mut self.widths).is_empty() { Ok(()) } else { writeln!(self.out) }
+    }
+
     /// Prints the text after the last row.
     pub(crate) fn finish(mut self) -> io::Result<()> {
         if self.format == OutputFormat::Json {

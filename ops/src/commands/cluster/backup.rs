@@ -84,11 +84,15 @@ impl RestoreArguments {
 
 /// Says for how long a restored member gives new clients no address. `None` if it does not wait.
 pub(super) fn wait_after(restored: &Restored) -> Option<String> {
-    let seconds = restored.wait_until.seconds().saturating_sub(restore::now().seconds());
-    let time = match restored.wait_until == Timestamp::NEVER {
+    let left = |until: Timestamp| until.seconds().saturating_sub(restore::now().seconds());
+    let seconds = left(restored.wait_until);
+    let mut time = match restored.wait_until == Timestamp::NEVER {
         true => "ever".to_owned(),
         false => display_duration(seconds),
     };
+    time.extend(
+        restored.ipv6_wait_until.map(|it| format!(" (IPv6: {})", display_duration(left(it)))),
+    );
     let next = "`leasehold cluster resume` ends this wait";
     (seconds > 0).then(|| format!("new clients get no address for {time}\n{next}"))
 }

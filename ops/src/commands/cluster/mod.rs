@@ -165,8 +165,11 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Rejoin(arguments) => rejoin::run(&arguments)?,
         Command::Status(arguments) if arguments.watch => watch(&arguments)?,
         Command::Status(arguments) => {
-            let cluster: Cluster = AdminClient::new(&arguments.target)?.get(CLUSTER_PATH)?;
-            show(&cluster, arguments.output.output)?;
+            let api = AdminClient::new(&arguments.target)?;
+            show(&api.get(CLUSTER_PATH)?, arguments.output.output)?;
+            if arguments.output.output == OutputFormat::Table {
+                super::status::warn_of_missing_families(&api);
+            }
         }
         Command::Transfer(arguments) => {
             let api = AdminClient::new(&arguments.target)?;

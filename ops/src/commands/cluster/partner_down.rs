@@ -66,7 +66,8 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
         None => format!("member {} (no message since this one started)", other.id),
     });
     let names = names.collect::<Vec<_>>().join(", ");
-    let wait = display_duration(case.wait_seconds);
+    let mut wait = display_duration(case.wait_seconds);
+    wait.extend(case.ipv6_wait_seconds.map(|it| format!(" (IPv6: {})", display_duration(it))));
     let mut text = format!(
         "You assert that {names} will not serve anybody any more: SWITCHED OFF, not only out of \
          reach. Member {me} begins\nepoch {} as the only voter and serves in full. What the others \
@@ -119,6 +120,7 @@ mod tests {
             authority_over: false,
             entries_behind: 0,
             wait_seconds: 3660,
+            ipv6_wait_seconds: None,
         };
         let check = |case: &PartnerDownCase, words: &[&str], absent: &[&str]| {
             let text = consequences(1, case, false);
@@ -128,7 +130,9 @@ mod tests {
         let plain = ["member 2 (last message 70 s ago)", "epoch 3", "SWITCHED OFF"];
         check(&case, &plain, &["LOSSY", "authority"]);
         let lossy = PartnerDownCase { lossy: true, entries_behind: 17, ..case.clone() };
-        check(&lossy, &["LOSSY", "17 log entries behind"], &["authority"]);
+        check(&lossy, &["LOSSY", "17 log entries behind"], &["authority", "IPv6"]);
+        let longer = PartnerDownCase { ipv6_wait_seconds: Some(7200), ..lossy.clone() };
+        check(&longer, &["(IPv6: 2"], &[]);
         let over = PartnerDownCase { authority_over: true, ..lossy };
         check(&over, &["LOSSY", "authority of member 1 had run out"], &[]);
     }

@@ -17,7 +17,7 @@ use ops_api::config::{
 };
 use ops_daemon::error::chain;
 use ops_daemon::tls::pem;
-use replication_ledger::{ConfigChange, Settings, VpnAddress};
+use replication_ledger::{ConfigChange, Settings, Settings6, VpnAddress};
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal};
 use std::net::Ipv4Addr;
@@ -137,17 +137,22 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let (_, settings) = checked(&files)?;
             warn_of_members(&settings, local_member().unwrap_or_default());
             println!(
-                "{}: valid: {} subnets, {} addresses in pools, {} reservations",
+                "{}: valid: {} subnets, {} addresses in pools, {} reservations{}",
                 display(&files),
                 settings.subnets.len(),
                 settings.pools().map(|pool| pool.size()).sum::<u64>(),
-                settings.reservations().count()
+                settings.reservations().count(),
+                summary6(&settings.ipv6)
             );
         }
         Command::Diff(arguments) => {
             let (text, _) = checked(&arguments.files)?;
-            let running: Config = AdminClient::new(&arguments.target)?.get(CONFIG_PATH)?;
+            let api = AdminClient::new(&arguments.target)?;
+            let running: Config = api.get(CONFIG_PATH)?;
             print!("{}", difference(&running, &text));
+            if running.source.contains("subnet6") {
+                warn_of_effect6(&api, &text);
+            }
             let (_, text) = ops_config::split_heading(&text);
             if ops_config::without_secrets(text) != text {
                 eprintln!("secrets are not compared");
@@ -172,6 +177,31 @@ pub(crate) fn run(command: Command) -> Result<()> {
         Command::Rollback(arguments) => rollback(&arguments)?,
     }
     Ok(())
+}
+
+fn summary6(settings: &Settings6) -> String {
+    if settings.subnets.is_empty() && settings.prefix_pools.is_empty() {
+        return String::new();
+    }
+    format!(
+        "; IPv6: {} subnets, {} address pools, {} prefixes in pools, {} reservations",
+        settings.subnets.len(),
+        settings.subnets.iter().map(|subnet| subnet.pools.len()).sum::<usize>(),
+        settings.prefix_pools.iter().map(|pool| pool.size()).sum::<u64>(),
+        settings.reservations().count()
+    )
+}
+
+/// One changed digit of a delegated length ends all leases of a pool, which no diff shows.
+fn warn_of_effect6(api: &AdminClient, text: &str) {
+    match api.put_toml(&format!("{CONFIG_PATH}?dry_run=true"), text) {
+        Ok(ConfigOutcome { effect, .. }) => {
+            if !effect.pools6.is_empty() || effect.prefixes_wait_seconds.is_some() {
+                eprintln!("{}", describe_effect(&effect));
+            }
+        }
+        Err(error) => eprintln!("the effect on leases is unknown: {error:#}"),
+    }
 }
 
 /// Opens the files that a member.toml names.
@@ -276,7 +306,14 @@ pub(super) fn confirm_effect(effect: &ConfigEffect, yes: bool) -> Result<()> {
 
 /// Returns the effect of a change on clients, as a text for the operator.
 pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
-    let ConfigEffect { leases_ended, leases_not_renewed, addresses_freed, pools } = effect;
+    let ConfigEffect {
+        leases_ended,
+        leases_not_renewed,
+        addresses_freed,
+        pools,
+        pools6,
+        prefixes_wait_seconds,
+    } = effect;
     let mut text = match leases_ended + leases_not_renewed {
         0 => "No active lease ends.".to_owned(),
         _ => format!(
@@ -285,7 +322,7 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
              reserved for other clients."
         ),
     };
-    for pool in pools {
+    for pool in pools.iter().chain(pools6) {
         let vpn = pool.vpn.as_ref().map(|vpn| format!(" of VPN {vpn}")).unwrap_or_default();
         let range = pool.pool.as_deref().unwrap_or("reserved addresses outside pools");
         text.push_str(&format!(
@@ -293,7 +330,16 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
             pool.subnet, pool.leases_ended, pool.leases_not_renewed
         ));
     }
-    text.push_str(&format!("\n{addresses_freed} addresses become free for new clients."));
+    if *addresses_freed > 0 || pools6.is_empty() {
+        text.push_str(&format!("\n{addresses_freed} addresses become free for new clients."));
+    }
+    if let Some(seconds) = prefixes_wait_seconds {
+        text.push_str(&format!(
+            "\nNew prefixes that overlap a lease of another length wait until it expires, the last \
+             one in {}.",
+            ops_config::value::display_duration((*seconds).into())
+        ));
+    }
     text
 }
 

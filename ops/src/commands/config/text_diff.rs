@@ -42,7 +42,8 @@ pub(crate) fn diff(old: &str, new: &str) -> String {
 fn top_level_tables(lines: &[&str]) -> Vec<usize> {
     let begins = |line: &str| {
         let line = line.trim_start();
-        line.starts_with('[') && !line.starts_with("[[subnet.") && !line.starts_with("[subnet.")
+        let name = line.trim_start_matches('[');
+        line.starts_with('[') && !name.starts_with("subnet.") && !name.starts_with("subnet6.")
     };
     let tables = lines.iter().enumerate().filter(|(_, line)| begins(line));
     tables.map(|(position, _)| position).collect()
@@ -54,13 +55,16 @@ fn subnet_of(lines: &[&str], tables: &[usize], shown: usize, changed: usize) -> 
     let after = tables.partition_point(|begin| *begin < changed);
     let begin = *tables.get(after.checked_sub(1)?)?;
     let mut inside = lines[begin..].iter().map(|line| line.trim());
-    inside.next().filter(|text| begin < shown && text.starts_with("[[subnet]]"))?;
+    let first = inside.next().filter(|_| begin < shown)?;
+    let header = ["[[subnet]]", "[[subnet6]]", "[[prefix_pool]]"]
+        .into_iter()
+        .find(|it| first.starts_with(it))?;
     let own: Vec<&str> = inside.take_while(|text| !text.starts_with('[')).collect();
     let said = |key: &str| {
         own.iter().copied().find(|text| text.split('=').next().is_some_and(|n| n.trim() == key))
     };
     let named: Vec<&str> = ["prefix", "network", "vpn"].into_iter().filter_map(said).collect();
-    Some(format!("[[subnet]] {}", named.join(", ")))
+    Some(format!("{header} {}", named.join(", ")))
 }
 
 #[cfg(test)]

@@ -52,9 +52,9 @@ pub(crate) fn rollback(arguments: &RollbackArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let (name, revision) = (&arguments.name, arguments.revision);
     let path = fill(HOST_ROLLBACK_PATH, name);
-    let HostOutcome { changed, occupied } = api.post(&path, &HostRollback { revision })?;
-    super::warn_of(&occupied);
-    match changed {
+    let outcome: HostOutcome = api.post(&path, &HostRollback { revision })?;
+    super::warn_of(&outcome);
+    match outcome.changed {
         0 => println!("{name}: unchanged"),
         _ => println!("{name}: is as in revision {revision} again"),
     }

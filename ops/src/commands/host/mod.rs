@@ -1,20 +1,20 @@
 //! `leasehold host`: the clients that the operator knows.
 
+mod file;
 mod history;
 mod old_device;
 
+use super::lease::leased::Leased;
 use super::network::values::{set_list, set_options, set_text};
-use super::record_file::{FileFormat, InputFile, OutputFile};
 use crate::client::{AdminClient, AdminTarget, escape, fill};
 use crate::terminal::output::{Listing, Output, Row};
-use crate::terminal::progress::CommandProgress;
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::{Args, Subcommand};
+use file::{ExportArguments, ImportArguments};
 use history::{HistoryArguments, RollbackArguments};
-use ops_api::hosts::{
-    CHANGES_LEN_MAX, HOST_PATH, HOSTS_PATH, HostOutcome, HostPage, OccupiedAddress,
-};
+use ops_api::hosts::{HOST_PATH, HOSTS_PATH, HostOutcome, HostPage};
 use ops_config::HostEntry;
+use ops_config::value::is_ipv6;
 use std::io::{self, BufWriter};
 
 /// Hosts requested with one call.
@@ -85,9 +85,16 @@ pub(crate) struct ChangeArguments {
     /// The subnet on whose link the host counts, such as 10.20.0.0/16. Default: everywhere
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// An address that is reserved for the host; several are allowed, one in each subnet
+    /// The IPv6 subnet on whose link the host counts. --subnet also takes it
+    #[arg(long, value_name = "PREFIX")]
+    subnet6: Option<String>,
+    /// An address that is reserved for the host; several are allowed, one in each subnet. Those of
+    /// the other family stay. `""` removes those of IPv4, and `::` those of IPv6
     #[arg(long, value_name = "ADDRESS")]
     address: Vec<String>,
+    /// An IPv6 prefix that is delegated to the host; several are allowed
+    #[arg(long)]
+    prefix: Vec<String>,
     /// Option 12, and the name in DNS
     #[arg(long, value_name = "NAME")]
     hostname: Option<String>,
@@ -100,6 +107,9 @@ pub(crate) struct ChangeArguments {
     /// The lease time, such as 7d or infinite
     #[arg(long, value_name = "TIME")]
     lease: Option<String>,
+    /// The valid lifetime of its IPv6 leases, such as 7d
+    #[arg(long, value_name = "TIME")]
+    lease6: Option<String>,
     /// The address of the boot server
     #[arg(long, value_name = "ADDRESS")]
     next_server: Option<String>,
@@ -107,6 +117,9 @@ pub(crate) struct ChangeArguments {
     /// routers=["10.0.0.1"]; several are allowed
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
+    /// A DHCPv6 option, such as aftr-name=aftr.example.net; several are allowed
+    #[arg(long = "option6", value_name = "NAME=VALUE")]
+    options6: Vec<String>,
     /// A class that the host is in; several are allowed
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
@@ -144,6 +157,9 @@ pub(crate) struct KeyArguments {
     /// Relay Agent Identifier: text, or hexadecimal after 0x
     #[arg(long, value_name = "ID")]
     relay_id: Vec<String>,
+    /// DUID of a DHCPv6 client in hexadecimal
+    #[arg(long, value_name = "HEX")]
+    duid: Vec<String>,
 }
 
 #[derive(Debug, Args)]
@@ -159,35 +175,19 @@ pub(crate) struct ListArguments {
     target: AdminTarget,
 }
 
-#[derive(Debug, Args)]
-pub(crate) struct ImportArguments {
-    #[command(flatten)]
-    input: InputFile,
-    /// Replace hosts that exist and differ
-    #[arg(long)]
-    replace: bool,
-    #[command(flatten)]
-    target: AdminTarget,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ExportArguments {
-    /// The form of the file
-    #[arg(long, value_enum, default_value_t)]
-    format: FileFormat,
-    #[command(flatten)]
-    target: AdminTarget,
-}
-
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::Add(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
             let mut entry = HostEntry { name: arguments.name.clone(), ..HostEntry::default() };
             arguments.change(&mut entry)?;
-            let HostOutcome { changed, occupied } = api.post(HOSTS_PATH, &[entry])?;
-            println!("{}: {}", arguments.name, if changed > 0 { "added" } else { "unchanged" });
-            warn_of(&occupied);
+            let outcome: HostOutcome = api.post(HOSTS_PATH, &[entry])?;
+            println!(
+                "{}: {}",
+                arguments.name,
+                if outcome.changed > 0 { "added" } else { "unchanged" }
+            );
+            warn_of(&outcome);
         }
         Command::Set { arguments, now } => {
             let api = AdminClient::new(&arguments.target)?;
@@ -195,11 +195,20 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let mut entry: HostEntry = api.get(&path)?;
             let leases = old_device::leases(&api, &entry)?;
             arguments.change(&mut entry)?;
-            let HostOutcome { changed, mut occupied } = api.put(&path, &entry)?;
-            println!("{}: {}", arguments.name, if changed > 0 { "changed" } else { "unchanged" });
+            let mut outcome: HostOutcome = api.put(&path, &entry)?;
+            println!(
+                "{}: {}",
+                arguments.name,
+                if outcome.changed > 0 { "changed" } else { "unchanged" }
+            );
             // The next step deals with the addresses that the host had before.
-            occupied.retain(|it| leases.iter().all(|lease| lease.ip != it.address));
-            warn_of(&occupied);
+            outcome
+                .occupied6
+                .retain(|it| leases.iter().all(|lease| it.prefix.parse().ok() != Some(lease.ip)));
+            outcome
+                .occupied
+                .retain(|it| leases.iter().all(|lease| lease.ip != Leased::V4(it.address)));
+            warn_of(&outcome);
             old_device::settle(&api, &leases, now)?;
         }
         Command::Show(arguments) => {
@@ -230,28 +239,15 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::History(arguments) => history::history(&arguments)?,
         Command::Rollback(arguments) => history::rollback(&arguments)?,
-        Command::Import(arguments) => import(&arguments)?,
-        Command::Export(arguments) => {
-            let api = AdminClient::new(&arguments.target)?;
-            let out = BufWriter::new(io::stdout().lock());
-            let mut file = OutputFile::new::<HostEntry>(out, arguments.format)?;
-            let mut progress = None;
-            pages(&api, "", |page| {
-                let new = || CommandProgress::count("exporting hosts", page.total);
-                progress.get_or_insert_with(new).add(page.items.len() as u64);
-                // Only this cluster knows the version.
-                let mut hosts =
-                    page.items.into_iter().map(|host| HostEntry { version: None, ..host });
-                Ok(hosts.try_for_each(|host| file.write(&host))?)
-            })?;
-            file.finish()?;
-        }
+        Command::Import(arguments) => file::import(&arguments)?,
+        Command::Export(arguments) => file::export(&arguments)?,
     }
     Ok(())
 }
 
-fn warn_of(occupied: &[OccupiedAddress]) {
-    for OccupiedAddress { host, detail, .. } in occupied {
+fn warn_of(outcome: &HostOutcome) {
+    let ipv4 = outcome.occupied.iter().map(|it| (&it.host, &it.detail));
+    for (host, detail) in ipv4.chain(outcome.occupied6.iter().map(|it| (&it.host, &it.detail))) {
         // The name of a host is the text of users.
         eprintln!("{}", format!("warning: {host}: {detail}").replace(char::is_control, "\u{fffd}"));
     }
@@ -275,46 +271,8 @@ fn pages(
     }
 }
 
-fn import(arguments: &ImportArguments) -> Result<()> {
-    let path = arguments.input.file.display();
-    let entries = arguments.input.records("importing hosts")?;
-    let api = AdminClient::new(&arguments.target)?;
-    let target = format!("{HOSTS_PATH}?replace={}", arguments.replace);
-    let (mut read, mut changed) = (0u64, 0u64);
-    let mut waiting: Vec<HostEntry> = Vec::new();
-    let mut first_line = 0;
-    let mut send = |waiting: &mut Vec<HostEntry>, first_line: u64| -> Result<()> {
-        let outcome: HostOutcome = api.post(&target, waiting).with_context(|| {
-            format!(
-                "{path}: none of the hosts from line {first_line} on was imported, those before \
-                 were; correct the file and import it again"
-            )
-        })?;
-        changed += outcome.changed;
-        warn_of(&outcome.occupied);
-        waiting.clear();
-        Ok(())
-    };
-    for entry in entries {
-        let (line, entry) = entry?;
-        if waiting.is_empty() {
-            first_line = line;
-        }
-        waiting.push(entry);
-        read += 1;
-        if waiting.len() == CHANGES_LEN_MAX {
-            send(&mut waiting, first_line)?;
-        }
-    }
-    if !waiting.is_empty() {
-        send(&mut waiting, first_line)?;
-    }
-    println!("{read} hosts read, {changed} added or changed");
-    Ok(())
-}
-
 impl KeyArguments {
-    fn lists(&self) -> [(&'static str, &Vec<String>); 6] {
+    fn lists(&self) -> [(&'static str, &Vec<String>); 7] {
         [
             ("mac", &self.mac),
             ("client-id", &self.client_id),
@@ -322,6 +280,7 @@ impl KeyArguments {
             ("remote-id", &self.remote_id),
             ("subscriber-id", &self.subscriber_id),
             ("relay-id", &self.relay_id),
+            ("duid", &self.duid),
         ]
     }
 
@@ -335,8 +294,13 @@ impl KeyArguments {
 impl ChangeArguments {
     /// Changes the fields of a host that are set in the arguments.
     fn change(&self, entry: &mut HostEntry) -> Result<()> {
-        let KeyArguments { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id } =
+        let KeyArguments { mac, client_id, circuit_id, remote_id, subscriber_id, relay_id, duid } =
             &self.keys;
+        let mut ipv6 = entry.ipv6().cloned().unwrap_or_default();
+        let [address, address6] = [false, true].map(|wants_ipv6| {
+            let given = self.address.iter().filter(|it| is_ipv6(it) == wants_ipv6);
+            Vec::from_iter(given.map(|it| if it == "::" { String::new() } else { it.clone() }))
+        });
         for (given, list) in [
             (mac, &mut entry.mac),
             (client_id, &mut entry.client_id),
@@ -344,15 +308,22 @@ impl ChangeArguments {
             (remote_id, &mut entry.remote_id),
             (subscriber_id, &mut entry.subscriber_id),
             (relay_id, &mut entry.relay_id),
-            (&self.address, &mut entry.address),
+            (duid, &mut ipv6.duid),
+            (&address, &mut entry.address),
+            (&address6, &mut ipv6.address),
+            (&self.prefix, &mut ipv6.prefix),
             (&self.classes, &mut entry.classes),
             (&self.labels, &mut entry.labels),
         ] {
             set_list(list, given);
         }
+        let mut subnet = self.subnet.clone();
+        let subnet6 = self.subnet6.clone().or_else(|| subnet.take_if(|it| is_ipv6(it)));
         for (given, text) in [
             (&self.vpn, &mut entry.vpn),
-            (&self.subnet, &mut entry.subnet),
+            (&subnet, &mut entry.subnet),
+            (&subnet6, &mut ipv6.subnet),
+            (&self.lease6, &mut ipv6.lease),
             (&self.hostname, &mut entry.hostname),
             (&self.boot_file, &mut entry.boot.file),
             (&self.boot_script, &mut entry.boot.script),
@@ -363,6 +334,8 @@ impl ChangeArguments {
             set_text(text, given.as_deref());
         }
         set_options(&mut entry.options, &self.options)?;
+        set_options(&mut ipv6.options, &self.options6)?;
+        entry.set_ipv6(ipv6);
         entry.blocked = self.blocked.unwrap_or(entry.blocked);
         Ok(())
     }
@@ -415,5 +388,11 @@ impl Row for HostEntry {
             if self.blocked { "yes" } else { "" }.to_owned(),
             or_empty(&self.note),
         ]
+    }
+
+    /// Scripts read the CSV form, so only the table has IPv6 in this column.
+    fn for_people(&self) -> Option<(&'static str, String)> {
+        let ipv6 = self.ipv6()?;
+        Some(("address", [&self.address[..], &ipv6.address, &ipv6.prefix].concat().join(" ")))
     }
 }

@@ -1,30 +1,30 @@
 //! Frees the addresses that a change of a host has taken from its old device.
 
 use crate::client::AdminClient;
-use crate::commands::lease::release;
+use crate::commands::lease::release::{self, Shown};
 use crate::commands::wait;
 use crate::terminal::confirmation::ask;
 use anyhow::Result;
-use ops_api::leases::Lease;
 use ops_api::waits::WaitKind;
 use ops_config::HostEntry;
 
 /// Returns the records of a host's addresses.
-pub(super) fn leases(api: &AdminClient, host: &HostEntry) -> Result<Vec<Lease>> {
+pub(super) fn leases(api: &AdminClient, host: &HostEntry) -> Result<Vec<Shown>> {
     let vpn = host.vpn.as_deref().unwrap_or_default();
-    let addresses = host.address.iter().filter_map(|address| address.parse().ok());
+    let ipv6 = host.ipv6().into_iter().flat_map(|part| part.address.iter().chain(&part.prefix));
+    let addresses = host.address.iter().chain(ipv6).filter_map(|address| address.parse().ok());
     addresses.filter_map(|ip| release::find(api, ip, vpn).transpose()).collect()
 }
 
 /// Frees the addresses of those leases that have ended early, if their device is gone. Otherwise
 /// says until when they wait.
-pub(super) fn settle(api: &AdminClient, before: &[Lease], is_gone: bool) -> Result<()> {
+pub(super) fn settle(api: &AdminClient, before: &[Shown], is_gone: bool) -> Result<()> {
     for lease in before {
-        let now = release::find(api, lease.ip, lease.vpn.as_deref().unwrap_or_default())?;
+        let now = release::find(api, lease.ip, &lease.vpn)?;
         let wait = now.and_then(|now| now.wait).filter(|wait| wait.kind == WaitKind::EndedLease);
         let Some(wait) = wait else { continue };
-        let Lease { ip, mac, .. } = lease;
-        match is_gone || ask(&format!("{mac} has {ip}. Is that device gone?"))? {
+        let Shown { ip, client, .. } = lease;
+        match is_gone || ask(&format!("{client} has {ip}. Is that device gone?"))? {
             true => release::vacate(api, lease)?,
             false => eprintln!("{}", wait::text(&wait)),
         }

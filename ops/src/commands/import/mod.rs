@@ -18,13 +18,17 @@ pub(crate) enum Command {
     /// Import dhcpd.conf and dhcpd.leases of ISC dhcpd
     IscDhcpd {
         /// dhcpd.conf
-        config: PathBuf,
+        #[arg(required_unless_present = "ipv6")]
+        config: Option<PathBuf>,
+        /// dhcpd6.conf, the configuration of `dhcpd -6`
+        #[arg(short = '6', long, value_name = "FILE")]
+        ipv6: Option<PathBuf>,
         #[command(flatten)]
         arguments: Arguments,
     },
-    /// Import kea-dhcp4.conf and the lease file of Kea
+    /// Import the configurations and the lease files of Kea
     Kea {
-        /// kea-dhcp4.conf, and kea-dhcp-ddns.conf if Kea updates DNS
+        /// kea-dhcp4.conf, kea-dhcp6.conf or both, and kea-dhcp-ddns.conf if Kea updates DNS
         #[arg(required = true)]
         configs: Vec<PathBuf>,
         #[command(flatten)]
@@ -54,10 +58,10 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Lease file. Give it once for each server of a failover pair: the newer record counts
+    /// Lease file. Give it once for each family and each server of a pair: the newer record counts
     #[arg(long, value_name = "FILE")]
     leases: Vec<PathBuf>,
-    /// Folder for network.toml, hosts.jsonl, leases.jsonl and review.txt
+    /// Folder for network.toml, hosts.jsonl, leases.jsonl, leases6.jsonl and review.txt
     #[arg(long, value_name = "FOLDER")]
     into: PathBuf,
     /// Fail if a statement or a lease is left out. The files are written anyway
@@ -68,15 +72,21 @@ pub(crate) struct Arguments {
 pub(crate) fn run(command: Command) -> Result<()> {
     let now = jiff::Timestamp::now().as_second();
     let (configs, arguments) = match &command {
-        Command::IscDhcpd { config, arguments } => (std::slice::from_ref(config), arguments),
+        Command::IscDhcpd { config, ipv6, arguments } => {
+            (config.iter().chain(ipv6).cloned().collect(), arguments)
+        }
         Command::Kea { configs, arguments }
         | Command::Dnsmasq { configs, arguments, .. }
-        | Command::Windows { configs, arguments } => (&configs[..], arguments),
+        | Command::Windows { configs, arguments } => (configs.clone(), arguments),
     };
-    let (names, leases) = (names(configs), names(&arguments.leases));
+    let (names, leases) = (names(&configs), names(&arguments.leases));
     let has_leases = if matches!(command, Command::Windows { .. }) { &names[..] } else { &[] };
     let files = &mut Files::new(&configs[0], [has_leases, &leases].concat());
     let import = match &command {
+        Command::IscDhcpd { config, ipv6: Some(ipv6), .. } => {
+            let ipv4 = config.as_ref().map(|_| &names[0][..]);
+            ops_import::isc_dhcpd6(ipv4, &ipv6.display().to_string(), &leases, files, now)
+        }
         Command::IscDhcpd { .. } => ops_import::isc_dhcpd(&names[0], &leases, files, now),
         Command::Kea { .. } => ops_import::kea(&names, &leases, files, now),
         Command::Dnsmasq { address, .. } => {
@@ -107,19 +117,23 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
     write_new(&network, [&import.network[..]])?;
     let hosts = folder.join("hosts.jsonl");
     write_new(&hosts, import.hosts.iter().map(|line| format!("{line}\n")))?;
-    let leases = folder.join("leases.jsonl");
-    let mut progress = CommandProgress::count("writing leases", import.leases.len() as u64);
-    let lines = import.leases.lines().map(|line| format!("{line}\n"));
-    write_new(&leases, lines.inspect(|_| progress.add(1)))?;
-    drop(progress);
+    let (leases, leases6) = (folder.join("leases.jsonl"), folder.join("leases6.jsonl"));
+    write_leases(&leases, import.leases.lines())?;
+    if import.has_ipv6 {
+        write_leases(&leases6, import.leases.lines6())?;
+    }
     let review = folder.join("review.txt");
     write_new(&review, [import.report.to_string()])?;
 
     println!("{}: {} hosts", hosts.display(), import.hosts.len());
     println!("{}: {} leases that run", leases.display(), import.leases.len());
+    if import.has_ipv6 {
+        println!("{}: {} IPv6 leases that run", leases6.display(), import.leases.lines6().len());
+    }
     if import.leases.outside() > 0 {
         let count = import.leases.outside();
-        println!("  {count} more have addresses in no subnet of network.toml and are left out");
+        let place = if import.has_ipv6 { "subnet or IPv6 pool" } else { "subnet" };
+        println!("  {count} more have addresses in no {place} of network.toml and are left out");
     }
     let count = |weight| import.report.count(weight);
     println!(
@@ -131,12 +145,20 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
     );
     let name = network.display().to_string();
     match ops_config::network(&name, &import.network) {
-        Ok(settings) => println!("{name}: valid: {} subnets", settings.subnets.len()),
+        Ok(settings) => println!(
+            "{name}: valid: {} subnets",
+            settings.subnets.len() + settings.ipv6.subnets.len()
+        ),
         Err(error) => {
             bail!("{error}\ncorrect this by hand, then run `leasehold config check {name}`")
         }
     }
     Ok(())
+}
+
+fn write_leases(path: &Path, lines: impl ExactSizeIterator<Item = String>) -> Result<()> {
+    let mut progress = CommandProgress::count("writing leases", lines.len() as u64);
+    write_new(path, lines.map(|line| format!("{line}\n")).inspect(|_| progress.add(1)))
 }
 
 /// Writes a file that must not exist yet.
@@ -199,7 +221,7 @@ mod tests {
         fs::write(&config, "subnet 10.0.0.0 netmask 255.0.0.0 { }").expect("a file");
         let import = || {
             let arguments = Arguments { leases: Vec::new(), into: into.clone(), strict: false };
-            run(Command::IscDhcpd { config: config.clone(), arguments })
+            run(Command::IscDhcpd { config: Some(config.clone()), ipv6: None, arguments })
         };
         import().expect("the folder is new");
         let text = fs::read_to_string(into.join("network.toml")).expect("it was written");

@@ -1,18 +1,22 @@
 //! `leasehold lease import` and `export`: leases as a file.
 
-use crate::client::{AdminClient, AdminTarget, escape};
-use crate::commands::record_file::{FileFormat, InputFile, OutputFile};
+use crate::client::{AdminClient, AdminTarget};
+use crate::commands::pages;
+use crate::commands::record_file::{FileFormat, InputFile, OutputFile, Rereadable};
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, ensure};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use ops_api::hosts::CHANGES_LEN_MAX as LEN_MAX;
-use ops_api::leases::{LEASES_PATH, Lease, LeaseImport, LeasePage, LeaseRecord, LeaseState};
+use ops_api::lease_file6::{LeaseImport6, LeaseRecord6};
+use ops_api::leases::{LEASES_PATH, Lease, LeaseImport, LeaseRecord, LeaseState};
+use ops_api::leases6::{Assignment6, LEASES6_PATH, Lease6};
 use ops_api::subnets::{Pool, SUBNETS_PATH, SubnetPage};
+use ops_tables::Record;
+use serde::de::DeserializeOwned;
+use std::fmt::Display;
 use std::io::{self, BufWriter};
 use std::time::{Duration, Instant};
 
-/// Leases requested with one call.
-const PAGE_LEN: usize = 5000;
 /// Leases imported with the first call. They cross a link of 1 Mbit/s twice within a second.
 const FIRST_PART_LEN: usize = 500;
 /// The most leases that are named when they are left out.
@@ -34,23 +38,61 @@ pub(crate) struct ExportArguments {
     /// The form of the file
     #[arg(long, value_enum, default_value_t)]
     format: FileFormat,
+    /// The address family. A file has only one
+    #[arg(long, value_enum, default_value_t)]
+    family: FileFamily,
     #[command(flatten)]
     target: AdminTarget,
 }
 
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum FileFamily {
+    #[default]
+    Ipv4,
+    Ipv6,
+}
+
 pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
+    let mut file = arguments.input.open()?;
+    if ops_tables::has_ipv6_leases(&mut file) {
+        return import_parts(arguments, file, |api, part: &[LeaseRecord6]| {
+            let LeaseImport6 { imported, left_out } = api.post(LEASES6_PATH, &part)?;
+            Ok((
+                imported,
+                left_out.into_iter().map(|it| named(&it.prefix, it.vpn, &it.reason)).collect(),
+            ))
+        });
+    }
+    import_parts(arguments, file, |api, part: &[LeaseRecord]| {
+        let LeaseImport { imported, left_out } = api.post(LEASES_PATH, &part)?;
+        Ok((imported, left_out.into_iter().map(|it| named(&it.ip, it.vpn, &it.reason)).collect()))
+    })
+}
+
+/// Returns the line for a lease that was left out.
+fn named(lease: &dyn Display, vpn: Option<String>, reason: &str) -> String {
+    let vpn = vpn.map_or(String::new(), |vpn| format!(" in VPN {vpn}"));
+    format!("left out {lease}{vpn}: {reason}")
+}
+
+/// `post` sends one part. It returns the number of imported leases, and a line for each other one.
+fn import_parts<T: Record + Send>(
+    arguments: &ImportArguments,
+    file: Box<dyn Rereadable>,
+    post: impl Fn(&AdminClient, &[T]) -> Result<(u64, Vec<String>)>,
+) -> Result<()> {
     let path = arguments.input.file.display();
-    let records = arguments.input.records("importing leases")?;
+    let records = arguments.input.records_of(file, "importing leases")?;
     let api = AdminClient::new(&arguments.target)?;
     let (mut waiting, mut first_line, mut read) = (Vec::new(), 1, 0);
     let (mut imported, mut left_out) = (0, Vec::new());
-    let mut send = |waiting: &mut Vec<LeaseRecord>, first_line: u64| -> Result<usize> {
+    let mut send = |waiting: &mut Vec<T>, first_line: u64| -> Result<usize> {
         let begun = Instant::now();
-        let outcome: LeaseImport = api.post(LEASES_PATH, waiting).with_context(|| {
+        let (count, others) = post(&api, waiting).with_context(|| {
             format!("{path}: the leases from line {first_line} on are not imported")
         })?;
-        imported += outcome.imported;
-        left_out.extend(outcome.left_out);
+        imported += count;
+        left_out.extend(others);
         Ok(next_part_len(std::mem::take(waiting).len(), begun.elapsed()))
     };
     let mut part_len = FIRST_PART_LEN;
@@ -68,10 +110,7 @@ pub(crate) fn import(arguments: &ImportArguments) -> Result<()> {
     if !waiting.is_empty() {
         send(&mut waiting, first_line)?;
     }
-    for lease in left_out.iter().take(NAMED_LEN_MAX) {
-        let vpn = lease.vpn.as_ref().map_or(String::new(), |vpn| format!(" in VPN {vpn}"));
-        println!("left out {}{vpn}: {}", lease.ip, lease.reason);
-    }
+    left_out.iter().take(NAMED_LEN_MAX).for_each(|line| println!("{line}"));
     if left_out.len() > NAMED_LEN_MAX {
         println!("and {} others", left_out.len() - NAMED_LEN_MAX);
     }
@@ -88,21 +127,34 @@ fn next_part_len(len: usize, took: Duration) -> usize {
 
 pub(crate) fn export(arguments: &ExportArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
-    let out = BufWriter::new(io::stdout().lock());
-    let mut file = OutputFile::new::<LeaseRecord>(out, arguments.format)?;
-    let mut progress = CommandProgress::count("exporting leases", lease_count(&api)?);
-    for state in STATES {
-        let mut after = String::new();
-        loop {
-            let query = format!("{LEASES_PATH}?state={state}&limit={PAGE_LEN}{after}");
-            let page: LeasePage = api.get(&query)?;
-            progress.add(page.items.len() as u64);
-            page.items.into_iter().try_for_each(|lease| file.write(&record(lease)))?;
-            match page.next {
-                Some(next) => after = format!("&after={}", escape(&next)),
-                None => break,
-            }
+    let (what, format) = ("exporting leases", arguments.format);
+    match arguments.family {
+        FileFamily::Ipv4 => write_all(
+            &api,
+            LEASES_PATH,
+            record,
+            format,
+            CommandProgress::count(what, lease_count(&api)?),
+        ),
+        FileFamily::Ipv6 => {
+            write_all(&api, LEASES6_PATH, record6, format, CommandProgress::unknown_count(what))
         }
+    }
+}
+
+fn write_all<L: DeserializeOwned, R: Record + serde::Serialize>(
+    api: &AdminClient,
+    path: &str,
+    record: fn(L) -> R,
+    format: FileFormat,
+    mut progress: CommandProgress,
+) -> Result<()> {
+    let mut file = OutputFile::new(BufWriter::new(io::stdout().lock()), format, R::COLUMNS)?;
+    for state in STATES {
+        pages::for_each::<L>(api, path, &format!("&state={state}"), |page| {
+            progress.add(page.items.len() as u64);
+            page.items.into_iter().try_for_each(|lease| file.write(&record(lease)))
+        })?;
     }
     Ok(file.finish()?)
 }
@@ -129,6 +181,23 @@ fn record(lease: Lease) -> LeaseRecord {
         cltt: Some(lease.cltt),
         giaddr: lease.giaddr,
         relay_agent_information: lease.relay_agent_information,
+        state: (lease.state != LeaseState::Active).then(|| lease.state.to_string()),
+    }
+}
+
+fn record6(lease: Lease6) -> LeaseRecord6 {
+    let Assignment6 { prefix, vpn, duid, iaid, mac, hostname, .. } = lease.assignment;
+    LeaseRecord6 {
+        prefix,
+        vpn,
+        duid: Some(duid),
+        iaid: Some(iaid),
+        mac,
+        hostname,
+        expires: Some(lease.expires),
+        preferred_until: Some(lease.preferred_until),
+        cltt: Some(lease.cltt),
+        relay_path: lease.relay_path,
         state: (lease.state != LeaseState::Active).then(|| lease.state.to_string()),
     }
 }

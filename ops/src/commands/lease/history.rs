@@ -1,32 +1,35 @@
 //! `leasehold lease history`: the clients that had an address, and the times.
 
-use crate::client::{AdminClient, AdminTarget, escape};
-use crate::terminal::output::{Listing, Output, OutputFormat, Row};
+use super::leased::Leased;
+use crate::client::{AdminClient, AdminTarget};
+use crate::commands::family::FamilyArgument;
+use crate::commands::pages;
+use crate::terminal::output::{Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
-use ops_api::history::{HISTORY_PATH, HeldLease, History};
-use std::io;
-use std::net::Ipv4Addr;
-
-/// Holders requested with one call.
-const PAGE_LEN: usize = 5000;
+use ops_api::history::{HISTORY_PATH, HeldLease};
+use ops_api::leases6::{HISTORY6_PATH, HeldLease6};
+use std::cell::Cell;
 
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("key").required(true))]
 pub(crate) struct Arguments {
-    /// The clients that had this address
+    /// The clients that had this address, or a delegated prefix around it
     #[arg(long, group = "key")]
-    ip: Option<Ipv4Addr>,
+    ip: Option<Leased>,
     /// The leases of this hardware address
     #[arg(long, group = "key")]
     mac: Option<String>,
     /// The leases of this client identifier
     #[arg(long, value_name = "HEX", group = "key")]
     client_id: Option<String>,
-    /// The leases with this circuit-id
+    /// The leases of this DUID
+    #[arg(long, value_name = "HEX", group = "key")]
+    duid: Option<String>,
+    /// The leases with this circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     circuit_id: Option<String>,
     /// The leases with this remote-id
@@ -41,6 +44,8 @@ pub(crate) struct Arguments {
     /// The VPN of the address. Default: the global one
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
+    #[command(flatten)]
+    family: FamilyArgument,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -73,7 +78,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let ip = arguments.ip.map(|ip| ip.to_string());
     let at = arguments.at.map(|at| at.as_second().to_string());
-    let given = [
+    let query = pages::query(&[
+        ("duid", &arguments.duid),
         ("ip", &ip),
         ("mac", &arguments.mac),
         ("client_id", &arguments.client_id),
@@ -82,29 +88,41 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         ("hostname", &arguments.hostname),
         ("vpn", &arguments.vpn),
         ("at", &at),
-    ];
-    let given = given.into_iter().filter_map(|(key, text)| Some((key, text.as_deref()?)));
-    let query: String = given.map(|(key, text)| format!("&{key}={}", escape(text))).collect();
+    ]);
+    let family = arguments.family.choose(
+        arguments.client_id.is_some() || arguments.ip.is_some_and(Leased::is_ipv4),
+        arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6),
+    )?;
     if let (Some(at), OutputFormat::Table) = (arguments.at, arguments.output.output) {
         eprintln!("Leases at {at}:");
     }
-    let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-    let mut after = String::new();
-    let complete_since = loop {
-        let page: History = api.get(&format!("{HISTORY_PATH}?limit={PAGE_LEN}{query}{after}"))?;
-        listing.page(&page.items)?;
-        match page.next {
-            Some(next) => after = format!("&after={}", escape(&next)),
-            None => break page.complete_since,
-        }
-    };
-    listing.finish()?;
+    let complete_since = Cell::new(0);
+    family.list(
+        arguments.output.output,
+        |out| {
+            pages::for_each::<HeldLease>(&api, HISTORY_PATH, &query, |page| {
+                complete_since.set(page.complete_since);
+                out.page(&page.items)
+            })
+        },
+        |out| {
+            pages::for_each::<HeldLease6>(&api, HISTORY6_PATH, &query, |page| {
+                complete_since.set(page.complete_since);
+                out.page(&page.items)
+            })
+        },
+    )?;
+    let complete_since = complete_since.get();
     let since = Timestamp::from_second(complete_since as i64).unwrap_or_default();
     let is_complete = complete_since == 0 || arguments.at.is_some_and(|at| at >= since);
     if !is_complete && arguments.output.output == OutputFormat::Table {
         eprintln!("This member only has leases that ended after {since}.");
     }
     Ok(())
+}
+
+pub(super) fn time(seconds: u64) -> String {
+    Timestamp::from_second(seconds as i64).map_or_else(|_| String::new(), |t| t.to_string())
 }
 
 impl Row for HeldLease {
@@ -128,9 +146,6 @@ impl Row for HeldLease {
 
     fn cells(&self) -> Vec<String> {
         let or_empty = |text: &Option<String>| text.clone().unwrap_or_default();
-        let time = |seconds: u64| {
-            Timestamp::from_second(seconds as i64).map_or_else(|_| String::new(), |t| t.to_string())
-        };
         vec![
             self.ip.to_string(),
             or_empty(&self.vpn),

@@ -2,22 +2,25 @@
 
 pub(crate) mod file;
 mod history;
+pub(crate) mod leased;
+mod reconfigure;
 pub(crate) mod release;
+mod v6;
 mod watch;
 
 use super::cluster::legacy_output::lease_form;
-use crate::client::{AdminClient, AdminTarget, escape, fill};
+use super::family::FamilyArgument;
+use super::pages;
+use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use leased::Leased;
 use ops_api::conflicts::{CONFLICTS_PATH, Conflict, Conflicts};
-use ops_api::leases::{LEASE_PATH, LEASES_PATH, Lease, LeasePage};
+use ops_api::leases::{LEASES_PATH, Lease};
+use ops_api::leases6::{CONFLICTS6_PATH, Conflicts6, LEASES6_PATH, Lease6};
 use ops_config::value::display_duration;
 use std::io;
-use std::net::Ipv4Addr;
-
-/// The number of leases in one call.
-const PAGE_LEN: usize = 5000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -33,11 +36,13 @@ pub(crate) enum Command {
     Conflicts(ConflictsArguments),
     /// Import the leases of another DHCP server
     Import(file::ImportArguments),
-    /// Print all leases as a file for `lease import`
+    /// Print the active and declined leases as a file for `lease import`
     Export(file::ExportArguments),
     /// End a lease or a quarantine. Without --now, the address stays unused until the lease would
     /// have ended
     Release(release::Arguments),
+    /// Tell DHCPv6 clients to renew now
+    Reconfigure(reconfigure::Arguments),
 }
 
 #[derive(Debug, Args)]
@@ -45,16 +50,19 @@ pub(crate) struct ListArguments {
     /// Only addresses of this VPN ("" is the global one). Default: all VPNs
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
-    /// This address
+    /// This address, or the delegated prefix around it
     #[arg(long)]
-    ip: Option<Ipv4Addr>,
+    ip: Option<Leased>,
     /// This hardware address
     #[arg(long)]
     mac: Option<String>,
     /// This client identifier
     #[arg(long, value_name = "HEX")]
     client_id: Option<String>,
-    /// With this circuit-id
+    /// This DUID
+    #[arg(long, value_name = "HEX")]
+    duid: Option<String>,
+    /// With this circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX")]
     circuit_id: Option<String>,
     /// With this remote-id
@@ -73,6 +81,8 @@ pub(crate) struct ListArguments {
     #[arg(long)]
     state: Option<String>,
     #[command(flatten)]
+    family: FamilyArgument,
+    #[command(flatten)]
     output: Output,
     #[command(flatten)]
     target: AdminTarget,
@@ -80,8 +90,8 @@ pub(crate) struct ListArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct OneArguments {
-    /// The address
-    ip: Ipv4Addr,
+    /// The address, a delegated prefix, or any address inside one
+    ip: Leased,
     /// The VPN of the address. Default: the global one
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
@@ -94,6 +104,8 @@ pub(crate) struct OneArguments {
 #[derive(Debug, Args)]
 pub(crate) struct ConflictsArguments {
     #[command(flatten)]
+    family: FamilyArgument,
+    #[command(flatten)]
     output: Output,
     #[command(flatten)]
     target: AdminTarget,
@@ -102,68 +114,74 @@ pub(crate) struct ConflictsArguments {
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::List(arguments) => list(&arguments),
-        Command::Show(arguments) => {
-            let api = AdminClient::new(&arguments.target)?;
-            let mut lease: Lease = api.get(&path_of(arguments.ip, &arguments.vpn))?;
-            lease_form(&api, arguments.output.output)?(&mut lease);
-            let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-            listing.page(std::slice::from_ref(&lease))?;
-            listing.finish()?;
-            lease.wait.iter().for_each(|wait| eprintln!("{}", super::wait::text(wait)));
-            Ok(())
-        }
+        Command::Show(arguments) => show(&arguments),
         Command::History(arguments) => history::run(&arguments),
         Command::Watch(arguments) => watch::run(&arguments),
         Command::Conflicts(arguments) => {
             let api = AdminClient::new(&arguments.target)?;
-            let found: Conflicts = api.get(CONFLICTS_PATH)?;
-            let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
-            listing.page(&found.items)?;
-            Ok(listing.finish()?)
+            arguments.family.choose(false, false)?.list(
+                arguments.output.output,
+                |out| Ok(out.page(&api.get::<Conflicts>(CONFLICTS_PATH)?.items)?),
+                |out| Ok(out.page(&api.get::<Conflicts6>(CONFLICTS6_PATH)?.items)?),
+            )
         }
         Command::Import(arguments) => file::import(&arguments),
         Command::Export(arguments) => file::export(&arguments),
         Command::Release(arguments) => release::run(&arguments),
+        Command::Reconfigure(arguments) => reconfigure::run(&arguments),
     }
 }
 
-fn path_of(ip: Ipv4Addr, vpn: &str) -> String {
-    format!("{}?vpn={}", fill(LEASE_PATH, &ip.to_string()), escape(vpn))
+fn show(OneArguments { ip, vpn, output, target }: &OneArguments) -> Result<()> {
+    let api = AdminClient::new(target)?;
+    let mut listing = Listing::new(io::stdout().lock(), output.output);
+    let wait = if ip.is_ipv4() {
+        let mut lease: Lease = api.get(&ip.path(vpn))?;
+        lease_form(&api, output.output)?(&mut lease);
+        listing.page(std::slice::from_ref(&lease))?;
+        lease.wait
+    } else {
+        let lease: Lease6 = api.get(&ip.path(vpn))?;
+        listing.page(std::slice::from_ref(&lease))?;
+        lease.wait
+    };
+    listing.finish()?;
+    wait.iter().for_each(|wait| eprintln!("{}", super::wait::text(wait)));
+    Ok(())
 }
 
 fn list(arguments: &ListArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let ip = arguments.ip.map(|ip| ip.to_string());
-    let mut query = format!("limit={PAGE_LEN}");
-    for (key, text) in [
+    let query = pages::query(&[
         ("vpn", &arguments.vpn),
         ("ip", &ip),
         ("mac", &arguments.mac),
         ("client_id", &arguments.client_id),
+        ("duid", &arguments.duid),
         ("circuit_id", &arguments.circuit_id),
         ("remote_id", &arguments.remote_id),
         ("subscriber_id", &arguments.subscriber_id),
         ("relay_id", &arguments.relay_id),
         ("subnet", &arguments.subnet),
         ("state", &arguments.state),
-    ] {
-        if let Some(text) = text {
-            query.push_str(&format!("&{key}={}", escape(text)));
-        }
-    }
+    ]);
+    let places = || ip.iter().chain(&arguments.subnet);
+    let family = arguments.family.choose(
+        arguments.client_id.is_some() || places().any(|text| !text.contains(':')),
+        arguments.duid.is_some() || places().any(|text| text.contains(':')),
+    )?;
     let form = lease_form(&api, arguments.output.output)?;
-    let out = io::BufWriter::new(io::stdout().lock());
-    let mut listing = Listing::new(out, arguments.output.output);
-    let mut after = String::new();
-    loop {
-        let mut page: LeasePage = api.get(&format!("{LEASES_PATH}?{query}{after}"))?;
-        page.items.iter_mut().for_each(form);
-        listing.page(&page.items)?;
-        match page.next {
-            Some(next) => after = format!("&after={}", escape(&next)),
-            None => return Ok(listing.finish()?),
-        }
-    }
+    family.list(
+        arguments.output.output,
+        |out| {
+            pages::for_each::<Lease>(&api, LEASES_PATH, &query, |mut page| {
+                page.items.iter_mut().for_each(form);
+                out.page(&page.items)
+            })
+        },
+        |out| pages::for_each::<Lease6>(&api, LEASES6_PATH, &query, |page| out.page(&page.items)),
+    )
 }
 
 impl Row for Lease {

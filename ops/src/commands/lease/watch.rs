@@ -1,11 +1,13 @@
 //! `leasehold lease watch`: prints events of leases, hosts and members immediately.
 
 use crate::client::{AdminClient, AdminTarget, escape};
+use crate::commands::family::{Family, FamilyArgument};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
 use jiff::Timestamp;
 use ops_api::events::{EVENTS_PATH, EventEntry};
+use replication_ledger::EventKind;
 use std::io::{self, BufRead, BufReader, Write};
 use std::time::Duration;
 
@@ -21,8 +23,10 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "ID")]
     after: Option<String>,
     /// Only these kinds, such as lease_began,lease_ended
-    #[arg(long, value_name = "KINDS")]
+    #[arg(long, value_name = "KINDS", conflicts_with = "family")]
     kind: Option<String>,
+    #[command(flatten)]
+    family: FamilyArgument,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -34,8 +38,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let mut after = arguments.after.clone();
     let mut listing = Listing::new(io::stdout(), arguments.output.output);
     let mut has_answered = false;
+    let kinds = arguments.kind.clone().or(kinds_of(arguments.family.choose(false, false)?));
     loop {
-        match api.stream(&path(after.as_deref(), arguments.kind.as_deref())) {
+        match api.stream(&path(after.as_deref(), kinds.as_deref())) {
             Ok(answer) => {
                 has_answered = true;
                 // The member may stop at any time. The next call continues after the last event.
@@ -52,6 +57,14 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             Err(_) => std::thread::sleep(RETRY),
         }
     }
+}
+
+/// Returns the kinds to ask for. Events of hosts, members and the configuration go with any family.
+fn kinds_of(family: Family) -> Option<String> {
+    let of_ipv4 = [EventKind::LeaseBegan, EventKind::LeaseEnded, EventKind::Conflict];
+    let kinds =
+        EventKind::ALL.into_iter().filter(|it| family == Family::All || !of_ipv4.contains(it));
+    (family != Family::Ipv4).then(|| Vec::from_iter(kinds.map(EventKind::as_str)).join(","))
 }
 
 fn path(after: Option<&str>, kind: Option<&str>) -> String {
@@ -78,15 +91,26 @@ impl Row for EventEntry {
         &["at", "kind", "ip", "mac", "hostname", "remote_id", "other", "id"];
 
     fn for_people(&self) -> Option<(&'static str, String)> {
-        Some(("hostname", self.lease.as_ref()?.hostname_text.clone()?))
+        let name = match &self.lease6 {
+            Some(lease) => &lease.assignment.hostname_text,
+            None => &self.lease.as_ref()?.hostname_text,
+        };
+        Some(("hostname", name.clone()?))
     }
 
     fn cells(&self) -> Vec<String> {
         let at = i64::try_from(self.at).ok().and_then(|at| Timestamp::from_second(at).ok());
-        let lease = self.lease.as_ref();
+        let lease6 = self.lease6.as_ref().map(|lease| &lease.assignment);
+        let lease = match (self.lease.clone(), lease6.cloned()) {
+            (Some(it), _) => [Some(it.ip.to_string()), Some(it.mac), it.hostname, it.remote_id],
+            (_, Some(it)) => [Some(it.prefix), it.mac, it.hostname, it.remote_id],
+            (None, None) => Default::default(),
+        };
+        let [ip, mac, hostname, remote_id] = lease.map(Option::unwrap_or_default);
         let number = |name: &str, number: Option<u64>| number.map(|n| format!("{name} {n}"));
         let other = [
             self.reason.clone(),
+            lease6.map(|lease| format!("duid {}", lease.duid)),
             self.host.clone(),
             number("revision", self.revision),
             self.caller.as_ref().map(|caller| format!("by {caller}")),
@@ -95,10 +119,10 @@ impl Row for EventEntry {
         vec![
             at.map_or_else(String::new, |at| at.to_string()),
             self.kind.clone(),
-            lease.map_or_else(String::new, |lease| lease.ip.to_string()),
-            lease.map_or_else(String::new, |lease| lease.mac.clone()),
-            lease.and_then(|lease| lease.hostname.clone()).unwrap_or_default(),
-            lease.and_then(|lease| lease.remote_id.clone()).unwrap_or_default(),
+            ip,
+            mac,
+            hostname,
+            remote_id,
             other.into_iter().flatten().collect::<Vec<String>>().join(" "),
             self.id.clone(),
         ]

@@ -1,5 +1,9 @@
 //! The arguments of `leasehold leasequery`, and the conversion to a plan.
 
+mod v6;
+
+pub(super) use v6::plan6;
+
 use crate::terminal::output::Output;
 use anyhow::{Context, Result, bail};
 use clap::{ArgGroup, Args, ValueEnum};
@@ -7,43 +11,53 @@ use ops_config::{TlsFiles, value};
 use ops_daemon::tls::pem;
 use rustls::pki_types::ServerName;
 use server_requestor::{
-    Authenticator, Dialect, Hardware, Plan, Query, QueryFormat, QueryKey, QueryMode, QueryVpn,
-    Secret, TlsSettings, TlsStart, UnixSeconds, client_config, time_of_day,
+    Authenticator, Dialect, Hardware, Plan, Protocol, Query, QueryFormat, QueryKey, QueryMode,
+    QueryVpn, Secret, TlsSettings, TlsStart, UnixSeconds, client_config, time_of_day,
 };
+use server_wire::v6::{OptionCode as OptionCode6, PORT_SERVER};
 use server_wire::{BOOTP_PORT_SERVER, CodePoints, OptionCode};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("asked_for").multiple(true).required(true).args(
-    ["ip", "mac", "client_id", "remote_id", "relay_id", "all", "active"])))]
+    ["ip", "mac", "client_id", "duid", "remote_id", "relay_id", "link", "all", "active"])))]
 pub(crate) struct Arguments {
-    /// A server to query; several are allowed
+    /// A server to query; several are allowed. IPv6 addresses choose DHCPv6
     #[arg(long, value_name = "A[:PORT]", required = true, value_parser = server)]
-    server: Vec<SocketAddrV4>,
-    /// By address
+    server: Vec<SocketAddr>,
+    /// By address; in DHCPv6 also any address of a delegated prefix
     #[arg(long)]
-    ip: Option<Ipv4Addr>,
+    ip: Option<IpAddr>,
     /// By hardware address
     #[arg(long)]
     mac: Option<String>,
     /// By client identifier
     #[arg(long, value_name = "HEX")]
     client_id: Option<String>,
+    /// DHCPv6: by the client's DUID
+    #[arg(long, value_name = "HEX")]
+    duid: Option<String>,
     /// By remote-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
+    /// DHCPv6: the enterprise number of the Remote-ID. Leasehold servers do not need it
+    #[arg(long, value_name = "N", requires = "remote_id")]
+    enterprise: Option<u32>,
     /// By relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// All configured addresses
+    /// DHCPv6: the clients on the link with this address. With another key, only that link counts
+    #[arg(long, value_name = "ADDRESS")]
+    link: Option<Ipv6Addr>,
+    /// All configured addresses; in DHCPv6 all leases
     #[arg(long)]
     all: bool,
-    /// Print changes as they happen (RFC 7724). With --all, all present bindings come first
+    /// Print changes as they happen (RFC 7724, 7653). With --all, all present bindings come first
     #[arg(long, alias = "follow")]
     active: bool,
-    /// Over UDP; the default for --ip, --mac, --client-id and --remote-id
+    /// Over UDP; the default for --ip, --mac, --client-id, --duid, and --remote-id in DHCPv4
     #[arg(long, conflicts_with = "tcp")]
     udp: bool,
     /// Over TCP; the default for the others
@@ -59,7 +73,7 @@ pub(crate) struct Arguments {
     /// query
     #[arg(long, value_name = "ADDRESS")]
     giaddr: Option<Ipv4Addr>,
-    /// UDP: our port if it is not 67, for servers that answer to it (RFC 8357); 0 is any
+    /// UDP: our port if it is not 67 or 546, for servers that answer to it (RFC 8357); 0 is any
     #[arg(long, value_name = "PORT")]
     source_port: Option<u16>,
     /// UDP: file with a secret of RFC 3118, text or hexadecimal after "0x"; a configuration token
@@ -84,14 +98,15 @@ pub(crate) struct Arguments {
     vpn: Option<QueryVpn>,
     /// Also request these options, by name or number
     #[arg(long, value_name = "OPTION,...", value_delimiter = ',', value_parser = option)]
-    request: Vec<OptionCode>,
-    /// The timeout for a server. Default: 60s over UDP, the timeouts of the documents over TCP
+    request: Vec<RequestedOption>,
+    /// The timeout for a server. Default: 60s over UDP (20s in DHCPv6), the timeouts of the
+    /// documents over TCP
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     timeout: Option<Duration>,
     /// TCP: attempts for one server, with growing pauses
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..))]
     attempts: u32,
-    /// TCP: secure the connection, after DHCPTLS or from the start
+    /// TCP: secure the connection, after DHCPTLS or STARTTLS, or from the start
     #[arg(long, value_enum, value_name = "WHEN", num_args = 0..=1, default_missing_value = "upgrade", requires = "ca")]
     tls: Option<TlsWhen>,
     /// PEM file of the authority that signed the servers' certificates
@@ -124,16 +139,52 @@ enum DialectName {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum TlsWhen {
-    /// After DHCPTLS (RFC 7724)
+    /// After DHCPTLS (RFC 7724) or STARTTLS (RFC 7653)
     Upgrade,
     /// From the start
     Immediate,
 }
 
-fn server(text: &str) -> Result<SocketAddrV4, String> {
-    match text.parse::<Ipv4Addr>() {
-        Ok(address) => Ok(SocketAddrV4::new(address, BOOTP_PORT_SERVER)),
-        Err(_) => value::socket_v4(text),
+/// An option of `--request`, with its code in each family that has it.
+#[derive(Clone, Debug)]
+struct RequestedOption {
+    text: String,
+    v4: Option<OptionCode>,
+    v6: Option<OptionCode6>,
+}
+
+const MIXED_FAMILIES: &str =
+    "--server: IPv4 and IPv6 addresses are mixed; query each family with its own command";
+
+impl Arguments {
+    /// True if the servers are asked in DHCPv6.
+    pub(super) fn is_ipv6(&self) -> bool {
+        self.server.iter().any(SocketAddr::is_ipv6)
+    }
+
+    /// Returns the codes of `--request` in one family.
+    fn requested<C>(
+        &self,
+        protocol: &str,
+        code: fn(&RequestedOption) -> Option<C>,
+    ) -> Result<Vec<C>> {
+        let code = |option: &RequestedOption| {
+            code(option)
+                .with_context(|| format!("--request: `{}` is no option of {protocol}", option.text))
+        };
+        self.request.iter().map(code).collect()
+    }
+}
+
+fn server(text: &str) -> Result<SocketAddr, String> {
+    match (text.parse(), text.parse()) {
+        (Ok(IpAddr::V4(address)), _) => Ok((address, BOOTP_PORT_SERVER).into()),
+        (Ok(IpAddr::V6(address)), _) => Ok((address, PORT_SERVER).into()),
+        (_, Ok(address @ SocketAddr::V6(_))) => Ok(address),
+        _ if text.matches(':').count() > 1 => Err(format!(
+            "`{text}` is no server; write 2001:db8::1, or [2001:db8::1]:547 with a port"
+        )),
+        _ => value::socket_v4(text).map(SocketAddr::V4),
     }
 }
 
@@ -162,9 +213,11 @@ fn duration(text: &str) -> Result<Duration, String> {
     value::duration(text).map(|seconds| Duration::from_secs(seconds.into()))
 }
 
-fn option(text: &str) -> Result<OptionCode, String> {
-    let by_number = text.parse::<u8>().ok().map(OptionCode);
-    by_number.or_else(|| OptionCode::by_name(text)).ok_or_else(|| {
+fn option(text: &str) -> Result<RequestedOption, String> {
+    let v4 = text.parse().ok().map(OptionCode).or_else(|| OptionCode::by_name(text));
+    let v6 = text.parse().ok().map(OptionCode6).or_else(|| OptionCode6::by_name(text));
+    let is_known = v4.is_some() || v6.is_some();
+    is_known.then(|| RequestedOption { text: text.to_owned(), v4, v6 }).ok_or_else(|| {
         format!("`{text}` is no option; write a number, or a name such as \"domain-name\"")
     })
 }
@@ -219,23 +272,20 @@ fn vpn(text: &str) -> Result<QueryVpn, String> {
 pub(super) fn plan(arguments: &Arguments) -> Result<Plan> {
     let key = key(arguments)?;
     let by_identity = !matches!(key, QueryKey::RelayId(_) | QueryKey::Everything);
-    let mode = match (arguments.active, arguments.udp, arguments.tcp) {
-        (true, true, _) => bail!("--active goes over TCP; leave --udp out"),
-        (true, false, _) => QueryMode::Active,
-        (false, true, _) => QueryMode::Udp,
-        (false, false, true) => QueryMode::Bulk,
-        (false, false, false) if by_identity => QueryMode::Udp,
-        (false, false, false) => QueryMode::Bulk,
-    };
+    let servers = arguments.server.iter().map(|server| match server {
+        SocketAddr::V4(server) => Ok(*server),
+        SocketAddr::V6(_) => bail!(MIXED_FAMILIES),
+    });
+    let servers = servers.collect::<Result<Vec<_>>>()?;
     let query = Query {
         start_time: arguments.start_time.map(UnixSeconds::unix),
         end_time: arguments.end_time.map(UnixSeconds::unix),
         vpn: arguments.vpn.clone().unwrap_or_default(),
         reservations: arguments.reservations,
-        more_options: arguments.request.clone(),
+        more_options: arguments.requested("DHCPv4", |option| option.v4)?,
         ..Query::from(key)
     };
-    let mut plan = Plan::new(mode, &arguments.server, vec![query]);
+    let mut plan = Plan::new(mode(arguments, by_identity)?, &servers, vec![query]);
     plan.format = QueryFormat {
         dialect: match arguments.dialect {
             DialectName::Rfc => Dialect::Rfc,
@@ -244,6 +294,22 @@ pub(super) fn plan(arguments: &Arguments) -> Result<Plan> {
         numbers: arguments.numbers.unwrap_or_default(),
         ..QueryFormat::default()
     };
+    with_transport(plan, arguments)
+}
+
+fn mode(arguments: &Arguments, prefers_udp: bool) -> Result<QueryMode> {
+    Ok(match (arguments.active, arguments.udp, arguments.tcp) {
+        (true, true, _) => bail!("--active goes over TCP; leave --udp out"),
+        (true, false, _) => QueryMode::Active,
+        (false, true, _) => QueryMode::Udp,
+        (false, false, true) => QueryMode::Bulk,
+        (false, false, false) if prefers_udp => QueryMode::Udp,
+        (false, false, false) => QueryMode::Bulk,
+    })
+}
+
+/// Adds the settings that do not depend on the family.
+fn with_transport<F: Protocol>(mut plan: Plan<F>, arguments: &Arguments) -> Result<Plan<F>> {
     plan.keep_losers = arguments.show_all;
     plan.everything_first = arguments.active && arguments.all;
     plan.udp.giaddr = arguments.giaddr;
@@ -253,21 +319,39 @@ pub(super) fn plan(arguments: &Arguments) -> Result<Plan> {
     plan.deadline = arguments.timeout;
     plan.tcp.attempts = arguments.attempts;
     plan.tcp.tls = tls(arguments)?;
-    if plan.tcp.tls.is_some() && mode == QueryMode::Udp {
+    if plan.tcp.tls.is_some() && plan.mode == QueryMode::Udp {
         bail!("--tls needs a connection; add --tcp");
     }
     Ok(plan)
 }
 
+fn wrong(flag: &'static str) -> impl Fn(String) -> anyhow::Error {
+    move |reason| anyhow::anyhow!("{flag}: {reason}")
+}
+
+/// Returns the first flag that was given.
+fn first_given(flags: &[(&'static str, bool)]) -> Option<&'static str> {
+    flags.iter().find(|(_, is_given)| *is_given).map(|(flag, _)| *flag)
+}
+
 fn key(arguments: &Arguments) -> Result<QueryKey> {
-    let wrong = |flag: &'static str| move |reason: String| anyhow::anyhow!("{flag}: {reason}");
+    if let Some(flag) = first_given(&[
+        ("--ip with an IPv6 address", arguments.ip.is_some_and(|ip| ip.is_ipv6())),
+        ("--duid", arguments.duid.is_some()),
+        ("--link", arguments.link.is_some()),
+        ("--enterprise", arguments.enterprise.is_some()),
+    ]) {
+        bail!("{flag} needs DHCPv6; give --server an IPv6 address");
+    }
     let hardware = |text: &String| -> Result<Hardware> {
         let mac = value::mac(text).map_err(wrong("--mac"))?;
         Ok(Hardware { htype: mac.htype(), octets: mac.octets().to_vec() })
     };
     let mut hardware = arguments.mac.as_ref().map(hardware).transpose()?;
     let mut keys = Vec::new();
-    keys.extend(arguments.ip.map(QueryKey::Address));
+    if let Some(IpAddr::V4(address)) = arguments.ip {
+        keys.push(QueryKey::Address(address));
+    }
     if let Some(text) = &arguments.client_id {
         let identifier = value::hex(text).map_err(wrong("--client-id"))?.to_vec();
         keys.push(QueryKey::ClientIdentifier { identifier, hardware: hardware.take() });

@@ -11,8 +11,9 @@ use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result};
 use ops_daemon::error::chain;
 use server_requestor::{
-    Collected, ConnectionNotice, Plan, PrintedRecord, Query, QueryEvent, QueryKey, QueryMode,
-    QueryOutcome, Reconciler, RecordEffect, ServerIndex, ServerReport, collect, follow,
+    Collected, ConnectionNotice, Plan, Print, PrintedRecord, PrintedRecord6, Protocol, Query,
+    Query6, QueryEvent, QueryFormat, QueryFormat6, QueryKey, QueryMode, QueryOutcome, Reconciler,
+    ServerIndex, ServerReport, collect, follow,
 };
 use std::io;
 use std::process::ExitCode;
@@ -20,8 +21,45 @@ use std::process::ExitCode;
 /// All servers have answered, and none has data.
 const NOBODY_KNOWS: u8 = 3;
 
+/// The output for one address family.
+trait Family: Protocol {
+    type Line: Row + Print<Record = Self::Record, Server = Self::Server>;
+
+    /// Returns the meaning of [`QueryOutcome::Unknown`].
+    fn unknown(query: &Self::Query) -> String;
+}
+
+const NO_LEASE: &str = "has no lease for this query";
+
+impl Family for QueryFormat {
+    type Line = PrintedRecord;
+
+    fn unknown(query: &Query) -> String {
+        match query.key {
+            QueryKey::Address(address) => {
+                format!("has no data about {address}; it may not be in its configuration")
+            }
+            _ => NO_LEASE.to_owned(),
+        }
+    }
+}
+
+impl Family for QueryFormat6 {
+    type Line = PrintedRecord6;
+
+    fn unknown(_: &Query6) -> String {
+        NO_LEASE.to_owned()
+    }
+}
+
 pub(crate) fn run(arguments: Arguments) -> Result<ExitCode> {
-    let plan = arguments::plan(&arguments)?;
+    match arguments.is_ipv6() {
+        true => run_plan(arguments::plan6(&arguments)?, arguments),
+        false => run_plan(arguments::plan(&arguments)?, arguments),
+    }
+}
+
+fn run_plan<F: Family>(plan: Plan<F>, arguments: Arguments) -> Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()
@@ -30,7 +68,7 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode> {
         QueryMode::Active => runtime.block_on(show_changes(&plan, &arguments)),
         QueryMode::Udp | QueryMode::Bulk => {
             let mut progress = CommandProgress::unknown_count("receiving leases");
-            let see = |event: &QueryEvent| show_event(&plan, &mut progress, event);
+            let see = |event: &QueryEvent<F::Record>| show_event(&plan, &mut progress, event);
             let collected = runtime.block_on(collect(&plan, see))?;
             drop(progress);
             // This comes after the queries. Before, a server that closes a connection would end the
@@ -41,7 +79,11 @@ pub(crate) fn run(arguments: Arguments) -> Result<ExitCode> {
     }
 }
 
-fn show_event(plan: &Plan, progress: &mut CommandProgress, event: &QueryEvent) {
+fn show_event<F: Family>(
+    plan: &Plan<F>,
+    progress: &mut CommandProgress,
+    event: &QueryEvent<F::Record>,
+) {
     match event {
         QueryEvent::Records(records) => progress.add(records.len() as u64),
         QueryEvent::Notice(server, ConnectionNotice::Retrying { error, wait }) => {
@@ -61,19 +103,32 @@ impl Row for PrintedRecord {
     }
 }
 
+impl Row for PrintedRecord6 {
+    const COLUMNS: &'static [&'static str] = PrintedRecord6::COLUMNS;
+
+    fn cells(&self) -> Vec<String> {
+        PrintedRecord6::cells(self)
+    }
+}
+
 /// The number of lines that are printed together.
 const PAGE_LEN: usize = 5000;
 
-fn show(plan: &Plan, collected: &Collected, arguments: &Arguments) -> Result<ExitCode> {
+fn show<F: Family>(
+    plan: &Plan<F>,
+    collected: &Collected<F::Record>,
+    arguments: &Arguments,
+) -> Result<ExitCode> {
     let out = io::BufWriter::new(io::stdout().lock());
     let mut listing = Listing::new(out, arguments.output.output);
     let lines = collected.known.iter().flat_map(|known| {
-        let losers =
-            known.losers().iter().map(|loser| PrintedRecord::from_loser(loser, &plan.servers));
-        std::iter::once(PrintedRecord::from_best(known, &plan.servers)).chain(losers)
+        let losers = known.losers().iter().map(|loser| F::Line::from_loser(loser, &plan.servers));
+        std::iter::once(F::Line::from_best(known, &plan.servers)).chain(losers)
     });
+    let superseded: Vec<_> = collected.known.superseded().collect();
+    let shown = superseded.iter().filter(|_| arguments.show_all);
     let mut page = Vec::new();
-    for line in lines {
+    for line in lines.chain(shown.map(|loser| F::Line::from_loser(loser, &plan.servers))) {
         page.push(line);
         if page.len() == PAGE_LEN {
             listing.page(&page)?;
@@ -82,18 +137,23 @@ fn show(plan: &Plan, collected: &Collected, arguments: &Arguments) -> Result<Exi
     }
     listing.page(&page)?;
     listing.finish()?;
-    let disputed = collected.known.iter().filter(|known| known.is_disputed()).count();
+    let disputed =
+        collected.known.iter().filter(|known| known.is_disputed()).count() + superseded.len();
     if disputed > 0 {
         let hint = if arguments.show_all { "" } else { "; --show-all shows all answers" };
         eprintln!(
             "leasehold: servers differ about {disputed} addresses, the newest answer is shown{hint}"
         );
     }
-    Ok(verdict(&plan.queries, &collected.reports, collected.known.len()))
+    Ok(verdict::<F>(&plan.queries, &collected.reports, collected.known.len()))
 }
 
 /// Returns the exit status, and prints the errors.
-fn verdict(queries: &[Query], reports: &[ServerReport], known_len: usize) -> ExitCode {
+fn verdict<F: Family>(
+    queries: &[F::Query],
+    reports: &[ServerReport],
+    known_len: usize,
+) -> ExitCode {
     let mut known_without_lease = false;
     for report in reports {
         if let Some(error) = &report.error {
@@ -106,7 +166,7 @@ fn verdict(queries: &[Query], reports: &[ServerReport], known_len: usize) -> Exi
             );
         }
         for (query, outcome) in queries.iter().zip(&report.outcomes) {
-            if let Some(explanation) = outcome.as_ref().and_then(|it| explain(query, it)) {
+            if let Some(explanation) = outcome.as_ref().and_then(|it| explain::<F>(query, it)) {
                 eprintln!("leasehold: {} {explanation}", report.server);
             }
             known_without_lease |= *outcome == Some(QueryOutcome::NothingLeased);
@@ -126,37 +186,31 @@ fn verdict(queries: &[Query], reports: &[ServerReport], known_len: usize) -> Exi
 }
 
 /// Returns the meaning of an answer that has more than records. The server's name precedes it.
-fn explain(query: &Query, outcome: &QueryOutcome) -> Option<String> {
-    Some(match (outcome, &query.key) {
-        (QueryOutcome::Complete, _) => return None,
-        (QueryOutcome::Refused(status), _) => format!("refuses: {status}"),
-        (QueryOutcome::NothingLeased, _) => "has this client or address, but no lease".to_owned(),
-        (QueryOutcome::Shortened, _) => {
+fn explain<F: Family>(query: &F::Query, outcome: &QueryOutcome) -> Option<String> {
+    Some(match outcome {
+        QueryOutcome::Complete => return None,
+        QueryOutcome::Refused(status) => format!("refuses: {status}"),
+        QueryOutcome::NothingLeased => "has this client or address, but no lease".to_owned(),
+        QueryOutcome::Shortened => {
             "may have more addresses of this client; only leasequery over TCP lists all".to_owned()
         }
-        (QueryOutcome::Unknown, QueryKey::Address(address)) => {
-            format!("has no data about {address}; it may not be in its configuration")
-        }
-        (QueryOutcome::Unknown, _) => "has no lease for this query".to_owned(),
+        QueryOutcome::Unknown => F::unknown(query),
     })
 }
 
 /// Prints changes until the process is interrupted, or every server has failed permanently.
-async fn show_changes(plan: &Plan, arguments: &Arguments) -> Result<ExitCode> {
+async fn show_changes<F: Family>(plan: &Plan<F>, arguments: &Arguments) -> Result<ExitCode> {
     let mut listing = Listing::new(Prompt(io::stdout()), arguments.output.output);
     let mut known = Reconciler::new(false);
     let mut written = Ok(());
     let following = follow(plan, |event| match event {
         QueryEvent::Notice(server, notice) => print_notice(plan, server, &notice),
         QueryEvent::Records(records) => {
-            let lines: Vec<PrintedRecord> = records
+            let lines: Vec<F::Line> = records
                 .into_iter()
                 .filter_map(|record| {
-                    let address = record.address;
-                    let changed =
-                        matches!(known.add(record), RecordEffect::First | RecordEffect::Better(_));
-                    let now = known.get(address).filter(|_| changed)?;
-                    Some(PrintedRecord::from_best(now, &plan.servers))
+                    let now = known.add_change(record)?;
+                    Some(F::Line::from_best(now, &plan.servers))
                 })
                 .collect();
             if !lines.is_empty() && written.is_ok() {
@@ -176,7 +230,7 @@ async fn show_changes(plan: &Plan, arguments: &Arguments) -> Result<ExitCode> {
     listing.finish()?;
     match reports.is_empty() {
         true => Ok(ExitCode::SUCCESS),
-        false => Ok(verdict(&plan.queries, &reports, known.len())),
+        false => Ok(verdict::<F>(&plan.queries, &reports, known.len())),
     }
 }
 
@@ -195,7 +249,7 @@ impl<W: io::Write> io::Write for Prompt<W> {
     }
 }
 
-fn print_notice(plan: &Plan, server: ServerIndex, notice: &ConnectionNotice) {
+fn print_notice<F: Family>(plan: &Plan<F>, server: ServerIndex, notice: &ConnectionNotice) {
     let server = plan.servers[usize::from(server.0)];
     match notice {
         ConnectionNotice::Connected { secure: true } => {

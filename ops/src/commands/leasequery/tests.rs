@@ -1,8 +1,8 @@
 use super::*;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr};
 
 fn report(outcome: Option<QueryOutcome>) -> ServerReport {
-    let server = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 67);
+    let server = SocketAddr::from((Ipv4Addr::LOCALHOST, 67));
     let error = outcome
         .is_none()
         .then_some(server_requestor::RequestorError::Silent { server, seconds: 60 });
@@ -11,7 +11,7 @@ fn report(outcome: Option<QueryOutcome>) -> ServerReport {
 
 #[test]
 fn an_answer_without_records_is_explained() {
-    let explained = |key: QueryKey, outcome| explain(&Query::from(key), &outcome);
+    let explained = |key: QueryKey, outcome| explain::<QueryFormat>(&Query::from(key), &outcome);
     let address = || QueryKey::Address([10, 0, 0, 9].into());
     let unknown = explained(address(), QueryOutcome::Unknown).expect("an explanation");
     assert_eq!(unknown, "has no data about 10.0.0.9; it may not be in its configuration");
@@ -28,7 +28,11 @@ fn nobody_knows_is_said_only_if_everybody_has_answered() {
         let shown = format!("{outcomes:?} {known_len}");
         let reports: Vec<_> = outcomes.into_iter().map(report).collect();
         let queries = [Query::from(QueryKey::Everything)];
-        assert_eq!(verdict(&queries, &reports, known_len), ExitCode::from(expected), "{shown}");
+        assert_eq!(
+            verdict::<QueryFormat>(&queries, &reports, known_len),
+            ExitCode::from(expected),
+            "{shown}"
+        );
     };
     let complete = || Some(QueryOutcome::Complete);
     let unknown = || Some(QueryOutcome::Unknown);

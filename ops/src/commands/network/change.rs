@@ -8,7 +8,7 @@ use ops_api::network::NetworkOutcome;
 
 /// The arguments of every change.
 #[derive(Debug, Args)]
-pub(super) struct ChangeArguments {
+pub(crate) struct ChangeArguments {
     /// Only show the effect on clients
     #[arg(long, alias = "dry-run")]
     check: bool,

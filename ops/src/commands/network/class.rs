@@ -1,13 +1,13 @@
 //! `leasehold class`: the classes of network.toml.
 
 use super::change::{ChangeArguments, parameter};
-use super::values::{ReplyArguments, set_number, set_text};
+use super::values::{ReplyArguments, set_number, set_options, set_text, set_text_key};
 use crate::client::{AdminClient, AdminTarget, fill};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use ops_api::network::{CLASS_PATH, CLASSES_PATH, ClassPage};
-use ops_config::edit::ClassEntry;
+use ops_config::edit::{ClassEntry, Family};
 use std::io;
 
 #[derive(Debug, Subcommand)]
@@ -33,12 +33,28 @@ pub(crate) struct ValueArguments {
     expression: Option<String>,
     #[command(flatten)]
     reply: ReplyArguments,
+    /// The clients that can be in it. With `all`, --lease, --dns, --boot-file and --option affect
+    /// only DHCPv4. Default: ipv4
+    #[arg(long, value_parser = ["ipv4", "ipv6", "all"])]
+    family: Option<String>,
+    /// A DHCPv6 option, for a class of both families; several are allowed
+    #[arg(long = "option6", value_name = "NAME=VALUE")]
+    options6: Vec<String>,
+    /// The valid lifetime for DHCPv6, for a class of both families
+    #[arg(long, value_name = "TIME")]
+    lease6: Option<String>,
     /// Whether its clients get no answer
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     ignore: Option<bool>,
     /// The most addresses that its clients have together
     #[arg(long, value_name = "NUMBER")]
     addresses: Option<String>,
+    /// The most IPv6 addresses that its clients have together
+    #[arg(long, value_name = "NUMBER")]
+    addresses6: Option<String>,
+    /// The most delegated prefixes that its clients have together
+    #[arg(long, value_name = "NUMBER")]
+    prefixes: Option<String>,
     /// Put it before this class. Default: it keeps its place, and a new one comes last
     #[arg(long, value_name = "NAME")]
     before: Option<String>,
@@ -105,8 +121,17 @@ impl ValueArguments {
     fn changed(&self, mut entry: ClassEntry) -> Result<ClassEntry> {
         set_text(&mut entry.expression, self.expression.as_deref());
         set_number(&mut entry.addresses, self.addresses.as_deref(), "--addresses")?;
+        set_number(&mut entry.addresses6, self.addresses6.as_deref(), "--addresses6")?;
+        set_number(&mut entry.prefixes, self.prefixes.as_deref(), "--prefixes")?;
+        set_text_key(&mut entry.lease6, "valid", self.lease6.as_deref());
         entry.ignore = self.ignore.or(entry.ignore);
-        self.reply.change(&mut entry.options, &mut entry.lease, &mut entry.boot)?;
+        set_text(&mut entry.family, self.family.as_deref());
+        set_options(&mut entry.options6, &self.options6)?;
+        let (family, options, lease) = match entry.family.as_deref() {
+            Some("ipv6") => (Family::Ipv6, &mut entry.options6, &mut entry.lease6),
+            _ => (Family::Ipv4, &mut entry.options, &mut entry.lease),
+        };
+        self.reply.change(family, options, lease, &mut entry.boot)?;
         Ok(entry)
     }
 
@@ -125,7 +150,12 @@ impl Row for ClassEntry {
             self.expression.clone().unwrap_or_default(),
             if self.ignore == Some(true) { "yes" } else { "" }.to_owned(),
             self.addresses.map(|count| count.to_string()).unwrap_or_default(),
-            self.options.keys().map(String::as_str).collect::<Vec<_>>().join(" "),
+            self.options
+                .keys()
+                .chain(self.options6.keys())
+                .map(String::as_str)
+                .collect::<Vec<_>>()
+                .join(" "),
         ]
     }
 }

@@ -1,12 +1,14 @@
 //! `leasehold option`: the options for all subnets.
 
 use super::change::ChangeArguments;
-use super::values::option_value;
+use super::values::{one_family, option_value};
 use crate::client::{AdminClient, AdminTarget, fill};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use ops_api::network::{GlobalOption, OPTION_PATH, OPTIONS_PATH, OptionPage};
+use ops_api::subnets6::{OPTION6_PATH, OPTIONS6_PATH};
+use ops_config::edit::Family;
 use std::io;
 
 #[derive(Debug, Subcommand)]
@@ -29,6 +31,8 @@ pub(crate) struct SetArguments {
     #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     values: Vec<String>,
     #[command(flatten)]
+    table: TableArgument,
+    #[command(flatten)]
     change: ChangeArguments,
 }
 
@@ -37,11 +41,15 @@ pub(crate) struct ShowArguments {
     /// Its name in network.toml
     name: String,
     #[command(flatten)]
+    table: TableArgument,
+    #[command(flatten)]
     target: AdminTarget,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
+    #[command(flatten)]
+    table: TableArgument,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -53,32 +61,48 @@ pub(crate) struct RemoveArguments {
     /// Its name in network.toml
     name: String,
     #[command(flatten)]
+    table: TableArgument,
+    #[command(flatten)]
     change: ChangeArguments,
+}
+
+#[derive(Debug, Args)]
+struct TableArgument {
+    /// Options of DHCPv4 or of DHCPv6
+    #[arg(long, value_name = "ipv4|ipv6", value_parser = one_family, default_value = "ipv4")]
+    family: Family,
+}
+
+impl TableArgument {
+    fn path_of(&self, name: &str) -> String {
+        fill(self.family.pick(OPTION_PATH, OPTION6_PATH), name)
+    }
 }
 
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
-        Command::Set(SetArguments { name, values, change }) => {
+        Command::Set(SetArguments { table, name, values, change }) => {
             let value = match &values[..] {
                 [one] => option_value(one)?,
                 _ => values.iter().map(|text| option_value(text)).collect::<Result<_>>()?,
             };
-            let (path, option) = (fill(OPTION_PATH, &name), GlobalOption { name, value });
+            let (path, option) = (table.path_of(&name), GlobalOption { name, value });
             change.make(&option.name, |api, query| api.put(&format!("{path}{query}"), &option))
         }
-        Command::Show(ShowArguments { name, target }) => {
-            let option: GlobalOption = AdminClient::new(&target)?.get(&fill(OPTION_PATH, &name))?;
+        Command::Show(ShowArguments { table, name, target }) => {
+            let option: GlobalOption = AdminClient::new(&target)?.get(&table.path_of(&name))?;
             println!("{}", serde_json::to_string_pretty(&option)?);
             Ok(())
         }
-        Command::List(ListArguments { output, target }) => {
-            let page: OptionPage = AdminClient::new(&target)?.get(OPTIONS_PATH)?;
+        Command::List(ListArguments { table, output, target }) => {
+            let page: OptionPage =
+                AdminClient::new(&target)?.get(table.family.pick(OPTIONS_PATH, OPTIONS6_PATH))?;
             let mut listing = Listing::new(io::stdout().lock(), output.output);
             listing.page(&page.items)?;
             Ok(listing.finish()?)
         }
-        Command::Remove(RemoveArguments { name, change }) => {
-            change.make(&name, |api, query| api.delete_for(&(fill(OPTION_PATH, &name) + query)))
+        Command::Remove(RemoveArguments { table, name, change }) => {
+            change.make(&name, |api, query| api.delete_for(&(table.path_of(&name) + query)))
         }
     }
 }

@@ -8,6 +8,7 @@ use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use ops_api::network::{POOL_PATH, POOLS_PATH, PoolPage};
+use ops_api::subnets6::{ADDRESS_POOL6_PATH, ADDRESS_POOLS6_PATH};
 use ops_config::edit::PoolEntry;
 use std::io;
 
@@ -90,8 +91,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let AddArguments { pool: PoolArguments { subnet, range }, change, .. } = &values;
             let entry =
                 values.changed(PoolEntry { range: range.clone(), ..PoolEntry::default() })?;
-            change
-                .make(&subnet.subnet, |api, query| api.post(&subnet.url(POOLS_PATH, query), &entry))
+            change.make(&subnet.subnet, |api, query| api.post(&pools_url(subnet, query), &entry))
         }
         Command::Set(SetArguments { new_range, values }) => {
             let AddArguments { pool, change, .. } = &values;
@@ -106,7 +106,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             Ok(())
         }
         Command::List(ListArguments { subnet, output, target }) => {
-            let page: PoolPage = AdminClient::new(&target)?.get(&subnet.url(POOLS_PATH, "?"))?;
+            let page: PoolPage = AdminClient::new(&target)?.get(&pools_url(&subnet, "?"))?;
             let mut listing = Listing::new(io::stdout().lock(), output.output);
             listing.page(&page.items)?;
             Ok(listing.finish()?)
@@ -117,9 +117,14 @@ pub(crate) fn run(command: Command) -> Result<()> {
     }
 }
 
+fn pools_url(subnet: &SubnetArguments, query: &str) -> String {
+    subnet.url(subnet.family().pick(POOLS_PATH, ADDRESS_POOLS6_PATH), query)
+}
+
 impl PoolArguments {
     fn url(&self, query: &str) -> String {
-        self.subnet.url(&POOL_PATH.replace("{range}", &escape(&self.range)), query)
+        let path = self.subnet.family().pick(POOL_PATH, ADDRESS_POOL6_PATH);
+        self.subnet.url(&path.replace("{range}", &escape(&self.range)), query)
     }
 }
 
@@ -127,7 +132,8 @@ impl AddArguments {
     fn changed(&self, mut entry: PoolEntry) -> Result<PoolEntry> {
         set_list(&mut entry.classes, &self.classes);
         set_list(&mut entry.exclude, &self.exclude);
-        self.reply.change(&mut entry.options, &mut entry.lease, &mut entry.boot)?;
+        let family = self.pool.subnet.family();
+        self.reply.change(family, &mut entry.options, &mut entry.lease, &mut entry.boot)?;
         Ok(entry)
     }
 }

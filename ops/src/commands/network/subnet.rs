@@ -1,14 +1,16 @@
 //! `leasehold subnet`: the subnets of network.toml.
 
 use super::change::{ChangeArguments, parameter};
-use super::values::{ReplyArguments, set_list, set_number, set_text};
+use super::values::{ReplyArguments, one_family, set_list, set_number, set_text};
 use crate::client::{AdminClient, AdminTarget, fill};
+use crate::commands::family::{Family as Families, FamilyArgument};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use ops_api::network::SUBNET_PATH;
 use ops_api::subnets::{Pool, SUBNETS_PATH, Subnet, SubnetPage};
-use ops_config::edit::SubnetEntry;
+use ops_api::subnets6::{SUBNET6_PATH, SUBNETS6_PATH};
+use ops_config::edit::{Family, SubnetEntry};
 use std::io;
 
 #[derive(Debug, Subcommand)]
@@ -33,11 +35,14 @@ pub(super) struct SubnetArguments {
     /// The name of its VPN in network.toml
     #[arg(long)]
     vpn: Option<String>,
+    /// The family of a subnet that is given by its name. Default: ipv4
+    #[arg(long, value_name = "ipv4|ipv6", value_parser = one_family)]
+    family: Option<Family>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct AddArguments {
-    /// Its addresses, such as 10.30.0.0/24
+    /// Its addresses, such as 10.30.0.0/24 or 2001:db8:30::/64
     prefix: String,
     /// The name of its VPN
     #[arg(long)]
@@ -69,6 +74,9 @@ struct ValueArguments {
     /// Addresses in the pools that nobody gets; several are allowed
     #[arg(long, value_name = "RANGE")]
     exclude: Vec<String>,
+    /// IPv6: a pool of delegated prefixes; several are allowed
+    #[arg(long = "prefix-pool", value_name = "NAME")]
+    prefix_pools: Vec<String>,
     #[command(flatten)]
     reply: ReplyArguments,
     /// Its name for people
@@ -105,6 +113,8 @@ pub(crate) struct ListArguments {
     #[arg(long)]
     label: Option<String>,
     #[command(flatten)]
+    family: FamilyArgument,
+    #[command(flatten)]
     output: Output,
     #[command(flatten)]
     target: AdminTarget,
@@ -121,39 +131,55 @@ pub(crate) struct RemoveArguments {
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
         Command::Add(AddArguments { prefix, vpn, values, change }) => {
+            let family =
+                if ops_config::value::is_ipv6(&prefix) { Family::Ipv6 } else { Family::Ipv4 };
+            let path = family.pick(SUBNETS_PATH, SUBNETS6_PATH);
             let mut entry = SubnetEntry { prefix, vpn, ..SubnetEntry::default() };
-            values.change(&mut entry)?;
-            change.make(&entry.prefix, |api, query| {
-                api.post(&format!("{SUBNETS_PATH}{query}"), &entry)
-            })
+            values.change(family, &mut entry)?;
+            change.make(&entry.prefix, |api, query| api.post(&format!("{path}{query}"), &entry))
         }
         Command::Set(SetArguments { subnet, prefix, values, change }) => {
             let api = AdminClient::new(&change.target)?;
-            let mut entry: SubnetEntry = api.get(&subnet.url(SUBNET_PATH, "?"))?;
+            let mut entry: SubnetEntry = api.get(&subnet.own_url("?"))?;
             entry.prefix = prefix.unwrap_or(entry.prefix);
-            values.change(&mut entry)?;
-            change
-                .make(&entry.prefix, |api, query| api.put(&subnet.url(SUBNET_PATH, query), &entry))
+            values.change(subnet.family(), &mut entry)?;
+            change.make(&entry.prefix, |api, query| api.put(&subnet.own_url(query), &entry))
         }
         Command::Show(ShowArguments { subnet, target }) => {
-            let entry: SubnetEntry =
-                AdminClient::new(&target)?.get(&subnet.url(SUBNET_PATH, "?"))?;
+            let entry: SubnetEntry = AdminClient::new(&target)?.get(&subnet.own_url("?"))?;
             println!("{}", serde_json::to_string_pretty(&entry)?);
             Ok(())
         }
-        Command::List(ListArguments { label, output, target }) => {
-            let path = format!("{SUBNETS_PATH}?{}", parameter("label", label.as_deref()));
-            let page: SubnetPage = AdminClient::new(&target)?.get(&path)?;
+        Command::List(ListArguments { label, family, output, target }) => {
+            let paths: &[&str] = match family.choose(false, false)? {
+                Families::Ipv4 => &[SUBNETS_PATH],
+                Families::Ipv6 => &[SUBNETS6_PATH],
+                Families::All => &[SUBNETS_PATH, SUBNETS6_PATH],
+            };
+            let (api, query) = (AdminClient::new(&target)?, parameter("label", label.as_deref()));
+            let mut subnets = Vec::new();
+            for path in paths {
+                subnets.extend(api.get::<SubnetPage>(&format!("{path}?{query}"))?.items);
+            }
             let mut listing = Listing::new(io::BufWriter::new(io::stdout().lock()), output.output);
-            listing.page(&page.items)?;
+            listing.page(&subnets)?;
             Ok(listing.finish()?)
         }
-        Command::Remove(RemoveArguments { subnet, change }) => change
-            .make(&subnet.subnet, |api, query| api.delete_for(&subnet.url(SUBNET_PATH, query))),
+        Command::Remove(RemoveArguments { subnet, change }) => {
+            change.make(&subnet.subnet, |api, query| api.delete_for(&subnet.own_url(query)))
+        }
     }
 }
 
 impl SubnetArguments {
+    pub(super) fn family(&self) -> Family {
+        self.family.or_else(|| Family::of(&self.subnet)).unwrap_or_default()
+    }
+
+    fn own_url(&self, query: &str) -> String {
+        self.url(self.family().pick(SUBNET_PATH, SUBNET6_PATH), query)
+    }
+
     /// Returns the URL of a path below this subnet. `query` begins with `?`.
     pub(super) fn url(&self, path: &str, query: &str) -> String {
         format!("{}{query}{}", fill(path, &self.subnet), parameter("vpn", self.vpn.as_deref()))
@@ -161,7 +187,7 @@ impl SubnetArguments {
 }
 
 impl ValueArguments {
-    fn change(&self, entry: &mut SubnetEntry) -> Result<()> {
+    fn change(&self, family: Family, entry: &mut SubnetEntry) -> Result<()> {
         // Its rules would be lost, and with them the limit to some classes.
         if let Some(pool) = entry.pool.first().filter(|_| !self.pools.is_empty()) {
             bail!(
@@ -172,13 +198,14 @@ impl ValueArguments {
         }
         set_list(&mut entry.pools, &self.pools);
         set_list(&mut entry.exclude, &self.exclude);
+        set_list(&mut entry.prefix_pools, &self.prefix_pools);
         set_list(&mut entry.labels, &self.labels);
         set_list(&mut entry.relays, &self.relays);
         set_text(&mut entry.name, self.name.as_deref());
         set_text(&mut entry.note, self.note.as_deref());
         set_text(&mut entry.network, self.network.as_deref());
         set_number(&mut entry.vlan, self.vlan.as_deref(), "--vlan")?;
-        self.reply.change(&mut entry.options, &mut entry.lease, &mut entry.boot)
+        self.reply.change(family, &mut entry.options, &mut entry.lease, &mut entry.boot)
     }
 }
 
@@ -196,7 +223,12 @@ impl Row for Subnet {
             self.vpn.clone().unwrap_or_default(),
             self.name.clone().unwrap_or_default(),
             self.vlan.map(|number| number.to_string()).unwrap_or_default(),
-            self.pools.iter().map(|pool| &*pool.range).collect::<Vec<_>>().join(" "),
+            self.pools
+                .iter()
+                .map(|pool| &*pool.range)
+                .chain(self.prefix_pools.iter().map(String::as_str))
+                .collect::<Vec<_>>()
+                .join(" "),
             sum(|pool| pool.size),
             sum(|pool| pool.states.get("active").copied().unwrap_or_default()),
             sum(|pool| pool.free.values().sum()),

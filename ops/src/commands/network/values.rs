@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 use clap::Args;
-use ops_config::edit::{Keys, of_toml};
+use ops_config::edit::{Family, Keys, of_toml};
 use serde_json::Value;
 use std::str::FromStr;
 
@@ -19,10 +19,10 @@ pub(super) struct ReplyArguments {
     /// ntp-servers=["10.0.0.1"]; several are allowed
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
-    /// The lease time, such as 12h
+    /// The lease time, such as 12h. For IPv6 it is the valid lifetime
     #[arg(long, value_name = "TIME")]
     lease: Option<String>,
-    /// The boot file
+    /// The boot file. For IPv6 it is a URL
     #[arg(long, value_name = "FILE")]
     boot_file: Option<String>,
     /// The address of the boot server
@@ -33,28 +33,45 @@ pub(super) struct ReplyArguments {
 impl ReplyArguments {
     pub(super) fn change(
         &self,
+        family: Family,
         options: &mut Keys,
         lease: &mut Keys,
         boot: &mut Keys,
     ) -> Result<()> {
-        for (name, given) in
-            [("routers", &self.routers), ("domain-name-servers", &self.name_servers)]
-        {
+        if family == Family::Ipv6 && !self.routers.is_empty() {
+            bail!("--router: IPv6 clients learn their routers from router advertisements");
+        }
+        if family == Family::Ipv6 && self.next_server.is_some() {
+            bail!("--next-server: for IPv6, write the server into the URL of --boot-file");
+        }
+        let name_servers = family.pick("domain-name-servers", "dns-servers");
+        for (name, given) in [("routers", &self.routers), (name_servers, &self.name_servers)] {
             let mut list = Vec::new();
             set_list(&mut list, given);
             if !given.is_empty() {
                 set_key(options, name, (!list.is_empty()).then(|| list.into()));
             }
         }
-        let set = |keys: &mut Keys, key, given: &Option<String>| {
-            if let Some(given) = given {
-                set_key(keys, key, (!given.is_empty()).then(|| given.as_str().into()));
-            }
-        };
-        set(lease, "default", &self.lease);
-        set(boot, "file", &self.boot_file);
-        set(boot, "next_server", &self.next_server);
+        set_text_key(lease, family.pick("default", "valid"), self.lease.as_deref());
+        set_text_key(boot, "next_server", self.next_server.as_deref());
+        let (keys, file) = family.pick((boot, "file"), (&mut *options, "bootfile-url"));
+        set_text_key(keys, file, self.boot_file.as_deref());
         set_options(options, &self.options)
+    }
+}
+
+/// Parses `--family` of a command that is about one object.
+pub(super) fn one_family(text: &str) -> Result<Family, &'static str> {
+    match text {
+        "ipv4" => Ok(Family::Ipv4),
+        "ipv6" => Ok(Family::Ipv6),
+        _ => Err("write ipv4 or ipv6"),
+    }
+}
+
+pub(super) fn set_text_key(keys: &mut Keys, key: &str, given: Option<&str>) {
+    if let Some(given) = given {
+        set_key(keys, key, (!given.is_empty()).then(|| given.into()));
     }
 }
 

@@ -1,11 +1,13 @@
 //! The first member.toml and network.toml of a new server, from the settings of the machine.
 
+use super::links::ClientLinks;
 use clap::Args;
 use ops_config::value::socket;
 use replication_ledger::{AddressRange, Prefix, Role};
 use server_wire::BOOTP_PORT_SERVER;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
+use std::str::FromStr;
 
 /// The port at which members reach each other.
 const PEER_PORT: u16 = 6747;
@@ -47,16 +49,16 @@ pub(crate) struct AdminSettings {
     pub(crate) ca_name: Vec<String>,
 }
 
-/// Returns member.toml. `link` is `None` for a witness.
+/// Returns member.toml.
 pub(crate) fn member_toml(
     id: Option<u32>,
     name: &str,
     data_dir: &Path,
     peer: IpAddr,
-    link: Option<&ClientLink>,
+    links: &ClientLinks,
     admin: &AdminSettings,
 ) -> String {
-    let role = if link.is_some() { Role::Server } else { Role::Witness }.as_str();
+    let role = if links.interface().is_some() { Role::Server } else { Role::Witness }.as_str();
     let line = |setting: String, comment: &str| format!("{setting:<33} # {comment}\n");
     let mut text = format!(
         "# What belongs to this member. Made by `leasehold setup`; all keys: {SAMPLES}/member.toml\n\
@@ -70,7 +72,7 @@ pub(crate) fn member_toml(
         text += &format!("name = {name:?}\n");
     }
     text += &format!("data_dir = {data_dir:?}\nrole = \"{role}\"\n\n");
-    if let Some(ClientLink { interface, address, .. }) = link {
+    if let Some(ClientLink { interface, address, .. }) = &links.ipv4 {
         text += "[dhcp]\n";
         let interfaces = format!("interfaces = [\"{interface}\"]");
         text += &line(interfaces, "links whose clients this server answers");
@@ -78,6 +80,7 @@ pub(crate) fn member_toml(
         text += &line(listen, "messages of relay agents, and renewals");
         text += &format!("server_id = \"{address}\"\n\n");
     }
+    text.extend(links.ipv6.iter().map(|link| link.member_section()));
     let peer = SocketAddr::new(peer, PEER_PORT);
     text += &format!("[peer]\n{}\n", line(format!("listen = \"{peer}\""), "for the other members"));
     let (address, comment) = match (admin.open_console, peer.is_ipv4()) {
@@ -181,14 +184,14 @@ pub(crate) fn router(routes: &str, interface: &str, own: Option<Ipv4Addr>) -> Op
 
 /// Returns the name servers and the domain in `resolv.conf`. Servers on loopback are left out,
 /// because clients cannot reach them.
-pub(crate) fn resolver(resolv_conf: &str) -> (Vec<Ipv4Addr>, Option<String>) {
+pub(crate) fn resolver<A: FromStr>(resolv_conf: &str) -> (Vec<A>, Option<String>) {
     let (mut servers, mut domain) = (Vec::new(), None);
     for line in resolv_conf.lines() {
         let mut words = line.split_whitespace();
         match (words.next(), words.next()) {
             (Some("nameserver"), Some(server)) => {
-                let server: Option<Ipv4Addr> = server.parse().ok();
-                servers.extend(server.filter(|server| !server.is_loopback()));
+                let is_loopback = server.parse().is_ok_and(|it: IpAddr| it.is_loopback());
+                servers.extend(server.parse::<A>().ok().filter(|_| !is_loopback));
             }
             (Some("domain" | "search"), Some(name)) if name != "." => {
                 domain = Some(name.trim_end_matches('.').to_owned());
@@ -201,6 +204,9 @@ pub(crate) fn resolver(resolv_conf: &str) -> (Vec<Ipv4Addr>, Option<String>) {
 
 /// Returns the address of a member with the usual port if it has none.
 pub(crate) fn peer_address(text: &str) -> String {
+    if let Ok(address) = text.parse::<IpAddr>() {
+        return SocketAddr::new(address, PEER_PORT).to_string();
+    }
     let has_port = socket(text).is_ok()
         || text.rsplit_once(':').is_some_and(|(host, port)| {
             !host.contains(':') && !host.is_empty() && port.parse::<u16>().is_ok()
@@ -239,7 +245,7 @@ mod tests {
                 "dhcp-a",
                 data,
                 link_address(),
-                link,
+                &ClientLinks { ipv4: link.cloned(), ipv6: None },
                 &AdminSettings::default(),
             );
             let read = ops_config::member("member.toml", &text).expect("it is good");
@@ -252,7 +258,8 @@ mod tests {
         let check = |open_console, peer: &str, expected: &str| {
             let admin = AdminSettings { open_console, ca_name: vec!["dhcp-b".to_owned()] };
             let peer = peer.parse().expect("an address");
-            let text = member_toml(None, "dhcp-a", Path::new("/d"), peer, None, &admin);
+            let text =
+                member_toml(None, "dhcp-a", Path::new("/d"), peer, &ClientLinks::default(), &admin);
             let read = ops_config::member("member.toml", &text).expect("it is good");
             assert_eq!(read.console_url(), expected);
             assert_eq!(read.admin.listen.is_ipv6(), expected.contains('['));
@@ -306,9 +313,9 @@ mod tests {
     fn clients_get_the_name_servers_that_they_can_reach() {
         let text = "# by hand\nsearch example.net example.org\nnameserver 127.0.0.53\n\
                     nameserver 192.0.2.53\nnameserver 2001:db8::53\n";
-        let found = resolver(text);
+        let found = resolver::<Ipv4Addr>(text);
         assert_eq!(found, (vec![[192, 0, 2, 53].into()], Some("example.net".to_owned())));
-        assert_eq!(resolver("search .\n"), (Vec::new(), None));
+        assert_eq!(resolver::<Ipv4Addr>("search .\n"), (Vec::new(), None));
     }
 
     #[test]
@@ -317,6 +324,8 @@ mod tests {
         check("dhcp-a", "dhcp-a:6747");
         check("dhcp-a:1", "dhcp-a:1");
         check("192.0.2.1", "192.0.2.1:6747");
+        check("2001:db8::1", "[2001:db8::1]:6747");
+        check("[2001:db8::1]", "[2001:db8::1]:6747");
         check("[2001:db8::1]:7", "[2001:db8::1]:7");
     }
 }

@@ -5,22 +5,26 @@
 
 mod data_access;
 mod first_config;
+mod ipv6;
+mod links;
 mod other_servers;
 
 use super::cluster::backup::{self, RestoreArguments};
 use super::cluster::rejoin::{self, is_out};
+use super::family::Family;
 use crate::client::{AdminClient, AdminTarget, CONFIG, DATA_DIR};
 use crate::terminal::confirmation::confirm;
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use first_config::{AdminSettings, ClientLink, ClientSettings};
+use links::{ClientLinks, client_settings};
 use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH, MemberMode};
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_api::rejoin::Rejoin;
 use ops_config::{CaNames, MemberConfig};
 use ops_daemon::data_directory::IDENTITY;
-use replication_ledger::{AddressRange, MemberId, Prefix};
+use replication_ledger::{AddressRange, MemberId};
 use replication_member::{Mode, SilentReason};
 use replication_raft::{Entropy, SystemClock};
 use server_link::{Interface, interfaces};
@@ -46,6 +50,9 @@ pub(crate) struct Arguments {
     /// The interface whose clients get addresses, such as eth1. Default: the only one with an
     /// address
     interface: Option<String>,
+    /// Serve DHCPv4, DHCPv6 or both. Default: ipv4, or ipv6 if the interface has no IPv4 address
+    #[arg(long, value_enum, conflicts_with = "witness")]
+    family: Option<Family>,
     /// Join the cluster of this member. Reads the token from standard input. Default: a new cluster
     #[arg(long, value_name = "HOST[:PORT]")]
     join: Option<String>,
@@ -94,6 +101,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
     let text = fs::read_to_string(path).with_context(|| unreadable(path))?;
     let config = ops_config::member(&path.display().to_string(), &text)?;
+    check_family(arguments.family, &config).with_context(|| path.display().to_string())?;
     check_admin(&arguments.admin, &config).with_context(|| path.display().to_string())?;
     if is_for_service(arguments) && AdminClient::new(&AdminTarget::local(&config.data_dir)).is_err()
     {
@@ -141,7 +149,8 @@ fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
     let (listen, names) = (config.admin.listen, &wanted.ca_name);
     let restart = "under [admin], run `systemctl restart leasehold`, and repeat this command";
     if wanted.open_console && listen.ip().is_loopback() {
-        bail!("--open-console: write listen = \"0.0.0.0:{}\" {restart}", listen.port());
+        let any = if config.peer.advertise.is_ipv4() { "0.0.0.0" } else { "[::]" };
+        bail!("--open-console: write listen = \"{any}:{}\" {restart}", listen.port());
     }
     if !names.is_empty() && CaNames::of(names.clone()) != config.admin.ca_names {
         bail!(
@@ -149,6 +158,20 @@ fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
         );
     }
     Ok(())
+}
+
+fn check_family(wanted: Option<Family>, config: &MemberConfig) -> Result<()> {
+    let missing = match wanted {
+        Some(Family::Ipv4 | Family::All) if config.dhcp.is_none() => {
+            "[dhcp] with listen and server_id"
+        }
+        Some(Family::Ipv6 | Family::All) if config.dhcp6.is_none() => "[dhcp6] with interfaces",
+        _ => return Ok(()),
+    };
+    bail!(
+        "--family: add {missing} and run `systemctl restart leasehold`; then `leasehold subnet add` \
+         gives clients their addresses"
+    )
 }
 
 /// True if systemd runs this member.
@@ -166,27 +189,22 @@ fn write_config(
     interfaces: &BTreeMap<String, Interface>,
     join: Option<&str>,
 ) -> Result<()> {
-    let link = match arguments.witness {
-        true => None,
-        false => Some(choose_link(interfaces, arguments.interface.as_deref())?),
+    let links = match arguments.witness {
+        true => ClientLinks::default(),
+        false => ClientLinks::choose(interfaces, arguments.interface.as_deref(), arguments.family)?,
     };
-    let peer: IpAddr = match (join, &link) {
-        (Some(member), _) => own_address_towards(member)?,
-        (None, Some(link)) => link.address.into(),
-        (None, None) => bail!("--witness: needs --join"),
+    let peer = match join {
+        Some(member) => own_address_towards(member)?,
+        None => links.address().context("--witness: needs --join")?,
     };
     let name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let name = name.trim().split('.').next().unwrap_or_default();
     let is_founder = join.is_none() && arguments.restore.is_none();
     let id = arguments.id.map(NonZeroU32::get).or(is_founder.then_some(1));
-    if let (Some(link), None, None) = (&link, join, &arguments.restore) {
-        let settings = client_settings(link);
-        let (_, pools) =
-            first_config::network_toml(link, &settings).with_context(|| no_room(link))?;
-        confirm_clients(arguments.yes, &interfaces[&link.interface], link, &settings, &pools)?;
+    if is_founder {
+        confirm_clients(arguments.yes, interfaces, &links)?;
     }
-    let text =
-        first_config::member_toml(id, name, &arguments.data, peer, link.as_ref(), &arguments.admin);
+    let text = first_config::member_toml(id, name, &arguments.data, peer, &links, &arguments.admin);
     let path = &arguments.config;
     write_readable(path, &text).with_context(|| format!("cannot write {}", path.display()))?;
     println!("{}: written", path.display());
@@ -214,49 +232,6 @@ fn create_readable(folder: &Path) -> std::io::Result<()> {
     fs::set_permissions(folder, Permissions::from_mode(0o755))
 }
 
-/// Returns the named link, or the only one that can have clients.
-fn choose_link(
-    interfaces: &BTreeMap<String, Interface>,
-    named: Option<&str>,
-) -> Result<ClientLink> {
-    let links: Vec<ClientLink> =
-        interfaces.iter().filter_map(|(name, interface)| link_of(name, interface)).collect();
-    let list: Vec<String> =
-        links.iter().map(|link| format!("{} ({})", link.interface, link.address)).collect();
-    let list = list.join(", ");
-    match (named, &links[..]) {
-        (Some(name), _) => {
-            let link = links.iter().find(|link| link.interface == name).cloned();
-            link.with_context(|| match interfaces.contains_key(name) {
-                true => format!(
-                    "{name} is not up, or has no IPv4 address. The server needs one in the network \
-                     of its clients: `ip link set {name} up; ip address add 192.168.5.1/24 dev {name}`"
-                ),
-                false => format!("there is no interface {name}; ready for clients are: {list}"),
-            })
-        }
-        (None, [link]) => Ok(link.clone()),
-        (None, []) => bail!(
-            "no interface is up and has an IPv4 address; the server needs one in the network of its \
-             clients"
-        ),
-        (None, _) => bail!("name the interface of your clients: {list}"),
-    }
-}
-
-fn link_of(name: &str, interface: &Interface) -> Option<ClientLink> {
-    let mut addresses = interface.addresses.iter();
-    let own = addresses.find(|own| !own.address.is_link_local())?;
-    let len = u32::from(own.mask).leading_ones() as u8;
-    let address = Ipv4Addr::from(u32::from(own.address) & u32::from(own.mask));
-    let (interface_name, prefix) = (name.to_owned(), Prefix { address, len });
-    (interface.is_up && interface.is_ethernet).then_some(ClientLink {
-        interface: interface_name,
-        address: own.address,
-        prefix,
-    })
-}
-
 /// Returns the address from which this machine reaches a member.
 fn own_address_towards(member: &str) -> Result<IpAddr> {
     let unreachable = || format!("--join: cannot find a way to {member}");
@@ -272,36 +247,36 @@ fn own_address_towards(member: &str) -> Result<IpAddr> {
     Ok(socket.local_addr().with_context(unreachable)?.ip())
 }
 
-/// Returns the settings that this machine uses itself on the link.
-fn client_settings(link: &ClientLink) -> ClientSettings {
-    let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
-    // With systemd-resolved, the other file names only loopback.
-    let files = ["/run/systemd/resolve/resolv.conf", "/etc/resolv.conf"];
-    let resolvers = files.map(|path| first_config::resolver(&read(path)));
-    let known = resolvers.into_iter().find(|(servers, _)| !servers.is_empty());
-    let (name_servers, domain) = known.unwrap_or_default();
-    let routes = read("/proc/net/route");
-    let is_router = read("/proc/sys/net/ipv4/ip_forward").trim() == "1";
-    let router = first_config::router(&routes, &link.interface, is_router.then_some(link.address));
-    ClientSettings { router, name_servers, domain }
-}
-
 fn confirm_clients(
     yes: bool,
-    interface: &Interface,
-    link: &ClientLink,
-    settings: &ClientSettings,
-    pools: &[AddressRange],
+    interfaces: &BTreeMap<String, Interface>,
+    links: &ClientLinks,
 ) -> Result<()> {
-    let name = &link.interface;
+    let Some(name) = links.interface() else { return Ok(()) };
+    let (interface, mut plans, mut others) = (&interfaces[name], Vec::new(), Vec::new());
     println!("Looking for other DHCP servers on {name} ...");
     // Any bits of a random number are random, too.
     let xid = SystemClock.draw().context("the system has no random numbers")? as u32;
-    let others = other_servers::find(interface, xid).with_context(|| {
-        format!("cannot send on {name}; run this as root, and check that the interface is up")
-    })?;
-    let others: Vec<String> = others.iter().map(Ipv4Addr::to_string).collect();
-    let mut text = plan(link, settings, pools);
+    let cannot_send =
+        || format!("cannot send on {name}; run this as root, and check that the interface is up");
+    if let Some(link) = &links.ipv4 {
+        let settings = client_settings(link);
+        let (_, pools) =
+            first_config::network_toml(link, &settings).with_context(|| no_room(link))?;
+        plans.push(plan(link, &settings, &pools));
+        let found = other_servers::find(interface, xid).with_context(cannot_send)?;
+        others.extend(found.iter().map(ToString::to_string));
+    }
+    if let Some(link) = &links.ipv6 {
+        plans.push(link.plan(&links::resolver().0));
+        match other_servers::find6(interface, xid) {
+            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => plans.push(
+                "A DHCPv6 client of this machine has port 546, so other DHCPv6 servers were not looked for.".to_owned(),
+            ),
+            found => others.extend(found.with_context(cannot_send)?.iter().map(ToString::to_string)),
+        }
+    }
+    let mut text = plans.join("\n");
     if !others.is_empty() {
         let others = others.join(" and ");
         if yes {
@@ -423,17 +398,23 @@ fn apply_network(
     config: &MemberConfig,
     interfaces: &BTreeMap<String, Interface>,
 ) -> Result<()> {
-    let names = config.dhcp.iter().flat_map(|dhcp| &dhcp.interfaces);
-    let mut links =
-        names.filter_map(|name| interfaces.get(name).and_then(|found| link_of(name, found)));
-    let Some(link) = links.next() else {
+    let ClientLinks { ipv4, ipv6 } = ClientLinks::of_member(config, interfaces);
+    let mut parts = Vec::new();
+    if let Some(link) = ipv4 {
+        let first = first_config::network_toml(&link, &client_settings(&link));
+        parts.push(first.with_context(|| no_room(&link))?.0);
+    }
+    if let Some(link) = ipv6 {
+        let (name_servers, domain) = links::resolver();
+        parts.push(link.network_toml(&name_servers, domain.as_deref()));
+    }
+    if parts.is_empty() {
         println!(
             "next: `leasehold config apply network.toml`; until then no client gets an address"
         );
         return Ok(());
-    };
-    let settings = client_settings(&link);
-    let (text, _) = first_config::network_toml(&link, &settings).with_context(|| no_room(&link))?;
+    }
+    let text = parts.join("\n");
     let _: ConfigOutcome =
         api.put_toml(&format!("{CONFIG_PATH}?message=leasehold%20setup"), &text)?;
     Ok(())
@@ -441,12 +422,17 @@ fn apply_network(
 
 fn result(config: &MemberConfig, cluster: &Cluster) -> String {
     let name = &config.name;
-    let Some(dhcp) = &config.dhcp else { return format!("{name} votes and stores") };
+    let (protocols, interfaces, hint) = match (&config.dhcp, &config.dhcp6) {
+        (None, None) => return format!("{name} votes and stores"),
+        (Some(dhcp), None) => ("DHCP", &dhcp.interfaces, ""),
+        (None, Some(dhcp6)) => ("DHCPv6", &dhcp6.interfaces, "; add --family ipv6"),
+        (Some(dhcp), Some(_)) => ("DHCP and DHCPv6", &dhcp.interfaces, "; add --family all"),
+    };
     let mut text = format!(
-        "{name} answers DHCP clients on {}\n\
-         next:  leasehold lease list      who has which address\n\
+        "{name} answers {protocols} clients on {}\n\
+         next:  leasehold lease list      who has which address{hint}\n\
          \x20      leasehold config show     what clients get; change it with `leasehold config apply`",
-        dhcp.interfaces.join(", ")
+        interfaces.join(", ")
     );
     if !config.admin.listen.ip().is_loopback() {
         text.push_str(&format!(
@@ -467,45 +453,6 @@ fn result(config: &MemberConfig, cluster: &Cluster) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use server_link::LinkAddress;
-
-    fn interface(address: [u8; 4], is_up: bool) -> Interface {
-        let mask = Ipv4Addr::new(255, 255, 255, 0);
-        let addresses = vec![LinkAddress { address: address.into(), mask }];
-        Interface { is_up, is_ethernet: true, addresses, ..Interface::default() }
-    }
-
-    #[test]
-    fn the_link_is_the_named_one_or_the_only_one() {
-        let all = [
-            ("eth0", interface([192, 0, 2, 7], true)),
-            ("eth1", interface([10, 0, 0, 1], true)),
-            ("eth2", interface([10, 0, 1, 1], false)),
-            ("eth3", interface([169, 254, 0, 1], true)),
-            ("lo", Interface { is_ethernet: false, ..interface([127, 0, 0, 1], true) }),
-        ];
-        let check = |count: usize, named: Option<&str>, expected: Result<&str, &str>| {
-            let some = all.iter().rev().take(count);
-            let some = some.map(|(name, interface)| ((*name).to_owned(), interface.clone()));
-            let found = choose_link(&some.collect(), named);
-            match (found, expected) {
-                (Ok(link), Ok(expected)) => {
-                    assert_eq!(format!("{} {}", link.interface, link.prefix), expected);
-                }
-                (Err(error), Err(words)) => {
-                    let error = error.to_string();
-                    assert!(error.contains(words), "{error}");
-                }
-                (found, _) => panic!("{named:?} of {count}: {found:?}"),
-            }
-        };
-        check(5, Some("eth0"), Ok("eth0 192.0.2.0/24"));
-        check(4, None, Ok("eth1 10.0.0.0/24"));
-        check(5, None, Err("eth0 (192.0.2.7), eth1 (10.0.0.1)"));
-        check(3, None, Err("no interface is up"));
-        check(5, Some("eth2"), Err("eth2 is not up"));
-        check(5, Some("eth9"), Err("there is no interface eth9"));
-    }
 
     #[test]
     fn a_member_that_serves_no_clients_has_a_reason_and_advice() {
@@ -514,7 +461,7 @@ mod tests {
             "dhcp-a",
             Path::new("/d"),
             [10, 0, 0, 1].into(),
-            None,
+            &ClientLinks::default(),
             &AdminSettings::default(),
         );
         let config = ops_config::member("m.toml", &text).expect("the text is valid");

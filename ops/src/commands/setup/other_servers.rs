@@ -3,11 +3,11 @@
 use server_link::{Interface, PacketSocket, Wanted, frame};
 use server_wire::{
     BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER, Header, Message, MessageType, MessageWriter, Op,
-    OptionCode,
+    OptionCode, v6,
 };
 use std::collections::BTreeSet;
 use std::io;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, SocketAddrV4, SocketAddrV6, UdpSocket};
 use std::time::{Duration, Instant};
 
 /// The time to wait for offers. Servers may first probe the address.
@@ -31,19 +31,59 @@ pub(crate) fn find(interface: &Interface, xid: u32) -> io::Result<BTreeSet<Ipv4A
     let (index, wanted) = (interface.index, Wanted::Replies);
     let socket = PacketSocket::open(index, wanted, BUFFER_LEN, RECEIVE_TIMEOUT)?;
     let packet = discover(interface.hardware, xid);
+    let send = || socket.send(&packet, None, true);
+    collect(send, |buffer| {
+        let len = socket.receive(buffer, true).ok()?;
+        offering_server(buffer.get(..len)?, xid)
+    })
+}
+
+/// Does the same as [`find`] with Solicit messages.
+///
+/// # Errors
+/// Those of [`find`], or a DHCPv6 client of this machine has the port.
+pub(crate) fn find6(interface: &Interface, xid: u32) -> io::Result<BTreeSet<IpAddr>> {
+    let at = |address, port| SocketAddrV6::new(address, port, 0, interface.index);
+    let own = interface.link_local().ok_or(io::ErrorKind::AddrNotAvailable)?;
+    let socket = UdpSocket::bind(at(own, v6::PORT_CLIENT))?;
+    socket.set_read_timeout(Some(RECEIVE_TIMEOUT))?;
+    let [_, id @ ..] = xid.to_be_bytes();
+    let message = solicit(interface.hardware, id).map_err(io::Error::other)?;
+    let send = || socket.send_to(&message, at(v6::ALL_AGENTS_AND_SERVERS, v6::PORT_SERVER));
+    collect(send, |buffer| {
+        let (len, source) = socket.recv_from(buffer).ok()?;
+        (v6::Message::decode(&buffer[..len]).ok()?.transaction_id == id).then(|| source.ip())
+    })
+}
+
+/// Repeats a message until the time is over. `receive` waits until the timeout of its socket.
+fn collect<T, A: Ord>(
+    send: impl Fn() -> io::Result<T>,
+    receive: impl Fn(&mut [u8]) -> Option<A>,
+) -> io::Result<BTreeSet<A>> {
     let began = Instant::now();
     let (mut next, mut found) = (began, BTreeSet::new());
     let mut buffer = [0; BUFFER_LEN];
     while began.elapsed() < TIMEOUT {
         if Instant::now() >= next {
-            socket.send(&packet, None, true)?;
+            send()?;
             next += REPEAT;
         }
-        // This waits for a packet until the timeout of the socket.
-        let len = socket.receive(&mut buffer, true).unwrap_or(0);
-        found.extend(buffer.get(..len).and_then(|packet| offering_server(packet, xid)));
+        found.extend(receive(&mut buffer));
     }
     Ok(found)
+}
+
+fn solicit(hardware: [u8; 6], id: v6::TransactionId) -> Result<Vec<u8>, v6::TooLong> {
+    const DUID_LL: [u8; 4] = [0, 3, 0, HTYPE_ETHERNET];
+    let mut octets = Vec::new();
+    v6::Writer::append(&mut octets, |writer| {
+        writer.header(v6::MessageType::SOLICIT, id);
+        writer.option(v6::OptionCode::CLIENT_ID, &[&DUID_LL[..], &hardware].concat());
+        writer.option(v6::OptionCode::ELAPSED_TIME, &[0, 0]);
+        writer.ia(v6::IaType::Address, 1, 0, 0, |_| {});
+    })?;
+    Ok(octets)
 }
 
 fn discover(hardware: [u8; 6], xid: u32) -> Vec<u8> {

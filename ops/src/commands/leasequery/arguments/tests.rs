@@ -1,7 +1,7 @@
 use super::*;
 use crate::commands::{Cli, Command};
 use clap::Parser;
-use server_requestor::Unaskable;
+use server_requestor::{QueryKey6, Unaskable};
 
 fn parse(line: &str) -> Result<Arguments, clap::error::ErrorKind> {
     let words = ["leasehold", "leasequery"].into_iter().chain(line.split(' '));
@@ -160,4 +160,52 @@ fn moments_are_read_in_three_forms_and_written_in_one() {
     check("yesterday", None);
     check("", None);
     check("5000000000", None);
+}
+
+fn planned6(line: &str) -> Result<server_requestor::Plan6, String> {
+    let arguments = parse(&format!("--server 2001:db8::1 {line}")).expect(line);
+    plan6(&arguments).map_err(|error| error.to_string())
+}
+
+#[test]
+fn ipv6_servers_get_dhcpv6_queries() {
+    let check = |line: &str, mode: QueryMode, key: QueryKey6, link: &str| {
+        let plan = planned6(line).expect(line);
+        let query = &plan.queries[0];
+        assert_eq!(
+            (plan.mode, &query.key, &query.link.to_string()[..]),
+            (mode, &key, link),
+            "{line}"
+        );
+        assert_eq!((plan.format.check(query, mode), plan.servers[0].port()), (Ok(()), 547));
+    };
+    check("--ip ::1", QueryMode::Udp, QueryKey6::Address(Ipv6Addr::LOCALHOST), "::");
+    check("--duid 00:09:07 --link 1::", QueryMode::Udp, QueryKey6::Duid(vec![0, 9, 7]), "1::");
+    let modem = QueryKey6::RemoteId { enterprise: 9, id: b"cm".to_vec() };
+    check("--remote-id cm --enterprise 9", QueryMode::Bulk, modem, "::");
+    check(
+        "--relay-id 0x000907 --active --all",
+        QueryMode::Active,
+        QueryKey6::RelayId(vec![0, 9, 7]),
+        "::",
+    );
+    check("--link 1::", QueryMode::Bulk, QueryKey6::Link, "1::");
+    check("--all --request dns-servers,300", QueryMode::Bulk, QueryKey6::Link, "::");
+}
+
+#[test]
+fn arguments_of_the_other_family_are_refused_by_name() {
+    for (line, expected) in [
+        ("--mac 02:00:00:00:00:07", "--mac needs DHCPv4"),
+        ("--ip 10.0.0.1", "--ip with an IPv4 address needs"),
+        ("--all --dialect draft", "--dialect draft needs"),
+        ("--all --server 192.0.2.1", "--server: IPv4 and IPv6"),
+        ("--all --request routers", "--request: `routers` is no option of DHCPv6"),
+        ("--all --ip ::1", "give one key"),
+    ] {
+        let error = planned6(line).expect_err(line);
+        assert!(error.starts_with(expected), "{line}: {error}");
+    }
+    let error = planned("--server 192.0.2.1 --duid 000907").expect_err("it is for DHCPv6");
+    assert_eq!(error, "--duid needs DHCPv6; give --server an IPv6 address");
 }

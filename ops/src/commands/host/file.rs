@@ -1,0 +1,93 @@
+//! `leasehold host import` and `export`.
+
+use super::{pages, warn_of};
+use crate::client::{AdminClient, AdminTarget};
+use crate::commands::record_file::{FileFormat, InputFile, OutputFile};
+use crate::terminal::progress::CommandProgress;
+use anyhow::{Context, Result, ensure};
+use clap::Args;
+use ops_api::hosts::{CHANGES_LEN_MAX, HOSTS_PATH, HostOutcome, HostPage};
+use ops_config::HostEntry;
+use ops_tables::{IPV4_HOST_COLUMNS_LEN, Record};
+use std::io::{self, BufWriter};
+
+#[derive(Debug, Args)]
+pub(crate) struct ImportArguments {
+    #[command(flatten)]
+    input: InputFile,
+    /// Replace hosts that exist and differ
+    #[arg(long)]
+    replace: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportArguments {
+    /// The form of the file
+    #[arg(long, value_enum, default_value_t)]
+    format: FileFormat,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
+    let path = arguments.input.file.display();
+    let entries = arguments.input.records("importing hosts")?;
+    let api = AdminClient::new(&arguments.target)?;
+    let target = format!("{HOSTS_PATH}?replace={}", arguments.replace);
+    let (mut read, mut changed) = (0u64, 0u64);
+    let mut waiting: Vec<HostEntry> = Vec::new();
+    let mut first_line = 0;
+    let mut send = |waiting: &mut Vec<HostEntry>, first_line: u64| -> Result<()> {
+        let outcome: HostOutcome = api.post(&target, waiting).with_context(|| {
+            format!(
+                "{path}: none of the hosts from line {first_line} on was imported, those before \
+                 were; correct the file and import it again"
+            )
+        })?;
+        changed += outcome.changed;
+        warn_of(&outcome);
+        waiting.clear();
+        Ok(())
+    };
+    for entry in entries {
+        let (line, entry) = entry?;
+        if waiting.is_empty() {
+            first_line = line;
+        }
+        waiting.push(entry);
+        read += 1;
+        if waiting.len() == CHANGES_LEN_MAX {
+            send(&mut waiting, first_line)?;
+        }
+    }
+    if !waiting.is_empty() {
+        send(&mut waiting, first_line)?;
+    }
+    println!("{read} hosts read, {changed} added or changed");
+    Ok(())
+}
+
+pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    // Members of a release without IPv6 refuse the question.
+    let with_ipv6 = || api.get::<HostPage>(&format!("{HOSTS_PATH}?limit=1&kind=ipv6"));
+    let has_ipv6 = arguments.format == FileFormat::Jsonl
+        || with_ipv6().is_ok_and(|page| !page.items.is_empty());
+    let len = if has_ipv6 { HostEntry::COLUMNS.len() } else { IPV4_HOST_COLUMNS_LEN };
+    let out = BufWriter::new(io::stdout().lock());
+    let mut file = OutputFile::new(out, arguments.format, &HostEntry::COLUMNS[..len])?;
+    let mut progress = None;
+    pages(&api, "", |page| {
+        let new = || CommandProgress::count("exporting hosts", page.total);
+        progress.get_or_insert_with(new).add(page.items.len() as u64);
+        for host in page.items {
+            ensure!(has_ipv6 || host.ipv6().is_none(), "a host got IPv6 meanwhile; export again");
+            // Only this cluster knows the version.
+            file.write(&HostEntry { version: None, ..host })?;
+        }
+        Ok(())
+    })?;
+    Ok(file.finish()?)
+}

@@ -1,0 +1,63 @@
+//! `leasehold lease reconfigure`: tells DHCPv6 clients to renew now.
+
+use super::leased::Leased;
+use crate::client::{AdminClient, AdminTarget};
+use crate::commands::pages;
+use anyhow::{Error, Result, ensure};
+use clap::Args;
+use ops_api::leases6::{LEASES6_PATH, Lease6, RECONFIGURE6_PATH};
+use std::collections::BTreeMap;
+
+#[derive(Debug, Args)]
+pub(crate) struct Arguments {
+    /// An IPv6 address or a delegated prefix of the client
+    #[arg(required_unless_present = "subnet", conflicts_with = "subnet")]
+    ip: Option<Leased>,
+    /// All clients in this IPv6 prefix that accept Reconfigure messages
+    #[arg(long, value_name = "PREFIX")]
+    subnet: Option<String>,
+    /// The VPN of the leases. Default: the global one
+    #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
+    vpn: String,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+pub(super) fn run(Arguments { ip, subnet, vpn, target }: &Arguments) -> Result<()> {
+    let api = AdminClient::new(target)?;
+    let start = |lease: Leased| api.post_for_nothing(&lease.fill(RECONFIGURE6_PATH, vpn), &());
+    if let Some(ip) = ip {
+        ensure!(ip.is_ipv6(), "{ip} is an IPv4 address, and only DHCPv6 has Reconfigure");
+        start(*ip)?;
+        println!("Sending Reconfigure. `leasehold why` shows the client's Renew.");
+        return Ok(());
+    }
+    let mut clients = BTreeMap::new();
+    // A new configuration resets leases whose clients still use them.
+    for state in ["reset", "active"] {
+        let query = pages::query(&[
+            ("subnet", subnet),
+            ("vpn", &Some(vpn.clone())),
+            ("state", &Some(state.into())),
+        ]);
+        pages::for_each::<Lease6>(&api, LEASES6_PATH, &query, |page| {
+            for Lease6 { assignment, accepts_reconfigure, .. } in page.items {
+                let lease = accepts_reconfigure.then_some(assignment.prefix);
+                clients.insert((assignment.duid, assignment.link_address), lease);
+            }
+            Ok(())
+        })?;
+    }
+    let (mut started, mut failure) = (0, None);
+    for lease in clients.values().flatten() {
+        match start(lease.parse().map_err(Error::msg)?) {
+            Ok(()) => started += 1,
+            Err(error) => failure = failure.or(Some(error)),
+        }
+    }
+    println!(
+        "Sending Reconfigure to {started} of {} clients. Any others renew at T1.",
+        clients.len()
+    );
+    failure.map_or(Ok(()), Err)
+}

@@ -1,0 +1,157 @@
+//! `leasehold prefix-pool`: the pools of delegated IPv6 prefixes.
+
+use super::change::ChangeArguments;
+use super::values::{set_list, set_number, set_options, set_text, set_text_key};
+use crate::client::{AdminClient, AdminTarget, fill};
+use crate::terminal::output::{Listing, Output, Row};
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use ops_api::subnets6::{PREFIX_POOL_PATH, PREFIX_POOLS_PATH, PrefixPool, PrefixPoolPage};
+use ops_config::edit::PrefixPoolEntry;
+use std::io;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Add a prefix pool. `subnet set --prefix-pool` then gives it to a subnet
+    Add {
+        /// The name of the pool
+        name: String,
+        /// The whole pool, such as 2001:db8:100::/40
+        prefix: String,
+        /// The length of the prefix that each client gets, such as 56
+        #[arg(long)]
+        length: u8,
+        #[command(flatten)]
+        values: ValueArguments,
+    },
+    /// Change a prefix pool. Other values stay, and `""` removes a value
+    Set {
+        /// The name of the pool
+        name: String,
+        /// Another prefix, such as a shorter one
+        #[arg(long)]
+        prefix: Option<String>,
+        /// Another delegated length. All leases of the pool end
+        #[arg(long)]
+        length: Option<u8>,
+        #[command(flatten)]
+        values: ValueArguments,
+    },
+    /// Show a prefix pool as JSON
+    Show {
+        /// The name of the pool
+        name: String,
+        #[command(flatten)]
+        target: AdminTarget,
+    },
+    /// List prefix pools, and how full they are
+    List {
+        #[command(flatten)]
+        output: Output,
+        #[command(flatten)]
+        target: AdminTarget,
+    },
+    /// Remove a prefix pool. Its leases end
+    Remove {
+        /// The name of the pool
+        name: String,
+        #[command(flatten)]
+        change: ChangeArguments,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ValueArguments {
+    /// The name of its VPN
+    #[arg(long)]
+    vpn: Option<String>,
+    /// A part that is delegated only by reservation; several are allowed
+    #[arg(long, value_name = "PREFIX")]
+    exclude: Vec<String>,
+    /// The number of the /64 in each delegated prefix that is for the client's link (RFC 6603)
+    #[arg(long, value_name = "NUMBER")]
+    link_subnet: Option<String>,
+    /// Only clients of this class get its prefixes; several are allowed
+    #[arg(long = "class", value_name = "NAME")]
+    classes: Vec<String>,
+    /// The valid lifetime, such as 30d
+    #[arg(long, value_name = "TIME")]
+    lease: Option<String>,
+    /// A DHCPv6 option, such as aftr-name=aftr.example.net; several are allowed
+    #[arg(long = "option", value_name = "NAME=VALUE")]
+    options: Vec<String>,
+    /// A label whose tokens may use the pool; several are allowed
+    #[arg(long = "label", value_name = "LABEL")]
+    labels: Vec<String>,
+    #[command(flatten)]
+    change: ChangeArguments,
+}
+
+pub(crate) fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Add { name, prefix, length, values } => {
+            let entry =
+                values.changed(PrefixPoolEntry { name, prefix, length, ..Default::default() })?;
+            values.change.make(&entry.name, |api, query| {
+                api.post(&format!("{PREFIX_POOLS_PATH}{query}"), &entry)
+            })
+        }
+        Command::Set { name, prefix, length, values } => {
+            let path = fill(PREFIX_POOL_PATH, &name);
+            let mut entry = values.changed(AdminClient::new(&values.change.target)?.get(&path)?)?;
+            entry.prefix = prefix.unwrap_or(entry.prefix);
+            entry.length = length.unwrap_or(entry.length);
+            values.change.make(&name, |api, query| api.put(&format!("{path}{query}"), &entry))
+        }
+        Command::Show { name, target } => {
+            let entry: PrefixPoolEntry =
+                AdminClient::new(&target)?.get(&fill(PREFIX_POOL_PATH, &name))?;
+            println!("{}", serde_json::to_string_pretty(&entry)?);
+            Ok(())
+        }
+        Command::List { output, target } => {
+            let page: PrefixPoolPage = AdminClient::new(&target)?.get(PREFIX_POOLS_PATH)?;
+            let mut listing = Listing::new(io::stdout().lock(), output.output);
+            listing.page(&page.items)?;
+            Ok(listing.finish()?)
+        }
+        Command::Remove { name, change } => change
+            .make(&name, |api, query| api.delete_for(&(fill(PREFIX_POOL_PATH, &name) + query))),
+    }
+}
+
+impl ValueArguments {
+    fn changed(&self, mut entry: PrefixPoolEntry) -> Result<PrefixPoolEntry> {
+        set_text(&mut entry.vpn, self.vpn.as_deref());
+        set_list(&mut entry.exclude, &self.exclude);
+        set_list(&mut entry.classes, &self.classes);
+        set_list(&mut entry.labels, &self.labels);
+        set_number(&mut entry.link_subnet, self.link_subnet.as_deref(), "--link-subnet")?;
+        set_text_key(&mut entry.lease, "valid", self.lease.as_deref());
+        set_options(&mut entry.options, &self.options)?;
+        Ok(entry)
+    }
+}
+
+impl Row for PrefixPool {
+    const COLUMNS: &'static [&'static str] = &[
+        "name", "vpn", "prefix", "length", "size", "leases", "free", "waiting", "subnets", "labels",
+    ];
+    const RARE: &'static [&'static str] = &["vpn", "labels"];
+
+    fn cells(&self) -> Vec<String> {
+        let PrefixPool { settings, subnets, usage, waiting } = self;
+        vec![
+            settings.name.clone(),
+            settings.vpn.clone().unwrap_or_default(),
+            settings.prefix.clone(),
+            settings.length.to_string(),
+            usage.size.to_string(),
+            usage.states.get("active").copied().unwrap_or_default().to_string(),
+            usage.free.values().sum::<u64>().to_string(),
+            waiting.to_string(),
+            subnets.len().to_string(),
+            settings.labels.join(" "),
+        ]
+    }
+}

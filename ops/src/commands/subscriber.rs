@@ -1,0 +1,90 @@
+//! `leasehold subscriber`: the hosts, leases and history of one device or line, in both families.
+
+use super::lease::leased::Leased;
+use super::{pages, wait};
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::output::{Listing, OutputFormat, Row};
+use anyhow::{Result, ensure};
+use clap::{Args, ValueEnum};
+use ops_api::subscribers::{SUBSCRIBERS_PATH, Subscriber};
+use std::io;
+
+#[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("key").required(true))]
+pub(crate) struct Arguments {
+    /// An IPv4 or IPv6 address, a delegated prefix, or any address inside one
+    #[arg(long, group = "key")]
+    ip: Option<Leased>,
+    /// The hardware address
+    #[arg(long, group = "key")]
+    mac: Option<String>,
+    /// The DUID
+    #[arg(long, value_name = "HEX", group = "key")]
+    duid: Option<String>,
+    /// The Circuit ID or Interface-Id
+    #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
+    circuit_id: Option<String>,
+    /// The Remote ID
+    #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
+    remote_id: Option<String>,
+    /// Only this VPN. Default: the global one for --ip, and otherwise all
+    #[arg(long, value_name = "NAME")]
+    vpn: Option<String>,
+    /// How to print it
+    #[arg(long, value_enum, default_value_t)]
+    output: Format,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// Tables for people.
+    #[default]
+    Table,
+    /// One object.
+    Json,
+}
+
+pub(crate) fn run(arguments: &Arguments) -> Result<()> {
+    let query = pages::query(&[
+        ("ip", &arguments.ip.map(|ip| ip.to_string())),
+        ("mac", &arguments.mac),
+        ("duid", &arguments.duid),
+        ("circuit_id", &arguments.circuit_id),
+        ("remote_id", &arguments.remote_id),
+        ("vpn", &arguments.vpn),
+    ]);
+    let path = format!("{SUBSCRIBERS_PATH}?{}", query.trim_start_matches('&'));
+    let found: Subscriber = AdminClient::new(&arguments.target)?.get(&path)?;
+    if arguments.output == Format::Json {
+        println!("{}", serde_json::to_string_pretty(&found)?);
+        return Ok(());
+    }
+    let rows = table("Hosts", &found.hosts)?
+        + table("IPv4 leases", &found.leases)?
+        + table("IPv6 leases", &found.leases6)?
+        + table("Earlier IPv4 leases", &found.history)?
+        + table("Earlier IPv6 leases", &found.history6)?;
+    ensure!(
+        rows > 0,
+        "no host, lease or history record has this key; `leasehold why` shows recent messages"
+    );
+    let waits =
+        found.leases.iter().map(|it| &it.wait).chain(found.leases6.iter().map(|it| &it.wait));
+    waits.flatten().for_each(|wait| eprintln!("{}", wait::text(wait)));
+    if found.truncated {
+        eprintln!("There is more: `leasehold lease list` and `leasehold lease history` show all.");
+    }
+    Ok(())
+}
+
+/// Prints a table unless it is empty, and returns the number of its rows.
+fn table(heading: &str, rows: &[impl Row]) -> io::Result<usize> {
+    if !rows.is_empty() {
+        println!("{heading}");
+        Listing::new(io::stdout(), OutputFormat::Table).page(rows)?;
+        println!();
+    }
+    Ok(rows.len())
+}
