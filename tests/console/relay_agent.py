@@ -2,6 +2,7 @@
 
 import os
 import socket
+from contextlib import suppress
 
 DISCOVER, OFFER, REQUEST, ACK, NAK = 1, 2, 3, 5, 6
 COOKIE = bytes([99, 130, 83, 99])
@@ -62,3 +63,49 @@ class Client:
     def renew(self):
         """Returns the type of the reply."""
         return self.ask(REQUEST, ciaddr=self.address)[0]
+
+
+SOLICIT, REQUEST6, RELEASE6, RELAY_FORWARD = 1, 3, 8, 12
+
+
+def option6(code: int, value: bytes) -> bytes:
+    return code.to_bytes(2, "big") + len(value).to_bytes(2, "big") + value
+
+
+def options6_of(octets: bytes) -> dict[int, bytes]:
+    found = {}
+    while octets:
+        end = 4 + int.from_bytes(octets[2:4], "big")
+        found[int.from_bytes(octets[:2], "big")], octets = octets[4:end], octets[end:]
+    return found
+
+
+class Client6:
+    """A router that wants an address and a prefix, behind a DHCPv6 relay agent with this link-address."""
+
+    def __init__(self, port: int, link: str, duid: str, modem: str, mac: str = "") -> None:
+        self.port, self.duid = port, duid
+        addresses = b"".join(socket.inet_pton(socket.AF_INET6, one) for one in (link, "fe80::1"))
+        self.relay = bytes([RELAY_FORWARD, 0]) + addresses + option6(37, bytes(4) + modem.encode()) + option6(135, bytes(2))
+        if mac:
+            self.relay += option6(79, bytes.fromhex("0001" + mac.replace(":", "")))
+        self.options = {1: bytes.fromhex(duid), 3: bytes(12), 8: bytes(2), 25: bytes(12)}
+
+    def ask(self, kind: int, attempts: int = ATTEMPTS) -> bool:
+        """Returns True if there was a reply. The next message repeats its server and leases."""
+        message = bytes([kind]) + os.urandom(3) + b"".join(option6(*one) for one in self.options.items())
+        with socket.socket(socket.AF_INET6, socket.SOCK_DGRAM) as port:
+            port.settimeout(0.5)
+            for _ in range(attempts):
+                port.sendto(self.relay + option6(9, message), ("::1", self.port))
+                with suppress(TimeoutError):
+                    reply = options6_of(options6_of(port.recv(1500)[34:])[9][4:])
+                    self.options |= {code: reply[code] for code in (2, 3, 25) if code in reply}
+                    return True
+        return False
+
+    def lease(self) -> None:
+        assert self.ask(SOLICIT) and self.ask(REQUEST6), f"{self.duid} got no reply"
+        address, prefix = options6_of(self.options[3][12:])[5], options6_of(self.options[25][12:])[26]
+        self.address = socket.inet_ntop(socket.AF_INET6, address[:16])
+        self.prefix = f"{socket.inet_ntop(socket.AF_INET6, prefix[9:25])}/{prefix[8]}"

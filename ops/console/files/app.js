@@ -8,7 +8,7 @@ import { returnFromProvider, singleSignOn } from "./single-sign-on.js";
 import { sentence, time } from "./words.js";
 
 /** Loads the imports of subnets.js with it. The browser would find them only one level after the other. */
-const loadSubnets = async () => (await Promise.all([import("./subnets.js"), import("./subnet_form.js"), import("./map.js"), import("./options.js"), import("./addresses.js")]))[0];
+const loadSubnets = async () => (await Promise.all([import("./subnets.js"), import("./subnet_form.js"), import("./settings_form.js"), import("./map.js"), import("./options.js"), import("./addresses.js")]))[0];
 
 /** Each screen: the entry of the navigation that it belongs to, and what draws it. Only the first view is
  * loaded at once. */
@@ -18,6 +18,11 @@ const SCREENS = {
   find: ["find", async view => (await import("./find.js")).find(view)],
   unserved: ["find", async view => (await import("./find.js")).unserved(view)],
   lease: ["find", async view => (await import("./find.js")).lease(view)],
+  lease6: ["find", async view => (await import("./lease6.js")).lease6(view)],
+  subnets6: ["subnets", async view => (await import("./subnets6.js")).subnets6(view)],
+  subnet6: ["subnets", async view => (await import("./subnets6.js")).subnet6(view)],
+  leases6: ["subnets", async view => (await import("./subnets6.js")).leases6(view)],
+  "prefix-pool": ["subnets", async view => (await import("./prefix_pool.js")).prefixPool(view)],
   subnets: ["subnets", async view => (await loadSubnets()).subnets(view)],
   subnet: ["subnets", async view => (await loadSubnets()).subnet(view)],
   pools: ["subnets", async view => (await loadSubnets()).pools(view)],
@@ -95,6 +100,9 @@ async function guarded(work, signal) {
     if (error.status === undefined) throw error;
   }
 }
+
+// Leaving a screen aborts its calls, also those that follow a saved change.
+addEventListener("unhandledrejection", event => event.reason?.name === "AbortError" && event.preventDefault());
 
 function heard() {
   answered = Date.now();

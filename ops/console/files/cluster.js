@@ -3,6 +3,7 @@
 import { call, get, may, mayEverywhere, path } from "./api.js";
 import { attempt, drain, lead, problemList, remove, undrain } from "./deeds.js";
 import { code, done, facts, h, rich, show } from "./dom.js";
+import { lease6Href } from "./families.js";
 import { listOf, timeColumn } from "./list.js";
 import { problemsOf } from "./problems.js";
 import { SILENT, activity, count, day, duration, exactTime, list, now, number, serves, time } from "./words.js";
@@ -23,10 +24,15 @@ export async function cluster(view) {
     shown.events = events.items.map(event => ({ ...event, message: messages.get(event.revision) }));
     draw();
   });
+  view.every(30, async () => {
+    const [subnets, pools] = await Promise.all([get("v1/subnets6", view), get("v1/pools6", view)]);
+    shown.pools6 = [["Free IPv6 addresses", subnets.items.flatMap(subnet => subnet.pools)], ["Free prefixes", pools.items.map(pool => pool.usage)]];
+    draw();
+  });
   view.title("Cluster");
 }
 
-function page({ cluster, verdict, events }) {
+function page({ cluster, verdict, events, pools6 = [] }) {
   const { members } = cluster, servers = members.filter(member => member.role === "server");
   const lost = members.filter(member => !member.contact);
   const problems = problemsOf(verdict);
@@ -40,7 +46,7 @@ function page({ cluster, verdict, events }) {
     : servers.length < 2 ? "If this server fails, nobody is served. Add a second one." : voters < 3 ? "Each of them goes on alone for a time if the other fails. With a witness it would serve in full." : "Any one of them may fail, and everybody is still served in full.";
   return [
     h("div", { class: "head" }, h("div", {}, h("h1", {}, headline), h("p", {}, risk)), may("admin") && !isAlone && h("a", { class: "button", href: "#replace" }, "Add a member")),
-    h("div", {}, members.map(member => memberPart(member, cluster, isAlone))),
+    h("div", {}, members.map(member => memberPart(member, cluster, isAlone, pools6))),
     cluster.removed.length > 0 && h("p", { class: "soft" }, cluster.removed.map(member => `The free addresses of ${member.name} rest until ${time(member.waits_until)}, in case it gave some of them out unseen. `)),
     events && listOf({ label: "Events", heading: "What happened", empty: "Nothing since this member started.",
       columns: [timeColumn("When", event => event.at, { cell: event => exactTime(event.at) }), { head: "Event", classes: "any", cell: event => story(event, members) }] }, events),
@@ -62,7 +68,7 @@ function progress(drain) {
   return h("ul", { class: "checks" }, steps.map(([isDone, text]) => h("li", { class: isDone ? null : "wait" }, text)), drain.done && h("li", {}, h("b", {}, "It can be stopped now. No client will miss it.")));
 }
 
-function memberPart(member, cluster, isAlone) {
+function memberPart(member, cluster, isAlone, pools6) {
   const others = cluster.members.filter(other => other.id !== member.id);
   const certificate = cluster.certificates.filter(certificate => certificate.member === member.id && certificate.end).sort((one, other) => one.end - other.end)[0];
   const skew = member.clock_skew_seconds;
@@ -74,6 +80,7 @@ function memberPart(member, cluster, isAlone) {
     h("div", {}, h("h2", {}, member.name), h("p", { class: member.contact ? null : "warn" }, activity(member, cluster.config_revision > 0), leads && ", leads"), text && h("p", { class: "soft" }, rich(text)), member.drain && progress(member.drain)),
     facts(["Address", code(member.address)], ["Member ID", member.id],
       ["Free for new clients", isServer && number(member.free_addresses)],
+      ...pools6.map(([name, pools]) => [name, isServer && pools.length > 0 && number(pools.reduce((sum, pool) => sum + (pool.free[member.id] ?? 0), 0))]),
       ["Clock skew", member.contact && skew != null && `${short(Math.abs(skew))} apart`],
       ["Replication lag", member.contact && (member.lag_entries > LAG_MIN ? count(member.lag_entries, "change") : "none")],
       ["Round trip", member.contact && member.round_trip_seconds != null && short(member.round_trip_seconds)],
@@ -98,6 +105,7 @@ function story(event, members) {
     case "config_changed": return [`${caller} applied `, h("a", { href: `#${path("history", { revision: event.revision })}` }, `revision ${event.revision}`), event.message ? `: ${event.message}` : "."];
     case "host_changed":
     case "host_removed": return ["Host ", h("a", { href: `#${path("host", { name: event.host })}` }, event.host), event.hosts > 1 ? ` and ${number(event.hosts - 1)} more were ` : " was ", event.kind === "host_changed" ? "changed." : "removed."];
+    case "conflict6": return [h("a", { href: lease6Href(event.lease6) }, event.lease6.prefix), " was given to two clients while members were apart."];
     case "conflict": return [h("a", { href: `#${path("lease", { ip: event.lease.ip, vpn: event.lease.vpn })}` }, event.lease.ip), ` was given to two clients while members were apart. ${event.lease.hostname_text ?? event.lease.mac} has to get another one.`];
     case "partner_down": return `Somebody said that ${name} is switched off. The cluster went on without it.`;
     default: return "Earlier events are missing on this member.";

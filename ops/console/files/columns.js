@@ -10,7 +10,7 @@ import { number, time } from "./words.js";
 export const KEYS = [["mac", "MAC"], ["client-id", "Client ID"], ["remote-id", "Remote ID"], ["circuit-id", "Circuit ID"], ["subscriber-id", "Subscriber ID"], ["relay-id", "Relay ID"]];
 
 /** @type {(prefix: string, vpn: ?string, part?: string) => string} */
-export const subnetHref = (prefix, vpn, part) => `#${path("subnet", { prefix, vpn, part })}`;
+export const subnetHref = (prefix, vpn, part) => `#${path(prefix.includes(":") ? "subnet6" : "subnet", { prefix, vpn, part })}`;
 /** @type {(lease: T.Json) => string} */
 export const leaseHref = ({ ip, vpn }) => `#${path("lease", { ip, vpn })}`;
 /** @type {(name: string) => string} */
@@ -23,7 +23,7 @@ export const figure = (head, key, classes = "n") => ({ head, classes, value: row
 /** @type {(vpn: ?string) => any} */
 const inVpn = vpn => vpn && h("span", { class: "soft" }, ` VPN ${vpn}`);
 
-const EXPIRES = timeColumn("Expires", lease => lease.expires, { classes: "n when", order: "expires", cell: lease => lease.state === "active" ? time(lease.expires) : h("span", { class: "soft" }, lease.state) });
+export const EXPIRES = timeColumn("Expires", lease => lease.expires, { classes: "n when", order: "expires", cell: lease => lease.state === "active" ? time(lease.expires) : h("span", { class: "soft" }, lease.state) });
 
 /** @type {T.Column[]} */
 export const LEASES = [
@@ -36,11 +36,17 @@ export const LEASES = [
 ];
 const LEASE_FILE = [...LEASES, ...[["State", "state"], ["Subnet", "subnet"], ["VPN", "vpn"], ["Host", "host"], ["Client ID", "client_id"], ["Relay agent", "giaddr"], ["Circuit ID", "circuit_id"], ["Remote ID", "remote_id"]].map(([head, key]) => plain(head, key))];
 
+/** The addresses and prefixes of a host, in both families.
+ * @type {(host: T.Json) => string[]} */
+export const reservedFor = host => [host.address, host.ipv6?.address, host.ipv6?.prefix].flatMap(values => values ?? []);
+/** @type {(addresses: string[]) => any} */
+export const addressCells = addresses => addresses.map(one => [h("span", { class: one.includes(":") ? "id long" : "id" }, one), " "]);
+
 /** @type {T.Column[]} */
 export const HOSTS = [
   plain("Name", "name", { order: "name", classes: "any", cell: host => h("a", { href: hostHref(host.name) }, host.name) }),
-  { head: "Identified by", order: "key", classes: "wide", cell: host => KEYS.map(([key, name]) => (host[key] ?? []).map((/** @type {string} */ value) => [key !== "mac" && `${name} `, code(value), " "])) },
-  { head: "Address", order: "address", cell: host => host.blocked ? h("b", {}, "blocked") : (host.address ?? ["any"]).map((/** @type {string} */ one) => [code(one), " "]) },
+  { head: "Identified by", order: "key", classes: "wide", cell: host => [...KEYS, ["duid", "DUID"]].map(([key, name]) => (host[key] ?? host.ipv6?.[key] ?? []).map((/** @type {string} */ value) => [key !== "mac" && `${name} `, code(value), " "])) },
+  { head: "Address", order: "address", cell: host => host.blocked ? h("b", {}, "blocked") : reservedFor(host).length ? addressCells(reservedFor(host)) : code("any") },
   { head: "Boot file", order: "boot_file", classes: "wide any", value: host => host.boot?.file },
   plain("Class", "classes", { order: "class", classes: "wide" }),
   plain("Note", "note", { order: "note", classes: "wide any" }),
@@ -55,12 +61,15 @@ function hostCell(value) {
 
 /** @type {T.Column[]} */
 export const HOST_FILE = ["name", "vpn", "subnet", ...KEYS.map(([key]) => key), "address", "hostname", "boot.next_server", "boot.server_name", "boot.file", "options", "classes", "blocked", "note", "lease", "boot.script", "boot.without", "labels"]
-  .map(head => ({ head, value: host => hostCell(head.split(".").reduce((part, key) => part?.[key], host)) }));
+  .map(head => ({ head, value: (/** @type {T.Json} */ host) => hostCell(head.split(".").reduce((part, key) => part?.[key], host)) }))
+  .concat(["duid", "address6", "prefix", "options6", "subnet6", "lease6"].map(head => ({ head, value: host => hostCell(host.ipv6?.[head.replace("6", "")]) })));
 
 /** @type {(row: T.Json) => ?number} */
 const percent = ({ size, free }) => size ? Math.floor((size - free) / size * 100) : null;
 /** @type {T.Column} */
 export const IN_USE = { head: "In use, %", classes: "wide t", value: percent, cell: row => row.size > 0 && [h("meter", { max: row.size, value: row.size - row.free, "aria-label": "In use" }), percent(row)] };
+/** @type {T.Column} */
+export const FREE = { ...figure("Free", "free"), cell: ({ size, free }) => size && !free ? h("span", { class: "bad" }, "full") : number(free) };
 
 /** @type {T.Column[]} */
 export const SUBNETS = [
@@ -69,7 +78,7 @@ export const SUBNETS = [
   { head: "VLAN", classes: "n wide", value: subnet => subnet.vlan },
   plain("VPN (VRF)", "vpn"), plain("Labels", "labels", { classes: "wide any" }), plain("Note", "note", { classes: "wide any" }),
   figure("Pool size", "size", "n wide"), IN_USE,
-  { ...figure("Free", "free"), cell: ({ size, free }) => size && !free ? h("span", { class: "bad" }, "full") : number(free) },
+  FREE,
 ];
 
 /** @type {T.Column[]} */

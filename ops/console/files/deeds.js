@@ -10,7 +10,7 @@ const OCCUPIED_NAMED = 3;
 export async function attempt(deed, ...success) {
   try {
     const answer = await deed();
-    if (success.length) done(...success, occupiedText(answer?.occupied));
+    if (success.length) done(...success, occupiedText(answer));
     dispatchEvent(new Event("changed"));
     return answer;
   } catch (error) {
@@ -34,15 +34,19 @@ export function effectText(effect) {
   return [
     ended > 0 && h("p", {}, h("b", { class: "warn" }, `${count(ended, "client")} ${ended === 1 ? "loses its address" : "lose their addresses"}`), " at the next renewal, and get another one if one is free."),
     refused > 0 && h("p", {}, h("b", { class: "warn" }, `${count(refused, "client")} more`), " must move, because their addresses are reserved for others now."),
-    effect.pools.slice(0, 10).map(pool => h("p", { class: "soft" }, `${pool.subnet}${pool.pool ? `, ${pool.pool}` : ""}: ${number(pool.leases_ended + pool.leases_not_renewed)}`)),
+    [...effect.pools, ...effect.pools6 ?? []].slice(0, 10).map(pool => h("p", { class: "soft" }, `${pool.subnet}${pool.pool ? `, ${pool.pool}` : ""}: ${number(pool.leases_ended + pool.leases_not_renewed)}`)),
+    effect.prefixes_wait_seconds > 0 && h("p", {}, `New prefixes that overlap running leases wait for up to ${duration(effect.prefixes_wait_seconds)}.`),
     freed > 0 && h("p", {}, `${number(freed)} more addresses are free for new clients.`),
     !ended && !refused && h("p", {}, "No client loses its address."),
   ];
 }
 
 /** Says which reserved addresses their hosts cannot get yet.
- * @param {Array<{host: string, address: string, mac: string, until: ?number}>} [occupied] */
-export function occupiedText(occupied = []) {
+ * @param {?import("./types.js").Json} outcome of a change of hosts
+ * @param {string[]} freed addresses and prefixes that were freed since */
+export function occupiedText(outcome, freed = []) {
+  const ipv6 = (outcome?.occupied6 ?? []).map(one => ({ ...one, address: one.prefix, mac: one.duid }));
+  const occupied = [...outcome?.occupied ?? [], ...ipv6].filter(({ address }) => !freed.includes(address));
   const one = ({ host, address, mac, until }) => [h("br", {}), h("b", { class: "warn" }, `${host} has to wait: `), `${mac} may still use `, h("a", { href: `#${path("find", { q: address })}` }, address),
     until ? ` until ${time(until)}` : ", and its lease never expires", ". If that device is gone, open the address and free it."];
   const more = occupied.length - OCCUPIED_NAMED;
@@ -151,15 +155,20 @@ async function resume() {
   if (isYes) await attempt(() => post("v1/cluster/resume", { applied_index: cluster.applied_index }), "The wait is over.");
 }
 
+/** @param {import("./types.js").Json} lease of either family */
+export const sendVacate = ({ prefix, ip = prefix, vpn, mac, client_id, duid, cltt }) =>
+  post(path(`v1/${prefix ? "leases6" : "leases"}/${encodeURIComponent(ip)}/vacate`, { vpn }), prefix ? { duid, cltt } : { mac, client_id, cltt });
+
 /** Asks whether the device of a lease is gone, and frees its address if so. Returns true if that was done.
- * @param {{ip: string, vpn: ?string, mac: string, client_id: ?string, cltt: number, wait: ?{kind: string}}} lease */
-export async function vacate({ ip, vpn, mac, client_id, cltt, wait }) {
+ * @param {import("./types.js").Json} lease of either family */
+export async function vacate(lease) {
+  const { prefix, ip = prefix, mac, duid, wait } = lease;
   const isQuarantine = wait?.kind === "quarantine";
   const isYes = await ask({
-    question: isQuarantine ? `End the quarantine of ${ip}?` : `Is the device ${mac} gone?`,
+    question: isQuarantine ? `End the quarantine of ${ip}?` : `Is the device ${mac ?? duid} gone?`,
     text: h("p", {}, isQuarantine ? "If the host that was found there still uses the address, the next client declines it again."
       : `Then ${ip} is free for another client within seconds. If the device still uses it, two clients can have the same address.`),
     deed: isQuarantine ? "End the quarantine" : "It is gone",
   });
-  return isYes && await attempt(() => post(path(`v1/leases/${ip}/vacate`, { vpn }), { mac, client_id, cltt }), `${ip} is free.`) !== null;
+  return isYes && await attempt(() => sendVacate(lease), `${ip} is free.`) !== null;
 }

@@ -1,11 +1,13 @@
 /* Hosts: clients that the operator knows, and what they get. */
 
 import { call, get, hostRights, may, path, reader } from "./api.js";
-import { HOSTS, HOST_FILE, KEYS, hostList } from "./columns.js";
+import { HOSTS, HOST_FILE, KEYS, hostList, reservedFor } from "./columns.js";
 import { attempt, goTo, occupiedText, vacate } from "./deeds.js";
 import { ask, done, field, h, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
 import { optionFields } from "./options.js";
+import { OPTIONS6 } from "./options6.js";
+import { leasesOf } from "./reserve.js";
 import { count, number, time } from "./words.js";
 
 /** The list is read again after this time, in seconds. */
@@ -79,7 +81,12 @@ export async function hosts(view) {
   });
 }
 
+/** The IPv6 part of a host: the key in the API, the name of the field, its label and its hint. */
+const FIELDS6 = [["duid", "duid", "DUID", "Hexadecimal. Needed only if the servers do not learn its MAC."], ["address", "address6", "IPv6 address", "Empty: any address of the pool."], ["prefix", "prefix", "Delegated prefix", "Such as 2001:db8:1ff::/48. Empty: any prefix of the pool."]];
+
 const words = text => text.split(/[\s,]+/).filter(Boolean);
+/** @type {(value: any) => boolean} */
+const isEmpty = value => value == null || (typeof value === "object" && !Object.keys(value).length);
 
 export async function host(view) {
   const name = view.parameters.get("name");
@@ -90,6 +97,7 @@ export async function host(view) {
   if (name && !known) return showRemoved(view, name, past.items, past.items.some(item => item.after && mayChange(item.after)));
   const given = key => view.parameters.get(key);
   const entry = known ?? { mac: given("mac") ? [given("mac")] : [], address: words(given("address") ?? ""), subnet: given("subnet"), hostname: DNS_LABEL.test(given("hostname") ?? "") ? given("hostname") : null, blocked: given("blocked") === "yes", vpn: given("vpn") ?? undefined };
+  const ipv6 = known?.ipv6 ?? Object.fromEntries(FIELDS6.map(([key, field]) => [key, words(given(field) ?? "")]));
   view.title(name ?? "New host");
   const save = async event => {
     event.preventDefault();
@@ -97,16 +105,19 @@ export async function host(view) {
     const changed = { ...entry, name: name ?? text("name"), hostname: text("hostname"), lease: text("lease"), note: text("note"), blocked: form.has("blocked"), address: words(text("address") ?? ""), classes: words(text("classes") ?? ""), boot: { ...entry.boot, file: text("file"), script: text("script") } };
     for (const [key] of KEYS) changed[key] = form.get(key) === entry[key]?.join(" ") ? entry[key] : key === "circuit-id" ? [text(key)].filter(Boolean) : words(text(key) ?? "");
     Object.assign(changed, { subnet: text("subnet"), labels: words(text("labels") ?? ""), options: options.read() });
+    // Members of `ipv6` that have no field stay as they are.
+    changed.ipv6 = { ...ipv6, subnet: text("subnet6"), lease: text("lease6"), options: options6.read(), ...Object.fromEntries(FIELDS6.map(([key, field]) => [key, words(text(field) ?? "")])) };
+    if (Object.values(changed.ipv6).every(isEmpty)) changed.ipv6 = known?.ipv6 ? null : undefined;
     const call_ = () => name ? call("PUT", `v1/hosts/${encodeURIComponent(name)}`, { json: changed }) : call("POST", "v1/hosts", { json: [changed] });
     const before = await leasesOf(known);
     const outcome = await attempt(call_);
     if (!outcome) return;
     const freed = await freeAddresses(before);
-    goTo("hosts", `${changed.name} is saved, and active at all servers.`, occupiedText(outcome.occupied?.filter(({ address }) => !freed.includes(address))));
+    goTo("hosts", `${changed.name} is saved, and active at all servers.`, occupiedText(outcome, freed));
   };
   const remove = async () => {
     const isYes = await ask({ question: `Remove ${name}?`, deed: "Remove", text: [
-      h("p", {}, known.address?.length ? `The lease of ${known.address.join(", ")} ends. At its next renewal the client gets the address back if it is in a pool, and otherwise another one.` : known.blocked ? "The client can get an address again." : "The client keeps its lease, and gets the settings of its subnet at the next renewal."),
+      h("p", {}, reservedFor(known).length ? `The lease of ${reservedFor(known).join(", ")} ends. At its next renewal the client gets the address back if it is in a pool, and otherwise another one.` : known.blocked ? "The client can get an address again." : "The client keeps its lease, and gets the settings of its subnet at the next renewal."),
       h("p", {}, "You can bring the host back from its history.")] });
     const before = isYes && await leasesOf(known);
     if (isYes && await attempt(() => call("DELETE", path(`v1/hosts/${encodeURIComponent(name)}`, { version: known.version })))) {
@@ -117,9 +128,10 @@ export async function host(view) {
   const canChange = known ? mayChange(known) : may("operate");
   const input = (label, key, value, hint, more = {}) => field(label, { name: key, value: value ?? "", readonly: !canChange, ...more }, hint);
   const options = optionFields(entry.options ?? {}, (await get("v1/option-names", view)).items, { canChange });
+  const options6 = optionFields(ipv6.options ?? {}, OPTIONS6, { canChange, isSecond: true });
   show(view.region,
     h("div", { class: "head" }, h("div", {}, h("a", { href: "#hosts" }, "Hosts"), h("h1", {}, name ?? "Add a host")),
-      canChange && known?.mac && h("a", { class: "button", href: `#${path("device", { host: name })}` }, "Replace the device")),
+      canChange && (known?.mac || known?.ipv6?.duid) && h("a", { class: "button", href: `#${path("device", { host: name })}` }, "Replace the device")),
     !canChange && may("operate") && h("p", { class: "note" }, `This host ${known.subnet ? `is in ${known.subnet}, which does not have the label ${reader.label}` : "counts in all subnets"}, so you cannot change it.`),
     h("div", { class: "two" },
       h("form", { class: "form", onsubmit: save },
@@ -135,6 +147,10 @@ export async function host(view) {
           input("Host name", "hostname", entry.hostname), input("Boot file", "file", entry.boot?.file, null, { placeholder: "inherited" }), input("Script for iPXE", "script", entry.boot?.script, null, { placeholder: "inherited" }),
           input("Lease time", "lease", entry.lease, null, { placeholder: "inherited" }), input("Classes", "classes", (entry.classes ?? []).join(" ")),
           h("label", {}, h("input", { type: "checkbox", name: "blocked", checked: entry.blocked, disabled: !canChange }), " Block: it gets no address")),
+        h("details", { open: view.parameters.has("ipv6") || !Object.values(ipv6).every(isEmpty) }, h("summary", {}, "IPv6"),
+          h("div", { class: "stack after" }, FIELDS6.map(([key, field, label, hint]) => input(label, field, (ipv6[key] ?? []).join(" "), hint)),
+            input("IPv6 subnet", "subnet6", ipv6.subnet, "The host counts only on its link. Empty: the link of its IPv4 subnet, or everywhere."),
+            input("Valid lifetime", "lease6", ipv6.lease, "Such as 7d. Empty: that of its class or subnet."), options6.node)),
         options.node, input("Labels", "labels", (entry.labels ?? []).join(" ")),
         input("Note", "note", entry.note),
         canChange && h("p", { class: "row" }, h("button", { class: "primary" }, "Save"), h("a", { class: "button", href: "#hosts" }, "Cancel"), name && h("button", { type: "button", onclick: remove }, "Remove…"))),
@@ -170,7 +186,7 @@ function changes(name, items, canChange) {
     const outcome = isYes && await attempt(() => call("POST", `v1/hosts/${encodeURIComponent(name)}/rollback`, { json: { revision: item.revision } }));
     if (!outcome) return;
     dispatchEvent(new Event("hashchange"));
-    done(`${name} is what it was.`, occupiedText(outcome.occupied));
+    done(`${name} is what it was.`, occupiedText(outcome));
   };
   return listOf({ label: "History", columns: [timeColumn("When", item => item.changed), { head: "Who", value: item => item.caller.replace(/ at .*/, "") }, { head: "What", classes: "any", value: item => differences(item.before, item.after) },
     { head: "", classes: "n", cell: item => canChange && item !== items[0] && item.after && h("button", { class: "link", onclick: () => back(item) }, "Back to this") }] }, items);
@@ -195,7 +211,7 @@ export async function bulk(view) {
     event.preventDefault();
     const replaces = new FormData(event.target).has("replace");
     const outcome = await attempt(() => call("POST", path("v1/hosts", { replace: replaces }), { json: entries }));
-    if (outcome) done(`${count(entries.length, "host")} imported; ${number(outcome.changed)} of them are new or changed. `, h("a", { href: "#hosts" }, "Hosts"), occupiedText(outcome.occupied));
+    if (outcome) done(`${count(entries.length, "host")} imported; ${number(outcome.changed)} of them are new or changed. `, h("a", { href: "#hosts" }, "Hosts"), occupiedText(outcome));
   };
   const draw = () => show(view.region,
     h("div", { class: "head" }, h("div", {}, h("a", { href: "#hosts" }, "Hosts"), h("h1", {}, "Import hosts"), h("p", {}, "A table as a spreadsheet or ", h("code", {}, "leasehold host export"), " saves it. All are taken, or none."))),
@@ -208,20 +224,13 @@ export async function bulk(view) {
   draw();
 }
 
-/** Returns the records of a host's addresses.
- * @param {?{address?: string[], vpn?: string}} host */
-async function leasesOf(host) {
-  const pages = await Promise.all((host?.address ?? []).map(ip => get(path("v1/leases", { ip, vpn: host.vpn ?? "" }))));
-  return pages.flatMap(page => page.items);
-}
-
 /** Offers to free the addresses that a change has taken from their old devices, and returns those that were freed.
  * @param {Array<{ip: string, vpn: ?string}>} before */
 async function freeAddresses(before) {
   const freed = [];
   for (const lease of before) {
-    const [now] = await leasesOf({ address: [lease.ip], vpn: lease.vpn });
-    if (now?.wait?.kind === "ended_lease" && await vacate(now)) freed.push(now.ip);
+    const [now] = await leasesOf({ address: [lease.ip ?? lease.prefix], vpn: lease.vpn });
+    if (now?.wait?.kind === "ended_lease" && await vacate(now)) freed.push(now.ip ?? now.prefix);
   }
   return freed;
 }

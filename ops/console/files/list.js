@@ -115,7 +115,7 @@ export class List {
         parts.push(new Blob(page.items.map((/** @type {T.Json} */ row) => csvLine(file.map(column => valueOf(column, row))))));
         saved += page.items.length;
         query.after = page.next;
-        done(page.next ? `Exporting: ${number(saved)} of ${number(page.total)} rows. Stay on this page.` : `${count(saved, "row")} exported.`);
+        done(page.next ? `Exporting: ${number(saved)}${page.total ? ` of ${number(page.total)}` : ""} rows. Stay on this page.` : `${count(saved, "row")} exported.`);
       } while (query.after);
       download(label, parts);
     } catch (error) {
@@ -153,15 +153,17 @@ export class List {
       this.draw();
       byId(this.id)?.querySelector("input")?.focus();
     };
-    const hasTools = page && (page.total > 0 || isFiltered || kinds), isFolded = isBrief && !isFiltered && !opened.has(label);
-    const exporter = page?.total > 0 && h("button", { type: "button", class: isFolded && "link", "aria-label": `Export CSV: ${label}`, disabled: this.isExporting, onclick: () => this.save() }, this.isExporting ? "Exporting…" : "Export CSV");
+    // The member does not count IPv6 leases.
+    const hasRows = (page?.total ?? page?.items.length) > 0;
+    const hasTools = page && (hasRows || isFiltered || kinds), isFolded = isBrief && !isFiltered && !opened.has(label);
+    const exporter = hasRows && h("button", { type: "button", class: isFolded && "link", "aria-label": `Export CSV: ${label}`, disabled: this.isExporting, onclick: () => this.save() }, this.isExporting ? "Exporting…" : "Export CSV");
     return [
       heading && h("div", { class: "title" }, h("h2", {}, heading),
         hasTools && isFolded && [h("button", { type: "button", class: "link", "aria-label": `Filter: ${label}`, onclick: openFilter }, "Filter"), exporter]),
       hasTools && !isFolded && h("div", { class: "row tools" },
         h("input", { type: "search", "aria-label": `Filter: ${label}`, placeholder: hint ?? "Filter", value: query.text, oninput }),
         kinds && h("select", { "aria-label": `Kind: ${label}`, onchange }, kinds.map(([value, text]) => h("option", { value, selected: value === (query.kind ?? "") }, text))),
-        h("small", { role: "status" }, count(page.total, "row")),
+        h("small", { role: "status" }, page.total == null ? "Too many to sort. Filter by a whole address, MAC or DUID, or the start of a host name." : count(page.total, "row")),
         exporter),
       page?.items.length ? h("div", { class: "scroll" }, h("table", { "aria-label": label }, h("thead", {}, h("tr", {}, columns.map(column => this.head(column)))), h("tbody", {}, page.items.map(row))))
         : h("p", { class: "soft" }, !page ? "Loading…" : isFiltered ? "Nothing matches." : empty),

@@ -24,14 +24,18 @@ export async function now(view) {
     view.problems(problemsOf(shown.verdict));
     draw();
   });
-  view.every(60, () => pools.refresh());
+  view.every(60, async () => {
+    await pools.refresh();
+    shown.pools6 = await (await import("./pools6.js")).allPools6(view, POOLS);
+    draw();
+  });
   view.every(10, async () => {
     shown.series = (await get("v1/series", view)).items;
     draw();
   });
 }
 
-function page({ cluster, series, verdict }, pools) {
+function page({ cluster, series, verdict, pools6 }, pools) {
   const { headline } = verdict, problems = problemsOf(verdict);
   const hasNetwork = cluster.config_revision > 0;
   return [
@@ -41,7 +45,9 @@ function page({ cluster, series, verdict }, pools) {
     cluster.cluster && !hasNetwork && firstSteps(),
     cluster.cluster && h("div", { class: "two" }, members(cluster, series, hasNetwork), hasNetwork && answers(series)),
     hasNetwork && series && charts(series),
+    pools6 && h("p", { class: "soft" }, "Replies and rates count DHCPv4 only."),
     hasNetwork && pools.page && h("div", {}, pools.node(), h("p", { class: "soft after" }, pools.page.total > POOLS && !pools.query.sort && "Those that run out first are at the top. ", h("a", { href: "#pools" }, "All pools"))),
+    pools6?.(),
   ];
 }
 
@@ -132,7 +138,7 @@ function poolList(view, redraw) {
     const page = new List({ label: "Pools", columns }, items).select({ ...query, text: null });
     return needsAll || items.length === POOLS_MAX ? page : { items, total, next: total > items.length ? String(items.length) : null };
   };
-  return new List({ label: "Free addresses", heading: "Free addresses", key: "pools", isBrief: true, size: POOLS, hint: "name or address", empty: "There is no pool.", columns, file: POOL_FILE, load, redraw });
+  return new List({ label: "Free addresses", heading: "Free addresses", key: "pools", isBrief: true, size: POOLS, hint: "name or address", empty: "There is no IPv4 pool.", columns, file: POOL_FILE, load, redraw });
 }
 
 /** A form for the first configuration. */
@@ -154,5 +160,6 @@ export async function first(view) {
       field("Router that clients use", { name: "router", required: true, placeholder: "10.20.0.1" }),
       field("DNS servers", { name: "dns", required: true, placeholder: "192.0.2.53, 192.0.2.54" }),
       h("p", { class: "row" }, h("button", { class: "primary" }, "Show the configuration"), h("a", { class: "button", href: "#now" }, "Cancel")),
+      h("p", {}, h("a", { href: "#subnet6" }, "Begin with an IPv6 subnet instead")),
       h("p", { class: "soft" }, "Nothing is active before you have seen and applied it.")));
 }

@@ -23,25 +23,26 @@ function parse(text, known, before) {
 /** Returns the fields, and a function that reads them. The options in `always` have a field even if they are not set.
  * @param {T.Json} options
  * @param {T.Json[]} names of `/v1/option-names`
- * @param {{always?: string[], globals?: T.Json[], canChange: boolean}} more */
-export function optionFields(options, names, { always = [], globals = [], canChange }) {
+ * @param {{always?: string[], globals?: T.Json[], canChange: boolean, isSecond?: boolean}} more `isSecond` is for DHCPv6 in a form that also has DHCPv4 options */
+export function optionFields(options, names, { always = [], globals = [], canChange, isSecond }) {
+  const [key, legend, add] = isSecond ? ["option6", "DHCPv6 options", "Add a DHCPv6 option"] : ["option", "Options", "Add an option"];
   const knownOf = (/** @type {string} */ name) => names.find(known => known.name === name);
   const one = (/** @type {string} */ name) => {
     const known = knownOf(name), global = globals.find(option => option.name === name);
     const placeholder = global ? `global: ${valueText(global.value)}` : known && canChange && known.example !== "text" && `such as ${known.example}`;
-    return field(known ? `${name} (${known.code})` : name, { name: `option.${name}`, value: valueText(options[name]), placeholder });
+    return field(known ? `${name} (${known.code})` : name, { name: `${key}.${name}`, value: valueText(options[name]), placeholder });
   };
   const fields = h("div", { class: "stack" }, [...new Set([...always, ...Object.keys(options)])].map(one));
   const onchange = (/** @type {{target: HTMLSelectElement}} */ { target }) => {
-    const name = target.value, input = () => [...fields.querySelectorAll("input")].find(input => input.name === `option.${name}`);
+    const name = target.value, input = () => [...fields.querySelectorAll("input")].find(input => input.name === `${key}.${name}`);
     if (name && !input()) fields.append(one(name));
     input()?.focus();
   };
   const choices = [{ value: "", text: "Choose by name" }, ...names.map(({ name, code }) => ({ value: name, text: `${name} (${code})` }))];
   const read = () => Object.fromEntries([...fields.querySelectorAll("input")].flatMap(input => {
-    const name = input.name.slice("option.".length), text = input.value.trim();
+    const name = input.name.slice(key.length + 1), text = input.value.trim();
     if (input.value === input.defaultValue) return name in options ? [[name, options[name]]] : [];
     return text ? [[name, parse(text, knownOf(name), options[name])]] : [];
   }));
-  return { node: h("fieldset", { disabled: !canChange }, h("legend", {}, "Options"), fields, canChange && field("Add an option", { name: "add-option", options: choices, value: "", onchange }, "An empty field sets nothing.")), read };
+  return { node: h("fieldset", { disabled: !canChange }, h("legend", {}, legend), fields, canChange && field(add, { name: `add-${key}`, options: choices, value: "", onchange }, "An empty field sets nothing.")), read };
 }

@@ -7,7 +7,7 @@ const DAY = 86_400;
 const BY = { critical: "Now", warning: "Today", notice: "This week" };
 const PARTNER_DOWN = { deed: "partner-down", text: "The others are switched off…", role: "admin" };
 const RESUME = { deed: "resume", text: "End the wait…", role: "admin" };
-const addAddresses = ({ subnet, vpn }) => [{ href: `#${path("subnet", { prefix: subnet, vpn })}`, text: "Add addresses", role: "network" }];
+const addAddresses = ({ subnet, vpn, family }) => [{ href: family === "ipv6" ? "#subnets6" : `#${path("subnet", { prefix: subnet, vpn })}`, text: "Add addresses", role: "network" }];
 const UNSERVED = { href: "#unserved", text: "Show the clients" };
 
 /** The buttons of each kind of problem. */

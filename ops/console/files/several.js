@@ -1,6 +1,7 @@
 /* Changes of several hosts in one step. The members make all of them, or none. */
 
 import { call, get, path } from "./api.js";
+import { reservedFor } from "./columns.js";
 import { attempt } from "./deeds.js";
 import { ask, done, field, h, show, table } from "./dom.js";
 import { count, list, number } from "./words.js";
@@ -60,12 +61,12 @@ export async function change(hosts) {
 
 /** Asks whether to remove the hosts, and does it. Returns true if that was done. */
 export async function remove(hosts) {
-  const reserved = hosts.filter(host => host.address?.length).length, blocked = hosts.filter(host => host.blocked).length;
+  const reserved = hosts.filter(host => reservedFor(host).length).length, blocked = hosts.filter(host => host.blocked).length;
   const isYes = await ask({
     question: `Remove ${count(hosts.length, "host")}?`, deed: "Remove them",
     text: [
       h("p", {}, `${named(hosts)} ${hosts.length === 1 ? "is an ordinary client" : "are ordinary clients"} then.`),
-      reserved > 0 && h("p", {}, `${count(reserved, "of them has", "of them have")} a reserved address, whose lease ends. At its next renewal the client gets the address back if it is in a pool, and otherwise another one.`),
+      reserved > 0 && h("p", {}, `${count(reserved, "of them has", "of them have")} a reserved address or prefix, whose lease ends. At its next renewal the client gets the address back if it is in a pool, and otherwise another one.`),
       blocked > 0 && h("p", {}, h("b", {}, `${count(blocked, "of them is", "of them are")} blocked, and can get an address again.`)),
     ],
   });

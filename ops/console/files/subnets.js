@@ -3,7 +3,7 @@
 /** @import * as T from "./types.js" */
 import { get, may, mayIn, path, reader } from "./api.js";
 import { chart } from "./chart.js";
-import { IN_USE, KEYS, POOL_FILE, SUBNETS, figure, filled, hostList, leaseList, plain, subnetHref } from "./columns.js";
+import { IN_USE, KEYS, POOL_FILE, SUBNETS, addressCells, figure, filled, hostList, leaseList, plain, subnetHref } from "./columns.js";
 import { goTo } from "./deeds.js";
 import { code, done, h, show } from "./dom.js";
 import { listOf, timeColumn } from "./list.js";
@@ -16,11 +16,13 @@ import { day, now, number } from "./words.js";
 const REFRESH = 30;
 const HOUR = 3600, DAY = 86_400, YEARS_AHEAD = 10;
 const POOLS_MAX = 10_000;
-const TABS = [["subnets", "Subnets"], ["pools", "Pools"], ["leases", "Leases"]];
+const TABS = [["subnets", "Subnets"], ["pools", "Pools"], ["leases", "Leases"], ["subnets6", "IPv6"], ["leases6", "IPv6 leases"]];
 
 /** @type {(current: string, title: string) => any} */
-const top = (current, title) => [
-  h("div", { class: "head" }, h("div", {}, h("h1", {}, title)), may("network") && h("a", { class: "button primary", href: "#add-subnet" }, "Add a subnet")),
+export const top = (current, title) => [
+  h("div", { class: "head" }, h("div", {}, h("h1", {}, title)), may("network") && h("div", { class: "row" },
+    current.endsWith("6") && !reader.label && h("a", { class: "button", href: "#prefix-pool" }, "Add a prefix pool"),
+    h("a", { class: "button primary", href: current.endsWith("6") ? "#subnet6" : "#add-subnet" }, "Add a subnet"))),
   h("div", { class: "tabs" }, TABS.map(([name, text]) => h("a", { href: `#${name}`, "aria-current": name === current && "page" }, text))),
 ];
 
@@ -29,7 +31,7 @@ export async function subnets(view) {
   view.title("Subnets");
   view.every(REFRESH, async () => {
     const { items } = await get("v1/search/subnets", view);
-    show(view.region, top("subnets", "Subnets"), listOf({ label: "Subnets", columns: filled(SUBNETS, items), file: SUBNETS, hint: "prefix, name, VLAN or label", empty: "No subnet yet." }, items));
+    show(view.region, top("subnets", "Subnets"), listOf({ label: "Subnets", columns: filled(SUBNETS, items), file: SUBNETS, hint: "prefix, name, VLAN or label", empty: "No IPv4 subnet yet." }, items));
   });
 }
 
@@ -40,9 +42,9 @@ export async function pools(view) {
   const columns = [plain("Subnet", "subnet", { cell: pool => h("a", { class: "id", href: subnetHref(pool.subnet, pool.vpn) }, pool.subnet) }), { head: "Name", classes: "any", value: pool => pool.name ?? pool.network }, plain("VPN (VRF)", "vpn"),
     plain("Range", "range", { classes: "wide", cell: pool => code(pool.range) }), IN_USE, figure("Free", "free"), figure("Growth a day", "growth", "n wide"), timeColumn("Runs out", pool => pool.full_at, { classes: "n wide", cell: pool => pool.full_at && day(pool.full_at) })];
   view.every(REFRESH, async () => {
-    const { items, total } = await get(path("v1/pools", { limit: POOLS_MAX }), view);
-    show(view.region, top("pools", "Pools"), listOf({ label: "Pools", columns: filled(columns, items), file: POOL_FILE, empty: "No pool yet." }, items),
-      total > items.length && h("p", { class: "soft" }, `Of ${number(total)} pools, these run out first.`));
+    const { items, total } = await get(path("v1/pools", { limit: POOLS_MAX }), view), pools6 = await (await import("./pools6.js")).allPools6(view);
+    show(view.region, top("pools", "Pools"), listOf({ label: "Pools", columns: filled(columns, items), file: POOL_FILE, empty: "No IPv4 pool yet." }, items),
+      total > items.length && h("p", { class: "soft" }, `Of ${number(total)} pools, these run out first.`), pools6?.());
   });
 }
 
@@ -72,12 +74,21 @@ export async function addSubnet(view) {
   region.querySelector("input")?.focus();
 }
 
+/** @type {(subnet: T.Json) => string} */
+const about = subnet => [subnet.name && subnet.prefix, subnet.vlan && `VLAN ${subnet.vlan}`, subnet.vpn && `VPN (VRF) ${subnet.vpn}`, subnet.network && `shared network ${subnet.network}`, subnet.labels?.join(", "), subnet.note].filter(Boolean).join(" · ");
+
 /** @param {T.Json} subnet */
-function heading(subnet) {
-  const about = [subnet.name && subnet.prefix, subnet.vlan && `VLAN ${subnet.vlan}`, subnet.vpn && `VPN (VRF) ${subnet.vpn}`, subnet.network && `shared network ${subnet.network}`, subnet.labels.join(", "), subnet.note];
-  const addHost = `#${path("host", { subnet: subnet.prefix, vpn: subnet.vpn })}`;
-  return [h("div", {}, h("a", { href: "#subnets" }, "Subnets"), h("h1", {}, subnet.name ?? subnet.prefix), h("p", {}, about.filter(Boolean).join(" · "))),
-    h("div", { class: "row" }, mayIn("operate", subnet) && h("a", { class: "button", href: addHost }, "Add a host"), may("admin") && h("a", { class: "button", href: `#${path("network", { prefix: subnet.prefix })}` }, "Edit as TOML"))];
+export function heading(subnet) {
+  const isIpv6 = subnet.prefix.includes(":"), addHost = `#${path("host", { subnet: !isIpv6 && subnet.prefix, ipv6: isIpv6, vpn: subnet.vpn })}`;
+  return [h("div", {}, isIpv6 ? h("a", { href: "#subnets6" }, "IPv6 subnets") : h("a", { href: "#subnets" }, "Subnets"), h("h1", {}, subnet.name ?? subnet.prefix), h("p", {}, about(subnet))),
+    h("div", { class: "row" }, mayIn("operate", subnet) && !(isIpv6 && reader.label) && h("a", { class: "button", href: addHost }, "Add a host"), may("admin") && h("a", { class: "button", href: `#${path("network", { prefix: subnet.prefix })}` }, "Edit as TOML"))];
+}
+
+/** @param {T.Json} entry the settings of a subnet */
+export function reservations(entry) {
+  const key = (/** @type {T.Json} */ row) => [...KEYS, ["duid", "DUID"], ["match", "Expression"]].map(([name, text]) => [text, valueText(row[name] ?? row[name.replace("-", "_")])]).filter(([, value]) => value).flat().join(" ");
+  const columns = [{ head: "Address", cell: (/** @type {T.Json} */ row) => addressCells([row.address, row.prefix].filter(Boolean)) }, { head: "Identified by", classes: "any", value: key }, plain("Host name", "hostname", { classes: "wide" })];
+  return entry.reservation && listOf({ label: "Reservations", heading: "Reservations in network.toml", key: "reserved", isBrief: true, columns, size: 25 }, entry.reservation);
 }
 
 /** @param {T.Json} subnet */
@@ -112,13 +123,10 @@ export async function subnet(view) {
   const drawSettings = async () => {
     const [entry, context] = await Promise.all([get(subnetPath(found), view), optionsOf(view)]);
     subnetForm(settings, { ...context, vpn, lease: found.lease, saved }, entry);
-    const key = (/** @type {T.Json} */ row) => [...KEYS, ["match", "Expression"]].map(([name, text]) => [text, valueText(row[name] ?? row[name.replace("-", "_")])]).filter(([, value]) => value).flat().join(" ");
-    const columns = [plain("Address", "address", { cell: row => code(row.address) }), { head: "Identified by", classes: "any", value: key }, plain("Host name", "hostname", { classes: "wide" })];
-    show(reserved, entry.reservation && listOf({ label: "Reservations", heading: "Reservations in network.toml", key: "reserved", isBrief: true, columns, size: 25 }, entry.reservation));
+    show(reserved, reservations(entry));
   };
   /** @type {(entry: T.Json, ...message: any[]) => Promise<void>} */
   const saved = async (_, ...message) => {
-    dispatchEvent(new Event("changed"));
     await drawFigures().then(drawSettings).finally(() => done(...message));
   };
   view.every(REFRESH, () => Promise.all([drawMap(), drawFigures(), ...lists.map(list => list.refresh())]));

@@ -36,7 +36,8 @@ const TEXTS: &[(&str, &str)] = texts![
     "find.js" "history.js" "hosts.js" "network.js" "now.js" "problems.js" "several.js" "words.js"
     "single-sign-on.js"
     "addresses.js" "columns.js" "csv.js" "list.js" "map.js" "options.js" "reserve.js"
-    "subnet_form.js" "subnets.js" "types.js"
+    "subnet_form.js" "subnets.js" "types.js" "families.js" "lease6.js" "subnets6.js"
+    "options6.js" "pools6.js" "prefix_pool.js" "settings_form.js"
 ];
 
 static FILES: LazyLock<BTreeMap<&'static str, File>> =
