@@ -162,7 +162,7 @@ groups:
           action: "Replace the file that `leasehold cluster status` names, and run `systemctl reload leasehold`."
           page: docs/operate/monitoring.md#leaseholdcertificateends
       - alert: LeaseholdPoolNearlyFull
-        expr: leasehold:subnet_free:ratio < 0.05
+        expr: leasehold:subnet_free:ratio < 0.05 or leasehold:subnet_free6:ratio < 0.05
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -191,7 +191,9 @@ groups:
           action: "`leasehold status` names the cause and what to do."
           page: docs/operate/monitoring.md#leaseholdclientsunserved
       - alert: LeaseholdDefaultLimitRefuses
-        expr: sum by (cluster, key) (increase(leasehold_dhcp_default_limit_refusals_total[15m])) > 0
+        expr: |
+          sum by (cluster, key) (increase(leasehold_dhcp_default_limit_refusals_total[15m])
+            or increase(leasehold_dhcp6_default_limit_refusals_total[15m])) > 0
         labels: { severity: warning }
         annotations:
           summary: "The default of {{ $labels.key }} leaves clients without an address"
@@ -205,7 +207,7 @@ groups:
           action: "`leasehold lease conflicts` lists both. Release the wrong lease, or restart one client."
           page: docs/operate/monitoring.md#leaseholdleaseconflict
       - alert: LeaseholdLinkNotServed
-        expr: leasehold_dhcp_interface_serving == 0
+        expr: leasehold_dhcp_interface_serving == 0 or leasehold_dhcp6_interface_serving == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -226,6 +228,9 @@ groups:
           sum by (cluster, result) (
             increase(leasehold_dns_updates_total{result="away"}[5m])
               or increase(leasehold_dns_updates_total{result=~"denied|no_zone"}[65m])) > 0
+          or sum by (cluster, result) (
+            increase(leasehold_dns6_updates_total{result="away"}[5m])
+              or increase(leasehold_dns6_updates_total{result=~"denied|no_zone"}[65m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -240,20 +245,78 @@ groups:
           action: "The event `admin_refused` names the sender. Give it a token, or close the port to it."
           page: docs/operate/monitoring.md#leaseholdadmincallsrefused
 
+  - name: leasehold-ipv6
+    rules:
+      - record: leasehold:subnet_free_addresses6
+        expr: |
+          sum by (cluster, vpn, subnet) (
+            max by (cluster, vpn, subnet, pool, owner) (leasehold_free_addresses6))
+      - record: leasehold:subnet_free6:ratio
+        expr: |
+          leasehold:subnet_free_addresses6 / (leasehold:subnet_free_addresses6 + sum by (cluster, vpn, subnet) (
+            max by (cluster, vpn, subnet, pool, state) (leasehold_leases6{kind="address", state!="free"})))
+      - record: leasehold:pool_free_prefixes
+        expr: sum by (cluster, vpn, pool) (max by (cluster, vpn, pool, owner) (leasehold_free_prefixes))
+      - record: leasehold:pool_used_prefixes
+        expr: |
+          sum by (cluster, vpn, pool) (
+            max by (cluster, vpn, pool, state) (leasehold_leases6{kind="prefix", state!="free"}))
+            + max by (cluster, vpn, pool) (leasehold_waiting_prefixes)
+      - alert: LeaseholdPrefixPoolNearlyFull
+        expr: |
+          leasehold:pool_free_prefixes / (leasehold:pool_free_prefixes + leasehold:pool_used_prefixes) < 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prefix pool {{ $labels.pool }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its prefixes left"
+          action: "Add a prefix pool to its subnets, or shorten the valid lifetime."
+          page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
+      - alert: LeaseholdNoIpv6Lease
+        expr: |
+          sum by (cluster, reason) (increase(leasehold_dhcp6_refusals_total{reason=~"no_address|no_prefix"}[15m])
+            + increase(leasehold_dhcp6_drops_total{reason=~"no_address|no_prefix"}[15m])) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "DHCPv6 clients get no lease because their pools are full ({{ $labels.reason }})"
+          action: "`leasehold status` names the pools and a client. Add a pool."
+          page: docs/operate/monitoring.md#leaseholdnoipv6lease
+      - alert: LeaseholdFamilyMissing
+        expr: leasehold_problems{kind="missing_family"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not serve an address family of the configuration"
+          action: "Add `[dhcp]` or `[dhcp6]` to its member.toml, as `leasehold status` says."
+          page: docs/operate/monitoring.md#leaseholdfamilymissing
+      - alert: LeaseholdDuidsChange
+        expr: |
+          sum by (cluster) (increase(leasehold_dhcp6_duid_changes_total[15m])) > 20
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "IPv6 leases often pass from one DUID to another"
+          action: "Check that one device is behind each identity of `identify_by`."
+          page: docs/operate/monitoring.md#leaseholdduidschange
+
   # A week of finer values would be too much for Prometheus with thousands of subnets.
   - name: leasehold-forecast
     interval: 1h
     rules:
       - record: leasehold:subnet_free_addresses:hourly
         expr: leasehold:subnet_free_addresses
+      - record: leasehold:free_leases6:hourly
+        expr: leasehold:subnet_free_addresses6 or leasehold:pool_free_prefixes
       - alert: LeaseholdPoolFillsUp
         expr: |
           predict_linear(leasehold:subnet_free_addresses:hourly[7d], 7 * 86400) < 0
             and leasehold:subnet_free:ratio < 0.5
+          or predict_linear(leasehold:free_leases6:hourly[7d], 7 * 86400) < 0
+            and (leasehold:subnet_free6:ratio < 0.5 or leasehold:pool_free_prefixes < leasehold:pool_used_prefixes)
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: "Subnet {{ $labels.subnet }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} will be full within a week"
+          summary: "{{ with $labels.pool }}Prefix pool {{ . }}{{ else }}Subnet {{ $labels.subnet }}{{ end }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} will be full within a week"
           action: "Add a pool to the subnet, or shorten the lease times."
           page: docs/operate/monitoring.md#leaseholdpoolfillsup
 
@@ -268,7 +331,7 @@ groups:
           action: "Look at its log. Its subscribers stay on line, but nobody new gets an address."
           page: docs/operate/monitoring.md#leaseholdrelaydown
       - alert: LeaseholdRelayOpen
-        expr: leasehold_relay_open == 1
+        expr: leasehold_relay_open == 1 or leasehold_relay_open6 == 1
         for: 1m
         labels: { severity: critical }
         annotations:

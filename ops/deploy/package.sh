@@ -160,7 +160,7 @@ CONTROL
   other_formats "$name" "$description"
 }
 
-package leasehold ops "Description: highly available DHCPv4 server
+package leasehold ops "Description: highly available DHCPv4 and DHCPv6 server
  Two or more servers share leases, so that clients notice nothing if one of
  them fails.
  \`leasehold setup\` makes this machine a DHCP server for one of its links."

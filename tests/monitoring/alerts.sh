@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # alerts.sh: every alert of ops/deploy/alerts.yml is fired by its fault, seen by a real Prometheus.
 # LeaseholdMemberFarAway and LeaseholdLinkSlow need a bad link, so only rules_test.yml has them. It also has
-# LeaseholdDefaultLimitRefuses, whose counter the suite `abuse` raises.
+# LeaseholdDefaultLimitRefuses, whose counter the suite `abuse` raises. faults6.sh has the stages of DHCPv6.
 #
 # Usage: alerts.sh
 # A pair with a witness, clients, an access concentrator and Prometheus run in network namespaces.
 # Prometheus reads the members as docs/operate/monitoring.md says. Its rules are those of the file, but
-# each `for:` and `interval:` is 4 s, and they look at the last minute instead of five. One fault after the
+# each `for:` and `interval:` is 4 s, and they look at the last minute instead of 5 or 15. One fault after the
 # other is staged. Then exactly the expected alerts must fire, and none when the fault is over. Every query
 # of the Grafana board must return data, too.
 # Environment: LEASEHOLD_BIN, RELAY_BIN, LOAD_BIN (leasehold-load), default: release/ in the target
@@ -74,6 +74,7 @@ write_member() {
     echo 'role = "witness"'
   else
     printf '[dhcp]\nlisten = ["%s:67"]\nserver_id = "%s"\ninterfaces = ["eth1"]\n' "$at" "$at"
+    printf '[dhcp6]\nlisten = ["[2001:db8:ff::%d]:547"]\ninterfaces = ["eth1"]\n' "$(number "$1")"
     printf '[leasequery]\nlisten_tcp = ["%s:67"]\n' "$at"
     printf '[leasequery.tls]\ncertificate = "%s"\nclient_ca = "%s"\nkey = "%s"\n' \
       "$WORK/certificate.pem" "$WORK/certificate.pem" "$WORK/key.pem"
@@ -132,7 +133,7 @@ write_authorities() {
 write_prometheus() {
   admin server1 token new prometheus --role read >"$WORK/leasehold.secret"
   write_authorities
-  sed 's/^\( *\(for\|interval\):\) .*/\1 4s/; s/\[[25]m\]/[1m]/g' "$DEPLOY/alerts.yml" >"$WORK/alerts.yml"
+  sed 's/^\( *\(for\|interval\):\) .*/\1 4s/; s/\[\(2\|5\|15\)m\]/[1m]/g' "$DEPLOY/alerts.yml" >"$WORK/alerts.yml"
   cat >"$WORK/prometheus.yml" <<CONF
 global: { scrape_interval: 2s, scrape_timeout: 2s, evaluation_interval: 1s }
 rule_files: [alerts.yml]
@@ -187,6 +188,11 @@ over() { fires "it is over"; }
 # --- The lab
 
 ./lab.sh up
+./lab.sh ipv6
+for name in server1 server2; do
+  inside "$name" sysctl -qw net.ipv6.conf.eth1.keep_addr_on_down=1
+  inside "$name" ip addr add "2001:db8:3::$(number "$name")/64" dev eth1 nodad
+done
 inside load ip addr add 10.48.0.1/32 dev eth0
 for name in server1 server2; do inside "$name" ip route add 10.48.0.1 via 192.0.2.21; done
 certificate 365
@@ -379,12 +385,15 @@ stage_relay() {
   over
 }
 
-# Every query of the Grafana board returns data.
-stage_board() {
+# The queries of the Grafana board that need DHCPv6 clients.
+QUERIES6='dhcp6\|_prefixes'
+stage_board() { board_shows -v "$QUERIES6"; }
+# board_shows GREP_ARGUMENT...: these queries of the Grafana board return data
+board_shows() {
   local query
   while read -r query; do
     check "the board shows ${query:0:70}" within $LIMIT has_data "$query"
-  done < <(jq -r '.. | .expr? // empty' "$DEPLOY/grafana.json" |
+  done < <(jq -r '.. | .expr? // empty' "$DEPLOY/grafana.json" | grep "$@" |
     sed 's/\$cluster/.*/g; s/\$__rate_interval/1m/g')
 }
 
@@ -461,5 +470,9 @@ empty_member() {
 }
 is_in() { inside "$1" curl -ks "https://192.0.2.$(number "$1"):6780/readyz" | grep -q "$2"; } # NAME MODE
 
-STAGES=${STAGES:-member_down isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board counted conflict}
+# shellcheck source=faults6.sh
+. "$here/faults6.sh"
+
+STAGES=${STAGES:-member_down isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board counted
+  pool6 family link6 relay6 counted6 conflict}
 for stage in $STAGES; do "stage_$stage"; done

@@ -1,0 +1,120 @@
+# The alerts about DHCPv6. Each test also has a series that must raise none.
+rule_files: [../../ops/deploy/alerts.yml]
+evaluation_interval: 1m
+
+tests:
+  - name: LeaseholdPrefixPoolNearlyFull
+    interval: 1m
+    input_series:
+      - series: leasehold_free_prefixes{instance="a", pool="homes", owner="1"}
+        values: 4x20
+      - series: leasehold_free_prefixes{instance="b", pool="homes", owner="1"}
+        values: 4x20
+      - series: leasehold_free_prefixes{instance="a", pool="shops", owner="1"}
+        values: 50x20
+      - series: leasehold_leases6{kind="prefix", pool="homes", state="active"}
+        values: 60x20
+      - series: leasehold_leases6{kind="prefix", pool="shops", state="active"}
+        values: 50x20
+      - series: leasehold_waiting_prefixes{pool="homes"}
+        values: 36x20
+      - series: leasehold_waiting_prefixes{pool="shops"}
+        values: 0x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: LeaseholdPrefixPoolNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, pool: homes }
+            exp_annotations:
+              summary: Prefix pool homes has 4% of its prefixes left
+              action: "Add a prefix pool to its subnets, or shorten the valid lifetime."
+              page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
+
+  - name: LeaseholdNoIpv6Lease
+    interval: 1m
+    input_series:
+      - series: leasehold_dhcp6_refusals_total{reason="no_prefix"}
+        values: 0+1x20
+      - series: leasehold_dhcp6_drops_total{reason="no_prefix"}
+        values: 0x20
+      - series: leasehold_dhcp6_refusals_total{reason="no_pool"}
+        values: 0+1x20
+      - series: leasehold_dhcp6_drops_total{reason="no_pool"}
+        values: 0x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: LeaseholdNoIpv6Lease
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: no_prefix }
+            exp_annotations:
+              summary: DHCPv6 clients get no lease because their pools are full (no_prefix)
+              action: "`leasehold status` names the pools and a client. Add a pool."
+              page: docs/operate/monitoring.md#leaseholdnoipv6lease
+
+  - name: LeaseholdFamilyMissing
+    interval: 1m
+    input_series:
+      - series: leasehold_problems{instance="a", kind="missing_family"}
+        values: 1x20
+      - series: leasehold_problems{instance="b", kind="missing_family"}
+        values: 0x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: LeaseholdFamilyMissing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, kind: missing_family }
+            exp_annotations:
+              summary: a does not serve an address family of the configuration
+              action: "Add `[dhcp]` or `[dhcp6]` to its member.toml, as `leasehold status` says."
+              page: docs/operate/monitoring.md#leaseholdfamilymissing
+
+  - name: LeaseholdDuidsChange
+    interval: 1m
+    input_series:
+      - series: leasehold_dhcp6_duid_changes_total{cluster="shared"}
+        values: 0+10x20
+      - series: leasehold_dhcp6_duid_changes_total{cluster="usual"}
+        values: 0+1x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: LeaseholdDuidsChange
+        exp_alerts:
+          - exp_labels: { severity: warning, cluster: shared }
+            exp_annotations:
+              summary: IPv6 leases often pass from one DUID to another
+              action: "Check that one device is behind each identity of `identify_by`."
+              page: docs/operate/monitoring.md#leaseholdduidschange
+
+  - name: LeaseholdLinkNotServed
+    interval: 1m
+    input_series:
+      - series: leasehold_dhcp_interface_serving{instance="a", interface="eth1"}
+        values: 1x20
+      - series: leasehold_dhcp6_interface_serving{instance="a", interface="eth1"}
+        values: 0x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: LeaseholdLinkNotServed
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, interface: eth1 }
+            exp_annotations:
+              summary: a does not serve the clients on eth1
+              action: "The event `interface_not_serving` in its log says why."
+              page: docs/operate/monitoring.md#leaseholdlinknotserved
+
+  - name: LeaseholdDefaultLimitRefuses
+    interval: 1m
+    input_series:
+      - series: leasehold_dhcp_default_limit_refusals_total{key="addresses_per_mac"}
+        values: 0x20
+      - series: leasehold_dhcp6_default_limit_refusals_total{key="prefixes_per_line"}
+        values: 0+1x20
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: LeaseholdDefaultLimitRefuses
+        exp_alerts:
+          - exp_labels: { severity: warning, key: prefixes_per_line }
+            exp_annotations:
+              summary: The default of prefixes_per_line leaves clients without an address
+              action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+              page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
