@@ -7,20 +7,26 @@
 //! them, or those whose names are given.
 //!
 //! A replacement must still find its text after the rule was reworded, and `make test` checks that.
-//! So a change to the text of a rule also changes its row in the table.
+//! So a change to the text of a rule also changes its row in the table. Those of IPv6 are in
+//! `table6.rs`.
 
 mod table;
+mod table6;
 
 use anyhow::{Context, bail, ensure};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use table::{MUTATIONS, Mutation, Noticed};
+use table::{Mutation, Noticed};
 
 /// Seeds of a story in which a broken rule must be noticed.
 const STORY_SEEDS: &str = "300";
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("tests/ has a parent")
+}
+
+fn mutations() -> impl Iterator<Item = &'static Mutation> {
+    table::MUTATIONS.iter().chain(table6::MUTATIONS)
 }
 
 impl Mutation {
@@ -33,8 +39,9 @@ impl Mutation {
 
     /// The arguments of `cargo test` and the environment of the test that must notice it.
     fn test(&self) -> (Vec<&'static str>, Vec<(&'static str, &'static str)>) {
-        // RocksDB is built for the release profile only.
-        let needs_rocksdb = !self.file.starts_with("replication/ledger")
+        // RocksDB is built for the release profile only. The simulation never needs it.
+        let needs_rocksdb = matches!(self.noticed, Noticed::Test(_))
+            && !self.file.starts_with("replication/ledger")
             && !self.file.starts_with("replication/member");
         let profile = if needs_rocksdb { "release" } else { "mutations" };
         let mut arguments = vec!["--profile", profile];
@@ -127,7 +134,7 @@ fn main() -> anyhow::Result<()> {
         |mutation: &&Mutation| chosen.is_empty() || chosen.iter().any(|name| name == mutation.name);
     let copied = Copied::make()?;
     let (mut tried, mut failures) = (0, Vec::new());
-    for mutation in MUTATIONS.iter().filter(is_chosen) {
+    for mutation in mutations().filter(is_chosen) {
         tried += 1;
         match copied.try_out(mutation) {
             Ok(why) => println!("{}: {why}", mutation.name),
@@ -152,12 +159,12 @@ mod tests {
 
     #[test]
     fn every_mutation_still_applies() {
-        for mutation in MUTATIONS {
+        for mutation in mutations() {
             let source = std::fs::read_to_string(root().join(mutation.file)).expect(mutation.file);
             let broken = mutation.applied_to(&source).unwrap_or_else(|error| panic!("{error}"));
             assert_ne!(broken, source, "{} changes nothing", mutation.name);
         }
-        let names: BTreeSet<&str> = MUTATIONS.iter().map(|mutation| mutation.name).collect();
-        assert_eq!(names.len(), MUTATIONS.len(), "two have one name");
+        let names: BTreeSet<&str> = mutations().map(|mutation| mutation.name).collect();
+        assert_eq!(names.len(), mutations().count(), "two have one name");
     }
 }

@@ -129,11 +129,9 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
     Mutation {
         name: "GrantUnsettled",
         breaks: "AV-Q5: space changes hands before its old owner is known to know",
-        file: "replication/ledger/src/apply.rs",
-        text: r#"                Ownership::Disowned { last: Some(last), index } => {
-                    reuse::settled_by(globals, *last, *index)
-                }"#,
-        by: "                Ownership::Disowned { last: Some(_), .. } => true,",
+        file: "replication/ledger/src/leases/reuse.rs",
+        text: "Some(last) => settled_by(globals, last, index),",
+        by: "Some(_) => return true,",
         noticed: Noticed::Story("PoolAfterBackup"),
     },
     Mutation {
@@ -181,8 +179,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "LossyEarly",
         breaks: "LossyRecovery: nothing is waited for",
         file: "replication/ledger/src/cluster/partner_down.rs",
-        text: "assertion.lossy.is_some() && globals.log_time.at < assertion.wait_until",
-        by: "assertion.lossy.is_some() && globals.log_time.at < assertion.at",
+        text: "(globals.log_time.at < until)",
+        by: "(globals.log_time.at < assertion.at)",
         noticed: Noticed::Story("PoolAfterBackup"),
     },
     Mutation {
@@ -435,7 +433,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         file: "replication/ledger/src/apply/hosts.rs",
         text: "(None, Some(_)) => set_aside(self, address),",
         by: r#"(None, Some(_)) => {
-                    let one = crate::VpnRange::one(address);
+                    let one = crate::KeyRange::one(address);
                     self.table.globals_mut().ownership.set(one, Some(crate::Ownership::Reserved));
                     set_aside(self, address);
                 }"#,
@@ -497,7 +495,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         file: "replication/ledger/src/apply.rs",
         text: r#"    if let Some(binding) = view.binding(address) {
         match binding.state {"#,
-        by: r#"    if let Some(binding) = view.binding(crate::VpnAddress::global(address.ip)) {
+        by: r#"    if let Some(binding) = view.binding(crate::LeaseKey::global(address.ip)) {
         match binding.state {"#,
         noticed: Noticed::Story("HastyFree"),
     },
@@ -505,9 +503,9 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "VpnOfHolderIgnored",
         breaks: "the owner of an address is looked up in the global VPN",
         file: "replication/ledger/src/leases/ownership.rs",
-        text: "    pub fn of(&self, address: VpnAddress) -> Option<Ownership> {",
-        by: r#"    pub fn of(&self, address: VpnAddress) -> Option<Ownership> {
-        let address = VpnAddress::global(address.ip);"#,
+        text: "    pub fn of(&self, address: LeaseKey) -> Option<Ownership> {",
+        by: r#"    pub fn of(&self, address: LeaseKey) -> Option<Ownership> {
+        let address = LeaseKey::global(address.ip);"#,
         noticed: Noticed::Story("IsolatedDiskFails"),
     },
     Mutation {
@@ -560,8 +558,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "PoolsOwnedUnseen",
         breaks: "row 5: new pools are given out although promises may exist that nobody saw",
         file: "replication/ledger/src/apply/configure.rs",
-        text: "    match waits_for_unseen(applying.table.globals()) {",
-        by: "    match waits_for_unseen(applying.table.globals()) && false {",
+        text: "match waits_for_unseen_in(",
+        by: "match false && waits_for_unseen_in(",
         noticed: Noticed::Test(&[
             "--package",
             "replication-member",
@@ -601,6 +599,14 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: r#"        before.map(|before| before.sequence).filter(|_| false)
 "#,
         noticed: Noticed::Story("DaysIsolated"),
+    },
+    Mutation {
+        name: "CircuitOfferedInVain",
+        breaks: "AV-I2: an isolated member offers a reserved address that it may not promise",
+        file: "replication/member/src/isolated/view.rs",
+        text: "&& !needs_quorum()",
+        by: "",
+        noticed: Noticed::Test(&["--package", "replication-member", "renewed_but_not_offered"]),
     },
     Mutation {
         name: "CircuitNamesClient",
@@ -713,8 +719,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "WaitCutShort",
         breaks: "section 5: a second partner-down ends the wait of a lossy one",
         file: "replication/ledger/src/cluster/partner_down.rs",
-        text: "earlier.lossy.filter(|_| now < earlier.wait_until)",
-        by: "earlier.lossy.filter(|_| now < earlier.at)",
+        text: "now < earlier.last_wait_until()",
+        by: "now < earlier.at",
         noticed: Noticed::Test(&["--package", "replication-member", "a_second_partner_down"]),
     },
     Mutation {
@@ -745,8 +751,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "LineForgotten",
         breaks: "AV-J1: a renewal by unicast replaces the record that has option 82",
         file: "replication/member/src/isolated.rs",
-        text: "known.filter(|_| new.is_empty()).map_or(new, of).clone()",
-        by: "known.filter(|_| false).map_or(new, of).clone()",
+        text: ".or(known.map(|it| &it.details))",
+        by: "",
         noticed: Noticed::Test(&["--package", "replication-member", "a_record_keeps_the_line"]),
     },
     Mutation {

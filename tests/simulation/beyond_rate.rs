@@ -3,10 +3,11 @@
 //! The simulation has no token buckets. The seed draws which requests are beyond the rate, so every
 //! setting of the limits is covered. The production code decides about each of them.
 
+use crate::leased::Leased;
 use crate::members::Node;
-use crate::oracle::{VPNS_LEN, position_of};
+use crate::oracle::position_of;
 use crate::world::{PROPOSAL_TIMEOUT_MILLIS, World, trace};
-use replication_ledger::{Bind, Command, LedgerView, VpnAddress};
+use replication_ledger::{Bind, Command, LeaseKey};
 use replication_member::{BeyondRate, RepeatFacts, beyond_rate};
 
 impl World {
@@ -16,14 +17,16 @@ impl World {
         if !self.draws_beyond_rate() {
             return true;
         }
-        let (now, node, vpn) = (self.now, &self.nodes[me], position_of(bind.address));
-        let is_extending = self.oracle.held_by(&bind.client, vpn, now) == Some(bind.address)
+        let (lease, told_seconds) = Leased::told(bind);
+        let (now, node, vpn) = (self.now, &self.nodes[me], position_of(lease));
+        let is_extending = self.oracle.held_by(&self.clients[client].key, vpn, now) == Some(lease)
             && self.may_extend(client, vpn);
         let facts = || node.repeat_facts(bind.address, now);
         let view = node.journal.view(&node.table);
         match beyond_rate(&view, bind, is_extending, node.promise_time(now).lease, facts) {
             BeyondRate::Repeat { lease_seconds, .. } => {
-                self.repeated(me, client, bind.address, lease_seconds);
+                let untold = bind.lease_seconds - told_seconds;
+                self.repeated(me, client, lease, lease_seconds.saturating_sub(untold));
                 false
             }
             BeyondRate::Propose => true,
@@ -45,12 +48,12 @@ impl World {
         &mut self,
         me: usize,
         client: usize,
-        address: VpnAddress,
+        address: Leased,
         lease_seconds: u32,
     ) {
         let node = &self.nodes[me];
         let index =
-            node.journal.view(&node.table).binding(address).map_or(0, |it| it.changed_index);
+            address.binding(&node.journal.view(&node.table)).map_or(0, |it| it.changed_index);
         let proof = node.proof_of(index as usize);
         trace!(self, "member {me} repeats a lease");
         self.counts.repeats += 1;
@@ -61,7 +64,7 @@ impl World {
     fn rush(&mut self, me: usize, clients: &[usize]) {
         let before = self.beyond_rate_one_in.replace(1);
         for client in clients {
-            (0..VPNS_LEN).for_each(|vpn| self.client_requests_in(me, *client, vpn));
+            (0..self.positions_len()).for_each(|vpn| self.client_requests_in(me, *client, vpn));
         }
         self.beyond_rate_one_in = before;
     }
@@ -111,7 +114,7 @@ impl World {
 }
 
 impl Node {
-    pub(crate) fn repeat_facts(&self, address: VpnAddress, now: i64) -> RepeatFacts {
+    pub(crate) fn repeat_facts(&self, address: LeaseKey, now: i64) -> RepeatFacts {
         let own = self.proposals.undecided().flat_map(|commands| &commands.0);
         let ends = |command: &Command| command.ended_address() == Some(address);
         RepeatFacts {

@@ -2,6 +2,8 @@
 
 use crate::disk::Write;
 use crate::failure_stories::{ORDERED, ORDERED_SECONDS};
+use crate::ipv6::network;
+use crate::leased::{Leased, device};
 use crate::members::{Waiter, WaitingReply};
 use crate::oracle::{HOSTS_LEN, VPNS_LEN, address_of, host_of, vpn_of};
 use crate::packets::Sent;
@@ -9,15 +11,15 @@ use crate::world::{
     Client, LEASE_SECONDS, MARGIN_SECONDS, MCLT_SECONDS, PROPOSAL_TIMEOUT_MILLIS, World, trace,
 };
 use replication_ledger::{
-    AddressRange, AutoPartnerDown, Bind, Binding, BindingState, ClientKey, ClientRules, Command,
-    DnsNames, HardwareAddress, Host, HostChange, LeaseTimes, LedgerView, MemberId, Octets,
-    PacketRules, Prefix, ReplacedHost, RequestedNames, Reservation, ReservationKey, Reserved,
-    Settings, Subnet, VpnAddress, may_bind,
+    AddressRange, AutoPartnerDown, Bind, Binding, BindingState, Claim, ClientKey, ClientRules,
+    Command, Details, DnsNames, HardwareAddress, Host, HostChange, LeaseKey, LeaseTimes,
+    LedgerView, MemberId, Octets, PacketRules, Prefix, ReplacedHost, RequestedNames, Reservation,
+    ReservationKey, Reserved, Settings, Subnet, may_bind,
 };
 use replication_member::{Marking, Mode, Proposer, Recorded};
 use std::net::Ipv4Addr;
 
-const QUARANTINE_SECONDS: u32 = 40;
+pub(crate) const QUARANTINE_SECONDS: u32 = 40;
 
 /// A request that waits for its answer.
 #[derive(Clone, Copy, Debug)]
@@ -55,8 +57,11 @@ impl World {
         if kind == 3 {
             return;
         }
-        if self.packets.is_some() {
-            return self.client_sends(me, number, client, vpn);
+        match (self.packets.is_some(), vpn < VPNS_LEN) {
+            (true, true) => return self.client_sends(me, number, client, vpn),
+            (true, false) => return self.client_sends6(me, number, client, vpn),
+            (false, false) => return self.client_requests6(me, client, vpn),
+            (false, true) => {}
         }
         let wild = !self.healed && self.draws.one_in(8);
         let wild = wild.then(|| host_of(vpn, self.draws.below(HOSTS_LEN)));
@@ -75,7 +80,7 @@ impl World {
             return;
         }
         let asker = Asker { client, requested_at: now, held: None };
-        self.promise_now_or_late(me, number, asker, Command::Bind(Box::new(bind)));
+        self.promise_now_or_late(me, number, asker, vec![Command::Bind(Box::new(bind))]);
     }
 
     /// A slow packet thread proposes the promise later. The phase may have changed by then.
@@ -84,12 +89,12 @@ impl World {
         me: usize,
         number: u64,
         asker: Asker,
-        command: Command,
+        commands: Vec<Command>,
     ) {
         if !self.healed && (self.packets_are_slow || self.draws.one_in(40)) {
-            return self.late_promises.push((me, number, asker, command));
+            return self.late_promises.push((me, number, asker, commands));
         }
-        self.promise(me, number, asker, command);
+        self.promise(me, number, asker, commands);
     }
 
     /// Lets a slow packet thread propose a promise that it has decided earlier.
@@ -98,24 +103,24 @@ impl World {
             return;
         }
         let position = self.draws.below(self.late_promises.len());
-        let (me, number, asker, command) = self.late_promises.swap_remove(position);
+        let (me, number, asker, commands) = self.late_promises.swap_remove(position);
         if self.nodes[me].awake(self.now) && self.now - asker.requested_at < PROPOSAL_TIMEOUT_MILLIS
         {
             trace!(self, "member {me} goes on with a promise of standing {number}");
-            self.promise(me, number, asker, command);
+            self.promise(me, number, asker, commands);
         }
     }
 
-    /// Proposes a promise at the gate of the present mode. `number` is that of the standing under
-    /// which the promise was decided.
-    fn promise(&mut self, me: usize, number: u64, asker: Asker, command: Command) {
-        let Command::Bind(bind) = &command else { return };
-        let (address, lease_seconds) = (bind.address, bind.lease_seconds);
+    /// Proposes the promises of one message at the gate of the present mode. `number` is that of
+    /// the standing under which they were decided.
+    fn promise(&mut self, me: usize, number: u64, asker: Asker, commands: Vec<Command>) {
+        let Some(Command::Bind(bind)) = commands.first() else { return };
+        let (address, lease_seconds) = Leased::told(bind);
         let (now, node) = (self.now, &mut self.nodes[me]);
         if node.standing_now(now).1 == Mode::Isolated {
-            return self.promise_isolated(me, number, asker, command);
+            return self.promise_isolated(me, number, asker, commands);
         }
-        let marking = node.marks.mark(std::slice::from_ref(&command), &node.table);
+        let marking = node.marks.mark(&commands, &node.table);
         let marked = marking.as_ref().map(|marking| marking.proposal);
         if let Some(Marking { proposal, write: Some(all) }) = marking {
             // The mark must be durable before the proposal is sent. If the disk does not store it
@@ -131,24 +136,35 @@ impl World {
             }
         }
         let waiter = Waiter::Client { asker, address, lease_seconds, marked };
-        self.propose_as(me, Proposer::Client(number), vec![command], waiter);
+        self.propose_as(me, Proposer::Client(number), commands, waiter);
     }
 
-    fn promise_isolated(&mut self, me: usize, number: u64, asker: Asker, mut command: Command) {
-        let now = self.now;
-        let Some(recorded) = self.record(me, number, &mut command) else { return };
-        let Command::Bind(bind) = &command else { return };
-        let reply = WaitingReply {
-            sequence: recorded.record.sequence,
-            asker,
-            address: bind.address,
-            lease_seconds: bind.lease_seconds,
-            outcome: recorded.outcome,
+    fn promise_isolated(
+        &mut self,
+        me: usize,
+        number: u64,
+        asker: Asker,
+        mut commands: Vec<Command>,
+    ) {
+        let write = |command| {
+            let Recorded { record, replaces, outcome } = self.record(me, number, command)?;
+            let sequence = record.sequence;
+            self.nodes[me]
+                .disk
+                .write(Write::Journal { record: Box::new(record), replaces }, self.now);
+            Some((sequence, outcome))
         };
-        let node = &mut self.nodes[me];
-        node.replies.push(reply);
-        let (record, replaces) = (Box::new(recorded.record), recorded.replaces);
-        node.disk.write(Write::Journal { record, replaces }, now);
+        let outcomes: Vec<_> = commands.iter_mut().map(write).collect();
+        let Some(&(sequence, _)) = outcomes.iter().flatten().next_back() else { return };
+        let Some(Command::Bind(bind)) = commands.first() else { return };
+        let (address, lease_seconds) = Leased::told(bind);
+        self.nodes[me].replies.push(WaitingReply {
+            sequence,
+            asker,
+            address,
+            lease_seconds,
+            outcomes,
+        });
     }
 
     fn record(&mut self, me: usize, number: u64, command: &mut Command) -> Option<Recorded> {
@@ -157,7 +173,9 @@ impl World {
         node.update_journal(now);
         let (time, limit) = (node.promise_time(now), node.standing.limit);
         // The limit may be lower now than when the lease time was chosen. An encoded one is final.
-        if let (Command::Bind(bind), None) = (&mut *command, &self.packets) {
+        if let (Command::Bind(bind), None) = (&mut *command, &self.packets)
+            && !bind.client.is_ipv6()
+        {
             let max = limit.lease_seconds_max(time.boot, MCLT_SECONDS)?;
             bind.lease_seconds = bind.lease_seconds.min(max);
         }
@@ -171,7 +189,7 @@ impl World {
         &self,
         me: usize,
         (client, vpn): (usize, usize),
-        wild: Option<VpnAddress>,
+        wild: Option<LeaseKey>,
         view: &impl LedgerView,
     ) -> Option<Bind> {
         let Client { key, hardware, circuit, .. } = &self.clients[client];
@@ -179,21 +197,21 @@ impl World {
         let id = self.nodes[me].id;
         let settings = &view.globals().settings;
         let keys = self.clients[client].keys();
-        let own_key = |address: VpnAddress| {
+        let own_key = |address: LeaseKey| {
             let reserved = Reserved::of(view, address)?;
             keys.iter().find(|key| reserved.has_key(Some(key)))
         };
         let reserved = self.clients[client].reserved(vpn, view);
         let now = self.nodes[me].promise_time(self.now).lease;
-        let usable = |address: &VpnAddress| {
+        let usable = |address: &LeaseKey| {
             may_bind(view, id, *address, key, own_key(*address)).is_ok()
-                && view.may_offer(*address, key, now)
+                && view.may_offer(Claim::ipv4(*address, key, None), now)
         };
         let own = view.bindings_of_client(key);
         let own = own.filter(|b| b.address.vpn == number && b.state != BindingState::Free);
         let own = own.filter(|b| usable(&b.address));
         let own = own.max_by_key(|b| (b.state == BindingState::Active, b.cltt)).map(|b| b.address);
-        let believed = self.oracle.held_by(key, vpn, self.now);
+        let believed = self.oracle.held_by(key, vpn, self.now).and_then(Leased::ipv4);
         // The search begins at a varying address, like that of the allocator.
         let start = host_of(vpn, 1 + (self.now / 7) as usize % 8).ip;
         let mut pools = settings.pools().filter(|pool| pool.vpn == number);
@@ -213,9 +231,7 @@ impl World {
             lease_seconds: lease_seconds.max(1),
             reservation: own_key(address).cloned(),
             giaddr: Ipv4Addr::UNSPECIFIED,
-            relay_agent_information: Octets::from(&[1, 1, *circuit][..]),
-            host_name: Octets::default(),
-            vendor_class_identifier: Octets::default(),
+            details: Details::relayed(Octets::from(&[1, 1, *circuit][..])),
             classes: Default::default(),
             names: RequestedNames::Names(Box::new(self.dns_names(key))),
         })
@@ -244,6 +260,12 @@ impl World {
         self.turn(me);
         let (standing, mode) = self.nodes[me].standing_now(self.now);
         let number = standing.number;
+        let (lease, node) = (address, &self.nodes[me]);
+        let Some(address) = lease.key(&node.table) else { return };
+        // An IPv6 lease is given up under the key that its record has.
+        let view = node.journal.view(&node.table);
+        let own = lease.binding(&view).filter(|it| device(&it.client, &it.hardware) == key);
+        let key = own.map_or(key, |binding| binding.client.clone());
         let known = self.nodes[me].table.binding(address);
         let base_index = known.map_or(0, |binding| binding.changed_index);
         let mut command = match declines {
@@ -257,7 +279,11 @@ impl World {
         };
         if self.packets.is_some() {
             let sent = if declines { Sent::Decline(address.ip) } else { Sent::Release(address.ip) };
-            let Some(decided) = self.command_for(me, (client, vpn), sent) else { return };
+            let decided = match lease {
+                Leased::V4(_) => self.command_for(me, (client, vpn), sent),
+                Leased::V6(lease) => self.command_for6(me, client, lease, declines),
+            };
+            let Some(decided) = decided else { return };
             command = decided;
         }
         match mode {
@@ -278,7 +304,10 @@ impl World {
     /// Proposes one of five configurations.
     pub(crate) fn configure(&mut self, me: usize, variant: usize) {
         let replaces_revision = self.nodes[me].table.globals().settings.revision;
-        let settings = Box::new(settings(variant));
+        let mut settings = Box::new(settings(variant));
+        if self.has_ipv6 {
+            settings.ipv6 = network::settings(variant % 5, self.valid_seconds());
+        }
         self.propose(me, vec![Command::Configure { replaces_revision, settings }]);
     }
 
@@ -297,10 +326,15 @@ impl World {
                 _ => (format!("card {client}"), vec![card]),
             };
             let vpn = self.any_vpn();
-            let address = host_of(vpn, 1 + self.draws.below(9));
+            let ipv6 = (vpn >= VPNS_LEN).then(|| self.any_host6(vpn));
+            let address = host_of(if ipv6.is_some() { 0 } else { vpn }, 1 + self.draws.below(9));
             let addresses = if self.draws.one_in(4) { vec![] } else { vec![address.ip] };
-            let host =
-                Host { vpn: address.vpn, addresses: addresses.into(), ..Host::new(&name, keys) };
+            let host = Host {
+                vpn: address.vpn,
+                addresses: addresses.into(),
+                ipv6,
+                ..Host::new(&name, keys)
+            };
             let host = (!self.draws.one_in(5)).then(|| Box::new(host));
             HostChange { name: name.into(), replaces: ReplacedHost::Any, host }
         });
@@ -330,12 +364,12 @@ impl World {
         let now = self.now;
         self.nodes[me].update_journal(now);
         let node = &self.nodes[me];
-        node.journal.view(&node.table).binding(address_of(number)).cloned()
+        address_of(number).binding(&node.journal.view(&node.table)).cloned()
     }
 }
 
 impl Client {
-    fn keys(&self) -> [ReservationKey; 2] {
+    pub(crate) fn keys(&self) -> [ReservationKey; 2] {
         [
             ReservationKey::Hardware(self.hardware),
             ReservationKey::CircuitId([self.circuit][..].into()),
@@ -343,7 +377,7 @@ impl Client {
     }
 
     /// Returns an address that is reserved for this client in a VPN.
-    pub(crate) fn reserved(&self, vpn: usize, view: &impl LedgerView) -> Option<VpnAddress> {
+    pub(crate) fn reserved(&self, vpn: usize, view: &impl LedgerView) -> Option<LeaseKey> {
         let keys = self.keys();
         let is_own = |reserved: Reserved<'_>| keys.iter().any(|key| reserved.has_key(Some(key)));
         let reservations = view.globals().settings.reservations().map(|(address, _)| address);

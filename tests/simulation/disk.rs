@@ -1,7 +1,7 @@
 //! The disk of a member. Writes become durable in order, when the disk finishes them. It may hang,
 //! refuse writes, or be set back to an older copy.
 
-use replication_ledger::{JournalRecord, Session, VpnRange};
+use replication_ledger::{JournalRecord, KeyRange, Session};
 use replication_member::{ReplacedReason, StoredAuthority, StoredClock};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,7 +11,7 @@ pub(crate) struct Contents {
     pub(crate) session: Session,
     pub(crate) clocks: Option<(Option<StoredAuthority>, StoredClock)>,
     pub(crate) replaced: Option<ReplacedReason>,
-    pub(crate) marks: Vec<VpnRange>,
+    pub(crate) marks: Vec<KeyRange>,
     pub(crate) journal: BTreeMap<u64, JournalRecord>,
     /// The newest number that a journal record ever had, deleted ones included.
     pub(crate) journal_last: u64,

@@ -3,12 +3,13 @@
 
 use crate::clients::Asker;
 use crate::disk::Write;
+use crate::leased::Leased;
 use crate::members::{Commands, Node, Waiter, WaitingReply};
 use crate::oracle::{Promise, Proof, position_of};
 use crate::raft::Message;
 use crate::world::{World, trace};
 use replication_ledger::{
-    Command, LedgerView, MemberId, Outcome, Proposal, VpnAddress, merged_sequence,
+    Command, LedgerView, MemberId, Outcome, Proposal, Refusal, merged_sequence,
 };
 use replication_member::{
     Action, AuthorityTerms, DiskFacts, Event, Facts, GatedOutcome, Mode, Narrowing, Observation,
@@ -62,6 +63,7 @@ impl World {
         }
         if standing.mode.commits() {
             self.nodes[me].clocks.was_set_forward = false;
+            self.nodes[me].clocks.was_set_back = false;
         }
         self.nodes[me].standing = standing;
         rest.into_iter().for_each(|action| self.carry_out(me, action));
@@ -269,14 +271,13 @@ impl World {
             }
             Waiter::Client { asker, address, lease_seconds, marked } => {
                 marked.into_iter().for_each(|proposal| self.nodes[me].marks.decided(proposal));
-                if let Some(outcome) = outcomes.into_iter().next() {
-                    let proof = self.nodes[me].proof_of(index);
-                    self.answer_client(me, asker, (address, lease_seconds), outcome, proof);
-                }
+                let proof = self.nodes[me].proof_of(index);
+                let outcomes = outcomes.into_iter().map(|outcome| (outcome, proof)).collect();
+                self.answer_client(me, asker, (address, lease_seconds), outcomes);
             }
             Waiter::Import { client, address, lease_seconds, requested_at } => {
                 // An import changes nothing if the client has a longer lease already.
-                let binding = self.nodes[me].table.binding(address);
+                let binding = address.binding(&self.nodes[me].table);
                 let is_new = binding.is_some_and(|binding| binding.changed_index == index as u64);
                 if is_new && outcomes[0].outcome == (Outcome::Done { count: 1 }) {
                     self.counts.imports += 1;
@@ -323,7 +324,7 @@ impl World {
                 }
                 Write::Log(end) => {
                     node.durable = node.durable.max(end.min(node.log.len()));
-                    let ready = node.proposals.durable(node.durable as u64);
+                    let ready = node.proposals.durable(node.durable as u64, node.clocks.boot(now));
                     for (index, waiter, outcomes) in ready {
                         self.answered(me, index as usize, waiter, outcomes);
                     }
@@ -342,10 +343,15 @@ impl World {
         self.nodes[me].replies = waiting;
         for reply in ready {
             let WaitingReply { asker, address, lease_seconds, .. } = reply;
-            let outcome = self.nodes[me].journal.answer(reply.outcome, sequence, boot);
-            if let Some(outcome) = outcome {
-                let proof = Proof::Record { member: me, sequence: reply.sequence };
-                self.answer_client(me, asker, (address, lease_seconds), outcome, proof);
+            let proof = |sequence| Proof::Record { member: me, sequence };
+            let outcomes = reply.outcomes.into_iter().map(|recorded| match recorded {
+                Some((own, held)) => {
+                    Some((self.nodes[me].journal.answer(held, sequence, boot)?, proof(own)))
+                }
+                None => Some((Outcome::Refused(Refusal::NotWhileIsolated).into(), proof(sequence))),
+            });
+            if let Some(outcomes) = outcomes.collect() {
+                self.answer_client(me, asker, (address, lease_seconds), outcomes);
             }
         }
     }
@@ -354,10 +360,13 @@ impl World {
         &mut self,
         me: usize,
         asker: Asker,
-        (address, lease_seconds): (VpnAddress, u32),
-        outcome: GatedOutcome,
-        proof: Proof,
+        (address, lease_seconds): (Leased, u32),
+        mut outcomes: Vec<(GatedOutcome, Proof)>,
     ) {
+        if asker.held.is_some() && address.ipv6().is_some() {
+            return self.answer_held6(me, asker, outcomes);
+        }
+        let Some((outcome, proof)) = outcomes.pop() else { return };
         if asker.held.is_some() {
             self.answer_held(me, asker, outcome, proof);
         } else if outcome.permit.is_some() {
@@ -370,19 +379,21 @@ impl World {
         &mut self,
         me: usize,
         client: usize,
-        address: VpnAddress,
+        address: Leased,
         lease_seconds: u32,
         requested_at: i64,
         proof: Proof,
     ) {
         let now = self.now;
         trace!(self, "member {me} promises {address} to {client} for {lease_seconds} s, {proof:?}");
+        // RFC 2131 §4.4.1: the client counts from its request. In DHCPv6 it counts from the reply.
+        let begin = if address.ipv6().is_some() { now } else { requested_at };
+        self.counts.leases6 += u64::from(address.ipv6().is_some());
         let promise = Promise {
             client: self.clients[client].key.clone(),
             requested_at,
             acked_at: now,
-            // RFC 2131 §4.4.1: the client counts from its request.
-            over: requested_at + i64::from(lease_seconds) * 1000,
+            over: begin + i64::from(lease_seconds) * 1000,
             promised_by: me,
             lineage: self.nodes[me].lineage,
             proof,

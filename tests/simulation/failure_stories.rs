@@ -2,7 +2,6 @@
 //! address to two clients. Disks hang, refuse writes or are set back. Clocks are wrong or stop.
 //! Packet threads are late. Both sides assert partner-down.
 
-use crate::oracle::VPNS_LEN;
 use crate::world::MCLT_SECONDS;
 use crate::world::{World, trace};
 use replication_ledger::{LedgerView, Role};
@@ -69,7 +68,7 @@ impl World {
         for me in self.servers_now() {
             for client in 0..self.clients.len() {
                 self.clients[client].prefers = me;
-                (0..VPNS_LEN).for_each(|vpn| self.client_requests_in(me, client, vpn));
+                (0..self.positions_len()).for_each(|vpn| self.client_requests_in(me, client, vpn));
             }
         }
         self.quiet_second();
@@ -209,7 +208,7 @@ impl World {
             self.quiet_second();
         }
         let len = self.nodes[me].disk.durable.journal.len();
-        if len > crate::oracle::ADDRESSES_LEN {
+        if len > self.positions_len() * crate::oracle::HOSTS_LEN {
             self.fail(format!("member {me} has {len} records in its journal"));
         }
         Some(())

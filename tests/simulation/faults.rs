@@ -2,7 +2,7 @@
 
 use crate::disk::{Disk, Write};
 use crate::members::{Commands, MEMBERS_LEN_MAX, Node, Payload, Voters};
-use crate::oracle::{CLOCK_ERROR_MILLIS, host_of};
+use crate::oracle::{CLOCK_ERROR_MILLIS, HOSTS_LEN, address_of};
 use crate::world::{LEASE_SECONDS, World, trace};
 use replication_ledger::{
     Command, JournalRecord, LedgerView, LossyRecovery, MemberId, ReferenceTable, Role, apply,
@@ -94,7 +94,7 @@ impl World {
         let now = self.now;
         let node = &mut self.nodes[me];
         (node.up, node.refuses) = (true, false);
-        node.clocks.asleep_until = 0;
+        node.clocks.wake(now);
         node.disk.has_failed = false;
         node.begin_behind_image();
         let (index, table) = node.image.clone();
@@ -186,7 +186,10 @@ impl World {
         let clocks = &mut self.nodes[me].clocks;
         clocks.asleep_since = self.now;
         clocks.asleep_until = self.now + millis;
-        clocks.paused_millis += if is_paused { millis } else { 0 };
+        if is_paused {
+            clocks.paused_millis += millis;
+            clocks.paused_until = clocks.asleep_until;
+        }
     }
 
     fn fill_or_empty_any_disk(&mut self) {
@@ -228,7 +231,8 @@ impl World {
         let leaders = self.leaders();
         let Some(me) = self.draws.pick(&leaders).copied() else { return };
         let vpn = self.any_vpn();
-        let address = host_of(vpn, 1 + self.draws.below(9));
+        let lease = address_of(vpn * HOSTS_LEN + 1 + self.draws.below(9));
+        let Some(address) = lease.key(&self.nodes[me].table) else { return };
         trace!(self, "an operator resets {address}");
         self.propose(me, vec![Command::Reset { address }]);
     }

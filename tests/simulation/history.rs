@@ -1,10 +1,11 @@
 //! The lease history after a run: every DHCPACK lies in one of its records.
 
+use crate::leased::{Leased, device};
 use crate::oracle::{Promise, Proof};
 use crate::raft::Message;
 use crate::world::World;
 use replication_ledger::{
-    Command, Holding, LedgerView, MemberId, ReferenceTable, Timestamp, VpnAddress,
+    Command, Holding, LeaseKey, LedgerView, MemberId, ReferenceTable, Timestamp,
 };
 use std::collections::BTreeSet;
 
@@ -13,7 +14,7 @@ const TOLERANCE_MILLIS: i64 = 5_000;
 
 fn holdings(table: &ReferenceTable) -> Vec<Holding> {
     let ended = table.events.iter().filter_map(|(_, event)| event.ended_holding());
-    let open = table.bindings_from(VpnAddress::FIRST).filter(|it| it.has_open_holding());
+    let open = table.bindings_from(LeaseKey::FIRST).filter(|it| it.has_open_holding());
     let open = open.map(|it| Holding::of(it, it.until, &table.globals().wall_clock));
     ended.chain(&table.holdings).cloned().chain(open).collect()
 }
@@ -34,7 +35,8 @@ impl World {
         let Message::Proposal(proposal) = message else { return };
         for command in &proposal.commands {
             if let Command::Merge(merge) = command {
-                let longest = self.merge_delays.entry(merge.record.address).or_default();
+                let longest =
+                    self.merge_delays.entry(Leased::of_record(&merge.record)).or_default();
                 *longest = millis.max(*longest);
             }
         }
@@ -55,9 +57,10 @@ impl World {
         let lacking =
             given.iter().filter(|(_, promise)| is_known(promise)).find_map(|(address, promise)| {
                 let millis = |moment: Timestamp| moment.millis_since(Timestamp(0));
-                let own = holdings
-                    .iter()
-                    .filter(|it| it.address == *address && it.client == promise.client);
+                let own = holdings.iter().filter(|it| {
+                    Leased::of(it.address, it.ipv6.as_deref()) == *address
+                        && device(&it.client, &it.hardware) == promise.client
+                });
                 let times: Vec<_> = own.map(|it| (millis(it.begin), millis(it.end))).collect();
                 let delay = self.merge_delays.get(address).copied().unwrap_or(0);
                 let has_it = times.iter().any(|(begin, end)| {

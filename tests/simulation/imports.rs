@@ -2,12 +2,13 @@
 //!
 //! An import that has succeeded counts as a promise to its client.
 
+use crate::leased::Leased;
 use crate::members::Waiter;
 use crate::oracle::{ADDRESSES_LEN, address_of};
 use crate::world::{World, trace};
 use replication_ledger::{
-    AnnouncedImport, Bind, Command, ImportedLease, LedgerView, Octets, Ownership, RequestedNames,
-    VpnAddress, may_import,
+    AnnouncedImport, Bind, Command, Details, ImportedLease, LedgerView, Octets, Ownership,
+    RequestedNames, may_import,
 };
 use replication_member::Proposer;
 use std::net::Ipv4Addr;
@@ -41,25 +42,27 @@ impl World {
         is_raised
     }
 
-    fn begin_import(&mut self, me: usize, address: VpnAddress) {
+    pub(crate) fn begin_import(&mut self, me: usize, address: Leased) {
         if self.nodes[me].table.globals().version < AnnouncedImport::SINCE {
             return;
         }
         let client = self.draws.below(self.clients.len());
         trace!(self, "member {me} announces the import of {address} for {client}");
-        let bind = Bind {
-            address,
-            client: self.clients[client].key.clone(),
-            hardware: self.clients[client].hardware,
-            lease_seconds: self.lease_seconds,
-            reservation: None,
-            giaddr: Ipv4Addr::UNSPECIFIED,
-            relay_agent_information: Octets::from(&[1, 1, self.clients[client].circuit][..]),
-            host_name: Octets::default(),
-            vendor_class_identifier: Octets::default(),
-            classes: Default::default(),
-            names: RequestedNames::Unsaid,
+        let bind = match address {
+            Leased::V6(lease) => self.bind6(me, client, lease, self.valid_seconds()),
+            Leased::V4(address) => Some(Bind {
+                address,
+                client: self.clients[client].key.clone(),
+                hardware: self.clients[client].hardware,
+                lease_seconds: self.lease_seconds,
+                reservation: None,
+                giaddr: Ipv4Addr::UNSPECIFIED,
+                details: Details::relayed(Octets::from(&[1, 1, self.clients[client].circuit][..])),
+                classes: Default::default(),
+                names: RequestedNames::Unsaid,
+            }),
         };
+        let Some(bind) = bind else { return };
         let lease = ImportedLease { bind, seen_seconds_ago: 0, is_declined: false };
         let ranges = AnnouncedImport::ranges_of(std::slice::from_ref(&lease));
         self.propose(me, vec![Command::AnnounceImport(ranges)]);
@@ -78,7 +81,7 @@ impl World {
             let ranges = AnnouncedImport::ranges_of(&leases);
             let is_settled = may_import(self.nodes[me].table.globals(), &ranges).is_ok();
             if is_settled || self.draws.one_in(3) {
-                let Bind { address, lease_seconds, .. } = import.lease.bind;
+                let (address, lease_seconds) = Leased::told(&import.lease.bind);
                 let waiter =
                     Waiter::Import { client, address, lease_seconds, requested_at: begun_at };
                 self.propose_as(me, Proposer::Member, vec![Command::ImportLeases(leases)], waiter);
@@ -92,10 +95,12 @@ impl World {
     /// Begins the import of the free addresses that `owner` would give out.
     fn import_addresses_of(&mut self, me: usize, owner: usize) {
         let (table, owner) = (&self.nodes[me].table, Ownership::Owned(self.nodes[owner].id));
-        let is_its_own = |address: &VpnAddress| {
-            table.is_free(*address) && table.globals().ownership.of(*address) == Some(owner)
+        let is_its_own = |lease: &Leased| {
+            lease.key(table).is_some_and(|key| {
+                table.is_free(key) && table.globals().ownership.of(key) == Some(owner)
+            })
         };
-        let addresses: Vec<VpnAddress> =
+        let addresses: Vec<Leased> =
             (0..ADDRESSES_LEN).map(address_of).filter(is_its_own).collect();
         addresses.into_iter().for_each(|address| self.begin_import(me, address));
     }

@@ -1,6 +1,7 @@
 //! Longer stories, with more random steps. Each combines several faults that random steps would
 //! combine too rarely.
 
+use crate::ipv6::stories::Story6;
 use crate::members::MEMBERS_LEN_MAX;
 use crate::stories::Story;
 use crate::world::{World, trace};
@@ -13,6 +14,10 @@ impl World {
             3..=4 => self.short_contact_between_isolations(),
             5..=6 => self.crash_while_unknown(),
             7..=9 => self.partner_down_story(),
+            10..=12 if self.has_ipv6 => {
+                let story = Story::Ipv6(Story6::ALL[self.draws.below(Story6::ALL.len())]);
+                self.play_story(story);
+            }
             _ => {
                 let story = self.draws.pick(&Story::ALL).copied();
                 story.into_iter().for_each(|story| self.play_story(story));

@@ -12,7 +12,8 @@
 //!   operators (faults.rs);
 //! - clients that renew, move, release and return, in three VPNs with the same addresses
 //!   (clients.rs), also beyond their rate (beyond_rate.rs);
-//! - operators who change hosts and import leases (imports.rs).
+//! - operators who change hosts and import leases (imports.rs);
+//! - in some runs, IPv6 prefixes whose length changes, and addresses that share keys (ipv6/).
 //!
 //! The oracle (oracle.rs) has the true time and every reply. Each step is followed by a check of
 //! the invariants of section 6, for the addresses that it changed. At the end of a run all faults
@@ -48,6 +49,8 @@ mod faults;
 mod history;
 mod images;
 mod imports;
+mod ipv6;
+mod leased;
 mod long_stories;
 mod members;
 mod oracle;
@@ -59,6 +62,7 @@ mod wait_stories;
 mod workload;
 mod world;
 
+use ipv6::stories::Story6;
 use std::sync::Mutex;
 use std::time::Instant;
 use stories::Story;
@@ -89,17 +93,22 @@ struct Run {
     has_hosts: bool,
     /// True if the clients send DHCP messages.
     has_packets: bool,
+    /// True if the cluster serves both families.
+    has_ipv6: bool,
 }
 
 impl Run {
     /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`], and `SIMULATE_PACKETS=1` [`Run::has_packets`].
+    /// `SIMULATE_IPV6=1` sets [`Run::has_ipv6`].
     fn new(seed: u64, story: Option<Story>) -> Run {
         let is_set = |name| number(name, 0) == 1;
         Run {
             seed,
             story,
             has_hosts: is_set("SIMULATE_HOSTS"),
-            has_packets: is_set("SIMULATE_PACKETS"),
+            has_packets: is_set("SIMULATE_PACKETS")
+                || story == Some(Story::Ipv6(Story6::RenewOfUnseenLease)),
+            has_ipv6: is_set("SIMULATE_IPV6") || matches!(story, Some(Story::Ipv6(_))),
         }
     }
 
@@ -107,6 +116,9 @@ impl Run {
     fn play(self, tracing: bool) -> World {
         let mut world = World::new(self.seed, tracing);
         world.packets = self.has_packets.then(Default::default);
+        if self.has_ipv6 {
+            world.begin_ipv6();
+        }
         match self.story {
             Some(story) => {
                 for _ in 0..STORY_PLAYS {
@@ -142,8 +154,8 @@ impl Run {
         let traced = self.play(true);
         let trace = traced.trace.as_deref().unwrap_or_default();
         let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
-        let Run { seed, story, has_hosts, has_packets } = self;
-        let story = story.map(|story| format!("{story:?}"));
+        let Run { seed, story, has_hosts, has_packets, has_ipv6 } = self;
+        let story = story.map(Story::name);
         let mut named =
             story.as_ref().map_or(String::new(), |story| format!("SIMULATE_STORY={story} "));
         if has_hosts {
@@ -152,9 +164,15 @@ impl Run {
         if has_packets {
             named.push_str("SIMULATE_PACKETS=1 ");
         }
+        if has_ipv6 {
+            named.push_str("SIMULATE_IPV6=1 ");
+        }
+        let with = VARIANTS.into_iter().zip([has_hosts, has_packets, has_ipv6]);
+        let with =
+            String::from_iter(with.filter(|(_, has)| *has).flat_map(|(name, _)| [" +", name]));
         Err(format!(
             "seed {seed} fails after {} steps: {why}\n{tail}\n{}\nreplay: SIMULATE_SEED={seed} {named}cargo test --release -p tests-simulation \
-             -- replay --nocapture\nkeep: echo '{}' >> tests/simulation/seeds.txt",
+             -- replay --nocapture\nkeep: echo '{}{with}' >> tests/simulation/seeds.txt",
             world.steps,
             traced.describe(),
             story.map_or(seed.to_string(), |story| format!("{story} {seed}")),
@@ -163,13 +181,19 @@ impl Run {
 
     /// Parses a line of seeds.txt: a seed, or a story and a seed.
     fn parse(line: &str) -> Option<Run> {
+        let mut words = line.split(" +");
+        let (line, with) = (words.next()?, Vec::from_iter(words));
+        let [has_hosts, has_packets, has_ipv6] = VARIANTS.map(|name| with.contains(&name));
         let (story, seed) = match line.split_once(' ') {
             Some((name, seed)) => (Some(Story::named(name)?), seed),
             None => (None, line),
         };
-        Some(Run { seed: seed.trim().parse().ok()?, story, has_hosts: false, has_packets: false })
+        Some(Run { seed: seed.trim().parse().ok()?, story, has_hosts, has_packets, has_ipv6 })
     }
 }
+
+/// The names of the variants of a [`Run`] in seeds.txt.
+const VARIANTS: [&str; 3] = ["hosts", "packets", "ipv6"];
 
 fn number(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
@@ -280,12 +304,32 @@ fn every_invariant_holds_while_hosts_change() {
 #[test]
 fn every_invariant_holds_on_the_packet_path() {
     let first = number("SIMULATE_FIRST", 1);
-    let run = |seed, story| Run { seed, story, has_hosts: true, has_packets: true };
+    let run = |seed, story| Run { has_hosts: true, has_packets: true, ..Run::new(seed, story) };
     let runs = (first..).map(|seed| run(seed, None));
     let counts = run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 4);
     assert!(counts.encoded_acks > 0 && counts.repeats > 0, "{counts:?}");
     let seeds = first..first + number("SIMULATE_STORY_SEEDS", 60).div_ceil(20);
     run_all(seeds.flat_map(|seed| Story::ALL.map(|story| run(seed, Some(story)))), u64::MAX);
+}
+
+/// Random steps and each story with both families. Some runs have hosts, and some DHCP messages.
+#[test]
+fn every_invariant_holds_with_both_families() {
+    let first = number("SIMULATE_FIRST", 1);
+    let run = |seed, story| Run {
+        seed,
+        story,
+        has_hosts: seed % 3 == 0,
+        has_packets: seed % 2 == 0,
+        has_ipv6: true,
+    };
+    let runs = (first..).map(|seed| run(seed, None));
+    let counts = run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 2);
+    assert!(counts.leases6 > counts.encoded_replies && counts.encoded_replies > 0, "{counts:?}");
+    assert!(counts.double_replies > 0 && counts.second_decisions > 0, "{counts:?}");
+    let seeds = first..first + number("SIMULATE_STORY_SEEDS", 60).div_ceil(10);
+    let stories = |seed| Story::with_ipv6().map(move |story| run(seed, Some(story)));
+    run_all(seeds.flat_map(stories), u64::MAX);
 }
 
 /// `SIMULATE_FIRST` sets the first seed, and `SIMULATE_STORY_SEEDS` the number of seeds for each
@@ -298,7 +342,7 @@ fn every_story_ends_well() {
     let only = only.map(|name| Story::named(&name).expect("SIMULATE_STORY names a story"));
     let is_selected = move |story: &Story| only.is_none_or(|only| only == *story);
     let of_seed = |seed| {
-        let stories = Story::ALL.into_iter().filter(is_selected);
+        let stories = Story::with_ipv6().filter(is_selected);
         stories.map(move |story| Run::new(seed, Some(story)))
     };
     run_all(seeds.flat_map(of_seed), u64::MAX);

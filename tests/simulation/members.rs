@@ -7,11 +7,12 @@
 use crate::clients::Asker;
 use crate::disk::Disk;
 use crate::images::Image;
+use crate::leased::Leased;
 use crate::oracle::{CLOCK_ERROR_MILLIS, Proof};
 use crate::world::{MCLT_SECONDS, START_MILLIS};
 use replication_ledger::{
     Batch, Command, LedgerTable, LedgerView, MemberId, PartnerDown, ReferenceTable, Role,
-    Timestamp, Version, VpnAddress,
+    Timestamp, Version,
 };
 use replication_member::{
     BootTime, Content, HeldOutcome, Journal, JournalGate, Marks, Member, Proposals, Standing,
@@ -73,8 +74,8 @@ impl Content for Commands {
 /// The caller that waits for the outcome of a proposal.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Waiter {
-    Client { asker: Asker, address: VpnAddress, lease_seconds: u32, marked: Option<Undecided> },
-    Import { client: usize, address: VpnAddress, lease_seconds: u32, requested_at: i64 },
+    Client { asker: Asker, address: Leased, lease_seconds: u32, marked: Option<Undecided> },
+    Import { client: usize, address: Leased, lease_seconds: u32, requested_at: i64 },
     Member(Ticket),
     Nobody,
 }
@@ -84,9 +85,10 @@ pub(crate) enum Waiter {
 pub(crate) struct WaitingReply {
     pub(crate) sequence: u64,
     pub(crate) asker: Asker,
-    pub(crate) address: VpnAddress,
+    pub(crate) address: Leased,
     pub(crate) lease_seconds: u32,
-    pub(crate) outcome: HeldOutcome,
+    /// For each command, the number of its record and its outcome. `None` if it was refused.
+    pub(crate) outcomes: Vec<Option<(u64, HeldOutcome)>>,
 }
 
 /// The state that only a leader has.
@@ -173,12 +175,16 @@ pub(crate) struct Clocks {
     pub(crate) wall_offset: i64,
     /// True if the wall clock was set forward since the last contact.
     pub(crate) was_set_forward: bool,
+    /// True if it was set back since then.
+    pub(crate) was_set_back: bool,
     /// True if the wall clock has ever been wrong.
     pub(crate) was_wrong: bool,
     /// Start of the newest time in which the machine was suspended, paused or stopped.
     pub(crate) asleep_since: i64,
     /// End of that time.
     pub(crate) asleep_until: i64,
+    /// End of the newest pause. `paused_millis` includes all of it in advance.
+    pub(crate) paused_until: i64,
 }
 
 impl Clocks {
@@ -191,9 +197,16 @@ impl Clocks {
         Timestamp((START_MILLIS.max(now) + self.wall_offset).max(1) as u64)
     }
 
+    /// Ends a sleep before its time. The boot clock must not go back by the rest of a pause.
+    pub(crate) fn wake(&mut self, now: i64) {
+        self.paused_millis -= (self.paused_until - now).clamp(0, self.paused_millis);
+        (self.asleep_until, self.paused_until) = (0, 0);
+    }
+
     /// Sets the wall clock. `offset` is its difference from the true time.
     pub(crate) fn set_wall(&mut self, offset: i64) {
         self.was_set_forward |= offset > self.wall_offset + CLOCK_ERROR_MILLIS;
+        self.was_set_back |= offset < self.wall_offset - CLOCK_ERROR_MILLIS;
         self.was_wrong |= offset.abs() > CLOCK_ERROR_MILLIS;
         self.wall_offset = offset;
     }

@@ -4,12 +4,14 @@
 //! break an invariant of section 6 of docs/develop/promises.md, it checks the promises that the
 //! step changed.
 //!
-//! A lease counts from the client's request (RFC 2131 section 4.4.1). A client that releases or
-//! declines an address ignores later replies to its earlier requests.
+//! A lease counts from the client's request (RFC 2131 section 4.4.1), or in DHCPv6 from the reply.
+//! A client that releases or declines an address ignores later replies to its earlier requests.
 
+use crate::ipv6::{POSITIONS_LEN, network};
+use crate::leased::{Leased, device};
 use replication_ledger::{
-    BindingState, ClientKey, JournalRecord, LedgerView, Merged, Octets, ReferenceTable, Vpn,
-    VpnAddress,
+    BindingState, ClientKey, JournalRecord, LeaseKey, LedgerView, Merged, Octets, ReferenceTable,
+    Vpn,
 };
 use std::sync::LazyLock;
 
@@ -17,8 +19,8 @@ use std::sync::LazyLock;
 pub(crate) const VPNS_LEN: usize = 3;
 /// Number of addresses in one VPN. The lowest and the highest are in no pool and never reserved.
 pub(crate) const HOSTS_LEN: usize = 16;
-/// Number of addresses in all VPNs. Their numbers begin with those of the first VPN.
-pub(crate) const ADDRESSES_LEN: usize = VPNS_LEN * HOSTS_LEN;
+/// Number of addresses in all VPNs and in IPv6. Their numbers begin with those of the first VPN.
+pub(crate) const ADDRESSES_LEN: usize = POSITIONS_LEN * HOSTS_LEN;
 
 /// The most by which a promise may end early by the log's time, in true milliseconds. Clocks of
 /// members differ by this much.
@@ -59,8 +61,10 @@ pub(crate) struct Oracle {
     /// The newest log index whose state was checked, by lineage.
     front: Vec<usize>,
     /// Every promise since version 7, while the history must have them all.
-    pub(crate) given: Option<Vec<(VpnAddress, Promise)>>,
+    pub(crate) given: Option<Vec<(Leased, Promise)>>,
     pub(crate) promises: u64,
+    /// The same number for each position. A Reply may serve one IA and leave out the other.
+    pub(crate) promises_in: [u64; POSITIONS_LEN],
     /// Promises that were made without a quorum.
     pub(crate) isolated: u64,
     pub(crate) overlaps: u64,
@@ -81,22 +85,33 @@ pub(crate) fn vpn_of(position: usize) -> Vpn {
 }
 
 /// Returns an address of the VPN at this position.
-pub(crate) fn host_of(vpn: usize, host: usize) -> VpnAddress {
-    VpnAddress { vpn: VPNS[vpn].number(), ip: [10, 0, 0, host as u8].into() }
+pub(crate) fn host_of(vpn: usize, host: usize) -> LeaseKey {
+    LeaseKey { vpn: VPNS[vpn].number(), ip: [10, 0, 0, host as u8].into() }
 }
 
-pub(crate) fn address_of(number: usize) -> VpnAddress {
-    host_of(number / HOSTS_LEN, number % HOSTS_LEN)
+pub(crate) fn address_of(number: usize) -> Leased {
+    match (number / HOSTS_LEN, number % HOSTS_LEN) {
+        (vpn @ ..VPNS_LEN, host) => Leased::V4(host_of(vpn, host)),
+        (position, number) => Leased::V6(network::lease_of(position, number)),
+    }
 }
 
 /// Returns the position of an address's VPN.
-pub(crate) fn position_of(address: VpnAddress) -> usize {
+pub(crate) fn position_of(address: Leased) -> usize {
+    let address = match address {
+        Leased::V4(address) => address,
+        Leased::V6(lease) => return network::position_of(lease),
+    };
     let of = |vpn: &Vpn| vpn.number() == address.vpn;
     VPNS.iter().position(of).expect("there are no other VPNs here")
 }
 
-fn number_of(address: VpnAddress) -> usize {
-    position_of(address) * HOSTS_LEN + usize::from(address.ip.octets()[3])
+fn number_of(address: Leased) -> usize {
+    let within = match address {
+        Leased::V4(address) => usize::from(address.ip.octets()[3]),
+        Leased::V6(lease) => network::number_of(lease),
+    };
+    position_of(address) * HOSTS_LEN + within
 }
 
 impl Oracle {
@@ -105,26 +120,36 @@ impl Oracle {
     }
 
     /// Records a reply with a promise, and checks invariants 1 and 3.
-    pub(crate) fn promised(&mut self, address: VpnAddress, promise: Promise) -> Result<(), String> {
+    pub(crate) fn promised(&mut self, address: Leased, promise: Promise) -> Result<(), String> {
         let now = promise.acked_at;
         self.promises += 1;
+        self.promises_in[position_of(address)] += 1;
         self.given.iter_mut().for_each(|given| given.push((address, promise.clone())));
         self.isolated += u64::from(matches!(promise.proof, Proof::Record { .. }));
-        let live = &mut self.live[number_of(address)];
-        live.retain(|known| known.over > now);
-        if let Some(other) = live.iter().find(|known| known.client != promise.client) {
+        self.live[number_of(address)].retain(|known| known.over > now);
+        let other =
+            self.overlapping(address).find(|it| it.over > now && it.client != promise.client);
+        if let Some(other) = other {
             if self.falsely_asserted && other.lineage != promise.lineage {
                 self.overlaps += 1;
             } else {
                 return Err(format!("two clients have {address}:\n  {other:?}\n  {promise:?}"));
             }
         }
-        live.push(promise);
+        self.live[number_of(address)].push(promise);
         Ok(())
     }
 
+    /// Returns the promises of this lease, and of all prefixes around it or inside it.
+    fn overlapping(&self, address: Leased) -> impl Iterator<Item = &Promise> {
+        let first = position_of(address) * HOSTS_LEN;
+        let numbers =
+            (first..first + HOSTS_LEN).filter(move |it| address_of(*it).overlaps(address));
+        numbers.flat_map(|number| &self.live[number])
+    }
+
     /// Records that a client gives up an address.
-    pub(crate) fn given_up(&mut self, address: VpnAddress, client: &ClientKey, now: i64) {
+    pub(crate) fn given_up(&mut self, address: Leased, client: &ClientKey, now: i64) {
         let live = &mut self.live[number_of(address)];
         live.retain(|known| {
             known.over > now && !(known.client == *client && known.requested_at <= now)
@@ -161,7 +186,7 @@ impl Oracle {
         index: usize,
         now: i64,
         table: &ReferenceTable,
-        has_newer: impl Fn(usize, u64, VpnAddress) -> bool,
+        has_newer: impl Fn(usize, u64, Leased) -> bool,
     ) -> Result<(), String> {
         let position = lineage as usize;
         if self.front.len() <= position {
@@ -188,7 +213,7 @@ impl Oracle {
                     }
                 };
                 if due && !tolerant && !is_kept(table, number, promise, now) {
-                    let found = table.binding(address_of(number));
+                    let found = address_of(number).binding(table);
                     return Err(format!(
                         "the promise of {} is not in the state at {index}: {promise:?}\n  {found:?}",
                         address_of(number)
@@ -203,7 +228,7 @@ impl Oracle {
     /// the address.
     pub(crate) fn merged(
         &mut self,
-        address: VpnAddress,
+        address: Leased,
         client: &ClientKey,
         sequence: (usize, u64),
         merged: Merged,
@@ -223,7 +248,7 @@ impl Oracle {
         let own = Proof::Record { member, sequence };
         let mine = live.iter().filter(runs).any(|known| known.proof == own);
         let same_side = |known: &&Promise| known.lineage == lineage && known.client != *client;
-        let another = live.iter().filter(runs).find(same_side);
+        let another = self.overlapping(address).filter(runs).find(same_side);
         match another {
             Some(other) if mine && !matches!(merged, Merged::Conflict | Merged::Known) => {
                 Err(format!("a conflict at {address} is hidden as {merged:?}: {other:?}"))
@@ -319,11 +344,12 @@ impl Oracle {
             for promise in live.iter().filter(|known| known.over > later && is_known(known)) {
                 let address = address_of(number);
                 let conflicts = &table.globals().conflict_events;
-                let shown = conflicts
-                    .iter()
-                    .any(|kept| kept.address == address && kept.client == promise.client);
+                let shown = conflicts.iter().any(|kept| {
+                    Leased::of(kept.address, kept.ipv6.as_deref()) == address
+                        && device(&kept.client, &kept.hardware) == promise.client
+                });
                 if !shown && !is_kept(table, number, promise, now) {
-                    let found = table.binding(address);
+                    let found = address.binding(table);
                     return Err(format!(
                         "the promise of {address} is neither kept nor shown as a conflict: {promise:?}\n  {found:?}"
                     ));
@@ -333,13 +359,18 @@ impl Oracle {
         Ok(())
     }
 
+    /// True if a promise of this address to this client still runs.
+    pub(crate) fn holds(&self, address: Leased, client: &ClientKey, now: i64) -> bool {
+        self.live[number_of(address)].iter().any(|it| it.client == *client && it.over > now)
+    }
+
     /// Returns the newest promise of an address that still runs.
     pub(crate) fn newest(&self, number: usize, now: i64) -> Option<&Promise> {
         self.live[number].iter().filter(|known| known.over > now).max_by_key(|known| known.acked_at)
     }
 
     /// Returns the address that a client believes to have in a VPN.
-    pub(crate) fn held_by(&self, client: &ClientKey, vpn: usize, now: i64) -> Option<VpnAddress> {
+    pub(crate) fn held_by(&self, client: &ClientKey, vpn: usize, now: i64) -> Option<Leased> {
         let numbers = vpn * HOSTS_LEN..(vpn + 1) * HOSTS_LEN;
         let held = numbers.flat_map(|number| {
             self.live[number]
@@ -353,9 +384,9 @@ impl Oracle {
 
 /// True if the ledger has the address for this client, and did not end the promise early.
 fn is_kept(table: &ReferenceTable, number: usize, promise: &Promise, now: i64) -> bool {
-    let Some(binding) = table.binding(address_of(number)) else { return false };
+    let Some(binding) = address_of(number).binding(table) else { return false };
     let soon_over = promise.over <= now + CLOCK_ERROR_MILLIS;
-    binding.client == promise.client
+    device(&binding.client, &binding.hardware) == promise.client
         && match binding.state {
             BindingState::Active | BindingState::Declined | BindingState::Reset => true,
             BindingState::Expired => soon_over,

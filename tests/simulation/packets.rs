@@ -4,9 +4,12 @@
 //! do. The oracle takes the address and the lease time from the encoded DHCPACK.
 
 use crate::clients::Asker;
+use crate::ipv6::packets::Replies;
+use crate::leased::Leased;
+use crate::members::Node;
 use crate::oracle::{HOSTS_LEN, Proof, host_of, vpn_of};
 use crate::world::{Client, World, trace};
-use replication_ledger::{Command, LedgerView, VpnAddress};
+use replication_ledger::{Command, LeaseKey, LedgerView};
 use replication_member::{Event, GatedOutcome, Observation};
 use server_rules::{
     Answer, Arrival, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, MemberFacts,
@@ -26,6 +29,7 @@ const VSS: u8 = 151;
 pub(crate) struct Packets {
     octets: HeldAcks,
     held: Vec<(HeldAck, PendingReply)>,
+    pub(crate) replies: Replies,
 }
 
 /// A message of a client (RFC 2131 section 4.3.2, table 4).
@@ -54,11 +58,40 @@ fn server_identifier(me: usize) -> Ipv4Addr {
     Ipv4Addr::new(192, 0, 2, me as u8 + 1)
 }
 
+pub(crate) fn facts_of(node: &Node) -> MemberFacts {
+    let server_identifier = server_identifier(node.position());
+    MemberFacts { id: node.id, server_identifier, addresses: Vec::new() }
+}
+
+impl Node {
+    /// Returns the context in which a packet thread decides.
+    pub(crate) fn context<'a, V: LedgerView>(
+        &'a self,
+        view: &'a V,
+        index: &'a NetworkIndex,
+        me: &'a MemberFacts,
+        now: i64,
+        checks_service: bool,
+    ) -> DecisionContext<'a, V> {
+        DecisionContext {
+            view,
+            index,
+            me,
+            mode: self.standing_now(now).1,
+            now: self.promise_time(now).lease.max(view.globals().log_time.at),
+            is_unconfirmed: self.standing.is_unconfirmed,
+            // Otherwise most requests of a run would be left to a server that never gets them.
+            serving: if checks_service { &self.standing.serving_peers } else { &[] },
+            findings: Cell::default(),
+        }
+    }
+}
+
 impl World {
     /// Lets a client extend its lease or get one. Some ask for an address that they never had.
     pub(crate) fn client_sends(&mut self, me: usize, number: u64, client: usize, vpn: usize) {
         let held = self.oracle.held_by(&self.clients[client].key, vpn, self.now);
-        let sent = match held.map(|address| address.ip) {
+        let sent = match held.and_then(Leased::ipv4).map(|address| address.ip) {
             _ if !self.healed && self.draws.one_in(8) => {
                 Sent::InitReboot(host_of(vpn, self.draws.below(HOSTS_LEN)).ip)
             }
@@ -96,7 +129,7 @@ impl World {
                 }
                 Decided::Promise(command, held) => {
                     let asker = Asker { client, requested_at: self.now, held: Some(held) };
-                    return self.promise_now_or_late(me, number, asker, command);
+                    return self.promise_now_or_late(me, number, asker, vec![command]);
                 }
                 Decided::Drop(reason) => return trace!(self, "member {me} drops it: {reason:?}"),
                 Decided::Nothing | Decided::Record(_) => return,
@@ -152,17 +185,8 @@ impl World {
         let mut offers = std::mem::take(&mut self.nodes[me].offers);
         let node = &self.nodes[me];
         let view = node.journal.view(&node.table);
-        let context = DecisionContext {
-            view: &view,
-            index: &NetworkIndex::new(&view.globals().settings),
-            me: &MemberFacts { id: node.id, server_identifier: local, addresses: Vec::new() },
-            mode: node.standing_now(now).1,
-            now: node.promise_time(now).lease.max(view.globals().log_time.at),
-            is_unconfirmed: node.standing.is_unconfirmed,
-            // Otherwise most requests of a run would be left to a server that never gets them.
-            serving: if self.checks_service { &node.standing.serving_peers } else { &[] },
-            findings: Cell::default(),
-        };
+        let (index, facts) = (NetworkIndex::new(&view.globals().settings), facts_of(node));
+        let context = node.context(&view, &index, &facts, now, self.checks_service);
         offers.expire(context.now);
         let facts = |address| node.repeat_facts(address, now);
         let mut reply = Vec::new();
@@ -209,10 +233,10 @@ impl World {
 }
 
 /// Returns the address and the lease time of a DHCPACK, in the VPN of another address.
-fn lease_in(ack: &[u8], of_vpn: VpnAddress) -> (VpnAddress, u32) {
+fn lease_in(ack: &[u8], of_vpn: LeaseKey) -> (Leased, u32) {
     let ack = Message::decode(ack).expect("a DHCPACK can be decoded");
     let lease_seconds = ack.lease_time_seconds().expect("a DHCPACK has a lease time");
-    (VpnAddress { ip: ack.header.yiaddr, ..of_vpn }, lease_seconds)
+    (Leased::V4(LeaseKey { ip: ack.header.yiaddr, ..of_vpn }), lease_seconds)
 }
 
 /// Encodes a message as the relay agent forwards it to a member.

@@ -2,6 +2,7 @@
 
 use crate::disk::Write;
 use crate::images::Image;
+use crate::leased::{Leased, device};
 use crate::members::{Entry, Leading, Node, Payload, Voters};
 use crate::world::{Envelope, World, trace};
 use replication_ledger::{
@@ -10,8 +11,9 @@ use replication_ledger::{
 use replication_member::{Event, ReplacedReason, Report};
 use std::rc::Rc;
 
-/// Entries in one message.
-const ENTRIES_LEN_MAX: usize = 24;
+/// Entries in one message, for each VPN or kind of IPv6 lease that has clients. This log has an entry
+/// for each proposal, where a real leader packs them. So its capacity must grow with the load.
+const ENTRIES_PER_POSITION: usize = 8;
 /// Entries between two images of the ledger on disk.
 const IMAGE_EVERY: usize = 48;
 
@@ -249,7 +251,7 @@ impl World {
             true => 0,
             // Without faults, a new member gets the whole log at once.
             false if self.healed => member.log.len(),
-            false => ENTRIES_LEN_MAX,
+            false => ENTRIES_PER_POSITION * self.positions_len(),
         };
         let end = (next - 1 + entries).min(member.log.len());
         Message::Append {
@@ -555,7 +557,7 @@ impl World {
         let nodes = &self.nodes;
         let has_newer = |member: usize, merged: u64, address| {
             let mut newer = nodes[member].disk.durable.journal.range(merged + 1..);
-            newer.any(|(_, record)| record.address == address)
+            newer.any(|(_, record)| Leased::of_record(record) == address)
         };
         let table = &nodes[me].table;
         let checked = self.oracle.applied(lineage, index, now, table, has_newer);
@@ -578,7 +580,7 @@ impl World {
                     "member {me} merges {}'s record {} of {} as {merged:?}{}",
                     record.member.0 - 1,
                     record.sequence,
-                    record.address,
+                    Leased::of_record(record),
                     if merge.is_over { ", over" } else { "" }
                 );
                 let kept = &self.nodes[me].table.globals().conflict_events;
@@ -589,7 +591,8 @@ impl World {
                 }
                 let lineage = self.nodes[me].lineage;
                 let sequence = (record.member.0 as usize - 1, record.sequence);
-                let (address, client) = (record.address, record.client.clone());
+                let (address, client) =
+                    (Leased::of_record(record), device(&record.client, &record.hardware));
                 // A clock that is set forward may hide a conflict (docs/develop/promises.md, "What
                 // is not proven"). This is judged when the first member applies the merge. Later,
                 // the member that made the promise may have had contact again.
@@ -601,7 +604,14 @@ impl World {
                 let came_late = *merged == Merged::Conflict
                     && record.until <= arrived_at
                     && arrived_at.millis_since(merge.sent_at) > LATE_MERGE_MILLIS;
-                if !may_hide && !came_late {
+                // A clock that was set back hides for how long a lost member was off, so a promise
+                // that is over is handed over as one that runs (the same section).
+                let maker = &self.nodes[sequence.0];
+                let is_overlong = *merged == Merged::Conflict
+                    && maker.is_handing_over
+                    && maker.clocks.was_set_back
+                    && !self.oracle.holds(address, &client, self.now);
+                if !may_hide && !came_late && !is_overlong {
                     let checked =
                         self.oracle.merged(address, &client, sequence, *merged, lineage, self.now);
                     self.check(checked);
@@ -614,7 +624,9 @@ impl World {
             return;
         }
         let durable = Some(member.durable as u64);
-        let ready = member.proposals.applied(index as u64, durable, proposal.sequence, outcomes);
+        let boot = member.boot(self.now);
+        let ready =
+            member.proposals.applied(index as u64, durable, proposal.sequence, outcomes, boot);
         if let Some((waiter, outcomes)) = ready {
             self.answered(me, index, waiter, outcomes);
         }

@@ -4,10 +4,13 @@
 //! Faults that exist stay during the check. The exceptions follow from the ledger and the mode, not
 //! from the reason that a server gives for its silence.
 
-use crate::oracle::host_of;
+use crate::leased::Leased;
+use crate::oracle::{HOSTS_LEN, VPNS_LEN, address_of};
 use crate::packets::Sent;
 use crate::world::{World, trace};
-use replication_ledger::{LedgerView, MemberId, Ownership, Role, Version, VpnAddress, wait_of};
+use replication_ledger::{
+    Claim, LedgerView, MemberId, Ownership, Role, VALID_SECONDS_MIN, Version, wait_of,
+};
 use replication_member::{Mode, SilentReason};
 
 const SECONDS: usize = 10;
@@ -47,7 +50,7 @@ impl World {
         // Offers to other clients would keep the few addresses for longer than the check.
         self.nodes.iter_mut().for_each(|node| node.offers = Default::default());
         self.clients[client].quiet_until = 0;
-        let (mut bound, before) = (reached.to_vec(), self.oracle.promises);
+        let (mut bound, before) = (reached.to_vec(), self.oracle.promises_in[vpn]);
         for second in 0..SECONDS {
             if self.leaders().is_empty()
                 && let Some(me) = self.most_current().filter(|me| self.nodes[*me].awake(self.now))
@@ -59,11 +62,14 @@ impl World {
                 if self.nodes[*me].awake(self.now) {
                     self.turn(*me);
                     let number = self.nodes[*me].standing.number;
-                    self.exchange(*me, number, (client, vpn), Sent::Discover);
+                    match vpn < VPNS_LEN {
+                        true => self.exchange(*me, number, (client, vpn), Sent::Discover),
+                        false => self.solicit(*me, number, client, vpn),
+                    }
                 }
             }
             self.quiet_second();
-            if self.oracle.promises > before {
+            if self.oracle.promises_in[vpn] > before {
                 self.counts.served += 1;
                 bound.clear();
                 break;
@@ -93,6 +99,11 @@ impl World {
         if has_no_authority || has_bad_disk || globals.draining.contains(&node.id) {
             return true;
         }
+        // [AV-S6]
+        let shortest = VALID_SECONDS_MIN.min(globals.settings.mclt_seconds / 2);
+        if vpn >= VPNS_LEN && view.valid_limit_seconds().is_some_and(|limit| limit < shortest) {
+            return true;
+        }
         let shares = |owner: MemberId| {
             let other = &self.nodes[owner.0 as usize - 1];
             // In version 6 no server can ask for the last address of another.
@@ -102,18 +113,19 @@ impl World {
                 && other.standing_now(now).1.commits()
         };
         let lease_time = node.promise_time(now).lease;
-        let is_left = |address: VpnAddress| {
+        let is_left = |lease: Leased| {
+            let Some(address) = lease.key(&view).filter(|_| lease.is_in_pool(&view)) else {
+                return false;
+            };
+            let bind = lease.ipv6().and_then(|lease| self.bind6(me, client, lease, 0));
+            let claim = bind.as_ref().map_or(Claim::ipv4(address, key, None), |bind| bind.claim());
             let is_at_hand = matches!(globals.ownership.of(address),
                 Some(Ownership::Owned(owner)) if owner == node.id || shares(owner));
             is_at_hand
                 && view.is_free(address)
-                && view.may_offer(address, key, lease_time)
+                && view.may_offer(claim, lease_time)
                 && wait_of(&view, address).is_none()
         };
-        let pools = globals.settings.pools().filter(|pool| pool.vpn == host_of(vpn, 0).vpn);
-        let mut addresses = pools.flat_map(|pool| {
-            (u32::from(pool.first)..=u32::from(pool.last)).map(move |ip| pool.at(ip.into()))
-        });
-        !addresses.any(is_left)
+        !(vpn * HOSTS_LEN..(vpn + 1) * HOSTS_LEN).map(address_of).any(is_left)
     }
 }

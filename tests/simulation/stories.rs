@@ -8,7 +8,8 @@
 //! times, and the requests of clients. A story must end like any other run: no invariant fails, and
 //! the cluster recovers. It does not know which rule a mutation breaks.
 
-use crate::oracle::{ADDRESSES_LEN, VPNS_LEN, address_of, host_of};
+use crate::ipv6::stories::Story6;
+use crate::oracle::{ADDRESSES_LEN, HOSTS_LEN, address_of};
 use crate::raft::Message;
 use crate::world::{World, trace};
 use replication_ledger::{Command, LedgerView, MemberId, Role};
@@ -105,6 +106,8 @@ pub(crate) enum Story {
     OneOfPairBoots,
     /// An operator ends the wait for a server that is switched off.
     ResumedWithoutServer,
+    /// A story that needs IPv6. These are not in [`Story::ALL`].
+    Ipv6(Story6),
 }
 
 impl Story {
@@ -153,8 +156,18 @@ impl Story {
         Story::ResumedWithoutServer,
     ];
 
+    /// The stories of both families.
+    pub(crate) fn with_ipv6() -> impl Iterator<Item = Story> {
+        Story::ALL.into_iter().chain(Story6::ALL.map(Story::Ipv6))
+    }
+
+    /// The name in `SIMULATE_STORY` and in seeds.txt.
+    pub(crate) fn name(self) -> String {
+        if let Story::Ipv6(story) = self { format!("{story:?}") } else { format!("{self:?}") }
+    }
+
     pub(crate) fn named(name: &str) -> Option<Story> {
-        Story::ALL.into_iter().find(|story| format!("{story:?}") == name)
+        Story::with_ipv6().find(|story| story.name() == name)
     }
 }
 
@@ -209,6 +222,7 @@ impl World {
             Story::SmallerMcltForgotten => self.smaller_mclt_forgotten(),
             Story::OneOfPairBoots => self.one_of_pair_boots(),
             Story::ResumedWithoutServer => self.resumed_without_server(),
+            Story::Ipv6(story) => self.play_story6(story),
         };
         trace!(
             self,
@@ -256,7 +270,7 @@ impl World {
             let now = self.now;
             let holds =
                 |c: &usize, vpn| self.oracle.held_by(&self.clients[*c].key, vpn, now).is_some();
-            all.sort_by_key(|c| (0..VPNS_LEN).any(|vpn| holds(c, vpn)));
+            all.sort_by_key(|c| (0..self.positions_len()).any(|vpn| holds(c, vpn)));
         }
         all.truncate(count);
         all
@@ -335,7 +349,9 @@ impl World {
 
     /// Lets a leader propose commands that it would not plan. `apply` must refuse the wrong ones.
     pub(crate) fn propose_hastily(&mut self, leader: usize) {
-        let addresses: Vec<_> = (1..ADDRESSES_LEN).map(address_of).collect();
+        let addresses: Vec<_> = (1..ADDRESSES_LEN)
+            .filter_map(|it| address_of(it).key(&self.nodes[leader].table))
+            .collect();
         let mut commands = vec![
             Command::Expire { addresses: addresses.clone() },
             Command::Free { addresses: addresses.clone() },
@@ -398,7 +414,8 @@ impl World {
         self.busy_up_to(10);
         for _ in 0..1 + self.draws.below(4) {
             let vpn = self.any_vpn();
-            let address = host_of(vpn, 1 + self.draws.below(8));
+            let address = address_of(vpn * HOSTS_LEN + 1 + self.draws.below(8))
+                .key(&self.nodes[leader].table)?;
             self.propose(leader, vec![Command::Reset { address }]);
         }
         for _ in 0..3 {

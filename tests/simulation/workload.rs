@@ -1,14 +1,30 @@
 //! The steps of a run: random events, the passing of time, and the checks at the end.
 
-use crate::members::Node;
+use crate::leased::device;
+use crate::members::{Node, Payload};
 use crate::oracle::{Proof, VPNS_LEN};
 use crate::raft::Message;
 use crate::world::{World, trace};
-use replication_ledger::{LedgerView, Role, invariants};
+use replication_ledger::{Command, LedgerView, Role, invariants};
 use replication_member::{Mode, Phase};
 
 /// Seconds after which a cluster without faults must have recovered.
 const CONVERGE_SECONDS: usize = 400;
+
+impl Node {
+    /// True if this record has left the journal, and a restart has taken back the entry that merged it.
+    fn has_only_in_log(&self, sequence: u64) -> bool {
+        let is_merge = |command: &Command| matches!(command, Command::Merge(it) if it.record.member == self.id && it.record.sequence == sequence);
+        let mut unapplied = self.log.iter().skip(self.applied);
+        !self.disk.durable.journal.contains_key(&sequence)
+            && unapplied.any(|entry| match &entry.payload {
+                Payload::Batch(batch) => {
+                    batch.proposals.iter().flat_map(|it| &it.commands).any(is_merge)
+                }
+                Payload::Blank | Payload::Voters(_) => false,
+            })
+    }
+}
 
 impl World {
     pub(crate) fn step(&mut self) {
@@ -220,7 +236,10 @@ impl World {
         for me in self.awake() {
             let Some(shown) = self.shown(me, number) else { continue };
             let age = self.nodes[me].promise_time(self.now).lease.millis_since(shown.cltt);
-            let lacks_time = me != promise.promised_by && self.lacks_time(me, promise.promised_by);
+            // A restart may have taken the promise from its maker. It then ranks like the others.
+            let is_maker = me == promise.promised_by
+                && device(&shown.client, &shown.hardware) == promise.client;
+            let lacks_time = !is_maker && self.lacks_time(me, promise.promised_by);
             if newest.as_ref().is_none_or(|(known, _)| (lacks_time, age) < *known) {
                 newest = Some(((lacks_time, age), shown));
             }
@@ -233,10 +252,15 @@ impl World {
         let knows = match promise.proof {
             Proof::Entry { index, .. } => node.applied >= index,
             Proof::Record { sequence, .. } => {
-                merged >= sequence || node.journal.last_sequence() >= sequence
+                merged >= sequence
+                    || node.journal.last_sequence() >= sequence && !node.has_only_in_log(sequence)
             }
         };
-        if knows && newest.as_ref().is_none_or(|shown| shown.client != promise.client) {
+        if knows
+            && newest
+                .as_ref()
+                .is_none_or(|shown| device(&shown.client, &shown.hardware) != promise.client)
+        {
             self.fail(format!("the newest reply names another client: {promise:?}\n  {newest:?}"));
         }
     }
@@ -265,7 +289,7 @@ impl World {
             let failed = self.nodes[me].disk.has_failed;
             self.nodes[me].disk.is_full = false;
             self.nodes[me].disk.hangs_until = 0;
-            self.nodes[me].clocks.asleep_until = 0;
+            self.nodes[me].clocks.wake(self.now);
             self.nodes[me].clocks.set_wall(0);
             if failed && self.nodes[me].up {
                 self.crash(me, false);
@@ -402,6 +426,9 @@ impl World {
         if let Err(violation) = invariants::events_follow_leases(&self.nodes[leader].table) {
             return self.fail(violation.to_string());
         }
+        if let Err(violation) = invariants::prefixes_are_apart(&self.nodes[leader].table) {
+            return self.fail(violation.to_string());
+        }
         if !invariants::addresses_sum(&self.nodes[leader].table) {
             return self.fail("the addresses of a pool do not sum".into());
         }
@@ -422,7 +449,7 @@ impl World {
         self.check(checked);
         self.check_history(leader, &voters);
         for client in 0..self.clients.len() {
-            (0..VPNS_LEN).for_each(|vpn| self.check_served(client, vpn));
+            (0..self.positions_len()).for_each(|vpn| self.check_served(client, vpn));
         }
         (0..3).for_each(|_| self.check_any_client());
     }
@@ -451,22 +478,31 @@ impl World {
             return;
         }
         let held = self.oracle.held_by(&key, vpn, self.now + 5_000);
+        // The client renews its newest lease, also if that is about to end.
+        let held = held.filter(|_| held == self.oracle.held_by(&key, vpn, self.now));
         let kept_by_ledger = held.is_some_and(|address| {
-            self.nodes[me].table.binding(address).is_some_and(|binding| {
-                binding.client == key && binding.state == replication_ledger::BindingState::Active
-            }) && (globals.settings.in_pool(address))
-                && replication_ledger::Reserved::of(&self.nodes[me].table, address).is_none()
+            let table = &self.nodes[me].table;
+            address.is_in_pool(table)
+                && address.binding(table).is_some_and(|binding| {
+                    device(&binding.client, &binding.hardware) == key
+                        && binding.state == replication_ledger::BindingState::Active
+                        && replication_ledger::Reserved::of(table, binding.address).is_none()
+                        && !replication_ledger::waits_for_unseen_in(globals, binding.address.vpn)
+                })
         });
         // A DHCPNAK sends a client to the address that is reserved for it.
         let must_move = self.packets.is_some()
-            && self.clients[client].reserved(vpn, &self.nodes[me].table).is_some();
+            && match vpn < VPNS_LEN {
+                true => self.clients[client].reserved(vpn, &self.nodes[me].table).is_some(),
+                false => self.has_reservation6(me, client, vpn),
+            };
         if !kept_by_ledger || must_move {
             return;
         }
-        let before = self.oracle.promises;
+        let before = self.oracle.promises_in[vpn];
         self.client_requests_in(me, client, vpn);
         self.quiet_second();
-        let served = self.oracle.promises > before;
+        let served = self.oracle.promises_in[vpn] > before;
         if !served {
             self.fail(format!("member {me} does not renew {held:?} of client {client}"));
         }

@@ -3,11 +3,13 @@
 use crate::clients::Asker;
 use crate::draws::Draws;
 use crate::imports::PendingImport;
+use crate::ipv6::POSITIONS_LEN;
+use crate::leased::Leased;
 use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
-use crate::oracle::{HOSTS_LEN, Oracle, VPNS_LEN};
+use crate::oracle::{HOSTS_LEN, Oracle};
 use crate::packets::Packets;
 use crate::raft::Message;
-use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role, VpnAddress};
+use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role};
 use replication_member::{Event, limits};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,7 +39,7 @@ pub(crate) struct Client {
     pub(crate) quiet_until: i64,
     /// The time at which it last gave up an address, by VPN. It ignores replies to earlier
     /// requests.
-    pub(crate) gave_up_at: [i64; VPNS_LEN],
+    pub(crate) gave_up_at: [i64; POSITIONS_LEN],
     /// The member to which it sends most requests.
     pub(crate) prefers: usize,
 }
@@ -51,15 +53,15 @@ pub(crate) struct World {
     /// Results of members' requests that have not arrived yet, with the position of the member.
     pub(crate) late_events: Vec<(usize, Event)>,
     /// Promises that a slow packet thread has decided but not proposed: member, number of the
-    /// standing, request and command.
-    pub(crate) late_promises: Vec<(usize, u64, Asker, Command)>,
+    /// standing, request and commands.
+    pub(crate) late_promises: Vec<(usize, u64, Asker, Vec<Command>)>,
     /// `None` if the clients go to the gates without DHCP messages.
     pub(crate) packets: Option<Packets>,
     /// Proposals that a connection delays for longer than any timeout, each with the time at which it
     /// was sent.
     pub(crate) held_back: Vec<(i64, Envelope)>,
     /// For each address, the longest such delay of a merge, in milliseconds.
-    pub(crate) merge_delays: BTreeMap<VpnAddress, i64>,
+    pub(crate) merge_delays: BTreeMap<Leased, i64>,
     /// Proposals that were applied once.
     pub(crate) applied_proposals: BTreeSet<(MemberId, u64)>,
     /// True if no message gets from the first member to the second.
@@ -70,7 +72,9 @@ pub(crate) struct World {
     /// Number of faults per 1,000 steps.
     pub(crate) trouble: usize,
     /// The VPN of most requests.
-    busy_vpn: usize,
+    pub(crate) busy_vpn: usize,
+    /// True if the cluster also serves IPv6.
+    pub(crate) has_ipv6: bool,
     /// The number of pauses, of ten, that are too short to interrupt contact.
     pub(crate) calm: usize,
     /// True if packet threads propose a promise long after they have decided it.
@@ -111,6 +115,11 @@ pub(crate) struct Counts {
     pub(crate) imports: u64,
     pub(crate) repeats: u64,
     pub(crate) encoded_acks: u64,
+    pub(crate) encoded_replies: u64,
+    /// Replies with an address and a prefix.
+    pub(crate) double_replies: u64,
+    pub(crate) second_decisions: u64,
+    pub(crate) leases6: u64,
     pub(crate) converged: u64,
     pub(crate) histories: u64,
     /// Checks of invariant 7 in which the client was served.
@@ -145,7 +154,7 @@ impl World {
                 hardware,
                 circuit: number / 2,
                 quiet_until: 0,
-                gave_up_at: [0; VPNS_LEN],
+                gave_up_at: [0; POSITIONS_LEN],
                 prefers: usize::from(number % 2),
             }
         });
@@ -167,6 +176,7 @@ impl World {
             busy_vpn: [0, 0, 1, 2][draws.below(4)],
             calm: [6, 9, 10, 10][draws.below(4)],
             packets_are_slow: false,
+            has_ipv6: false,
             beyond_rate_one_in: None,
             imports: Vec::new(),
             purges: draws.one_in(2),
@@ -213,9 +223,11 @@ impl World {
             paused_millis: 0,
             wall_offset: self.draws.between(-700, 700),
             was_set_forward: false,
+            was_set_back: false,
             was_wrong: false,
             asleep_since: 0,
             asleep_until: 0,
+            paused_until: 0,
         };
         trace!(self, "member {position} is made, {role:?} of lineage {lineage}");
         self.nodes.push(Node::new(position, role, lineage, self.now, clocks));
@@ -254,7 +266,7 @@ impl World {
 
     /// Draws a VPN, mostly the busy one.
     pub(crate) fn any_vpn(&mut self) -> usize {
-        if self.draws.one_in(4) { self.draws.below(VPNS_LEN) } else { self.busy_vpn }
+        if self.draws.one_in(4) { self.draws.below(self.positions_len()) } else { self.busy_vpn }
     }
 
     /// Draws the number of an address, mostly of the busy VPN.
@@ -314,6 +326,10 @@ impl Counts {
         self.imports += other.imports;
         self.repeats += other.repeats;
         self.encoded_acks += other.encoded_acks;
+        self.encoded_replies += other.encoded_replies;
+        self.double_replies += other.double_replies;
+        self.second_decisions += other.second_decisions;
+        self.leases6 += other.leases6;
         self.converged += other.converged;
         self.histories += other.histories;
         self.served += other.served;
