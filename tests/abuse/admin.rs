@@ -189,18 +189,18 @@ fn a_flood_of_connections_keeps_nobody_out() -> Result<()> {
     })
 }
 
-/// Any user of the machine can connect over loopback and read files that are not protected. Neither
-/// may reveal anything.
+/// Any user of the machine can connect over loopback.
 #[test]
 fn a_local_user_is_nobody() -> Result<()> {
-    let victim = victim()?;
-    let server = &victim.cluster.members[0];
+    // A server logs one refusal a minute for all of loopback, and other tests cause some.
+    let cluster = Cluster::start(1, false)?;
+    let server = &cluster.members[0];
     let refused = || server.metric("leasehold_admin_refused_calls_total", &[]);
     let before = refused()?.unwrap_or(0.0);
     for authorization in ["", "Authorization: Bearer 0123456789abcdef\r\n"] {
-        // The server logs one line a minute for each address. So no other test may use this
-        // address.
-        let mut stream = victim.call(150)?;
+        let source = Ipv4Addr::new(127, 0, 5, 151);
+        let connection = Connection::open_from(source, server.addresses.admin, Framing::Two)?;
+        let mut stream = connection.into_stream()?;
         let header = "POST /v1/cluster/token HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";
         write!(stream, "{header}Content-Length: 0\r\n{authorization}\r\n")?;
         let mut answer = String::new();
@@ -212,7 +212,13 @@ fn a_local_user_is_nobody() -> Result<()> {
     let is_his = |line: &&str| line.contains("admin_refused") && line.contains("127.0.5.151:");
     let line = log.lines().find(is_his).context("no line")?;
     ensure!(line.contains("POST /v1/cluster/token"), "{line}");
-    for file in walk(&server.data_dir())? {
+    Ok(())
+}
+
+#[test]
+fn a_local_user_can_read_no_file() -> Result<()> {
+    let victim = victim()?;
+    for file in walk(&victim.cluster.members[0].data_dir())? {
         // RocksDB deletes files at any time.
         let Ok(metadata) = file.metadata() else { continue };
         let mode = metadata.permissions().mode();

@@ -14,6 +14,7 @@
 
 mod admin;
 mod clients;
+mod clients6;
 mod neighbours;
 mod tcp;
 mod udp;

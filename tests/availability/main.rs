@@ -27,6 +27,7 @@ mod fault;
 mod files;
 mod full_disk;
 mod late_ack;
+mod routers;
 mod scarce;
 mod sides;
 mod soak;

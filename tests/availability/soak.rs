@@ -6,7 +6,7 @@
 //! healthy again. While one member fails, the other servers must serve, even a client that
 //! reaches only one of them and always sends `secs` = 0; while two fail, none has
 //! to. A round of events ends with the checks of every story, for all DHCPACKs since the beginning
-//! (`stage.rs`).
+//! (`stage.rs`). Clients of DHCPv6 come and go all the time, too (`routers.rs`).
 //!
 //! The clients of the load never share a line or a relay agent with an attacker. The seed repeats
 //! the order of events, but not their timing. So a failure may need several runs.
@@ -30,6 +30,7 @@ use tests::wait;
 
 use crate::attack::Attack;
 use crate::fault::Fault;
+use crate::routers::{self, Routers};
 use crate::stage::{self, Shape, Stage, hold_rest, wall_us};
 use crate::stories;
 
@@ -60,6 +61,9 @@ const ODD_CLIENTS: u32 = 0x0200_0000;
 /// The version of this release. The next releases are this one, pretending.
 const VERSION: u64 = 7;
 
+/// The lengths that the prefix pool delegates in turn.
+const LENGTHS: [u8; 3] = [56, 60, 58];
+
 const FAULTS: [Fault; 7] = [
     Fault::Kill,
     Fault::PowerLoss,
@@ -78,6 +82,8 @@ enum Work {
     /// The same, and it is of the next release when it comes back.
     Upgrade,
     Configure,
+    /// The delegated length changes, and a server is partitioned from the others.
+    Renumber,
     Backup,
     /// Another server leads.
     Transfer,
@@ -85,11 +91,12 @@ enum Work {
     Bulk,
 }
 
-const WORKS: [Work; 7] = [
+const WORKS: [Work; 8] = [
     Work::Restart,
     Work::Upgrade,
     Work::Upgrade,
     Work::Configure,
+    Work::Renumber,
     Work::Backup,
     Work::Transfer,
     Work::Bulk,
@@ -101,6 +108,8 @@ struct Soak {
     start: Instant,
     /// The release of each member.
     releases: Vec<u64>,
+    /// The present delegated length is first.
+    lengths: [u8; 3],
     /// The most resident octets of a member, once the first ones are warm.
     resident_max: Option<u64>,
 }
@@ -118,17 +127,26 @@ pub(crate) fn play() -> Result<()> {
     let mut random = Random::new(seed);
     let shape = random.pick(&[Shape::Pair, Shape::PairWithWitness, Shape::Three]);
     println!("soak: SOAK_SEED={seed}: {shape:?}");
-    let stage = Stage::set(shape, &network(1), Fault::PowerLoss)?;
+    let mut stage = Stage::set(shape, &network(1, LENGTHS[0]), Fault::PowerLoss)?;
+    stage.routers =
+        Some(Routers::start(stage.lab.clients(), stage.cluster.servers6(), LENGTHS[0], seed));
     let releases = vec![VERSION; stage.cluster.members.len()];
-    let mut soak = Soak { stage, random, start: Instant::now(), releases, resident_max: None };
+    let mut soak = Soak {
+        stage,
+        random,
+        start: Instant::now(),
+        releases,
+        lengths: LENGTHS,
+        resident_max: None,
+    };
     let done = soak.go_on(duration).with_context(|| format!("SOAK_SEED={seed}"));
     done.with_context(|| soak.stage.cluster.last_words())
 }
 
-/// The configuration; `router` is its only difference.
-fn network(router: usize) -> String {
+/// The configuration, with the last octet of the IPv4 router and the delegated length.
+fn network(router: usize, length: u8) -> String {
     let pools = stage::NETWORK.replace("10.16.1.0-10.31.255.0", POOL);
-    pools.replace("[\"10.16.0.1\"]", &format!("[\"10.16.0.{router}\"]"))
+    pools.replace("[\"10.16.0.1\"]", &format!("[\"10.16.0.{router}\"]")) + &routers::network(length)
 }
 
 impl Soak {
@@ -139,15 +157,17 @@ impl Soak {
     fn go_on(&mut self, duration: Duration) -> Result<()> {
         let mut earlier: Vec<PathBuf> = Vec::new();
         while self.start.elapsed() < duration {
+            self.routers().resume();
             self.stage.open_with(WORK, RATE)?;
             let round = Instant::now();
             while round.elapsed() < ROUND && self.start.elapsed() < duration {
                 self.event()?;
             }
+            let replies = self.routers().check(&self.stage.cluster.members)?;
             let verdict = self.stage.close(&earlier)?;
             verdict.clients_content()?;
             self.note(&format!(
-                "{} ACKs are right, {} addresses had a second client",
+                "{} ACKs and {replies} DHCPv6 Replies are right, {} addresses had a second client",
                 verdict.acks.len(),
                 verdict.changed_hands()
             ));
@@ -246,9 +266,10 @@ impl Soak {
                 self.restart(place)
             }
             Work::Configure => {
-                let network = network(1 + self.random.below(250));
+                let network = network(1 + self.random.below(250), self.lengths[0]);
                 self.stage.cluster.apply(&network)
             }
+            Work::Renumber => self.renumber(),
             Work::Backup => {
                 let file = self.stage.cluster.folder().join("backup");
                 let path = file.display().to_string();
@@ -276,6 +297,32 @@ impl Soak {
                 Ok(())
             }
         }
+    }
+
+    fn routers(&self) -> &Routers {
+        self.stage.routers.as_ref().expect("the soak has routers")
+    }
+
+    /// The second server delegates the old length alone, while the majority delegates the new one.
+    /// A pair has no majority then, so it is partitioned just after the change.
+    fn renumber(&mut self) -> Result<()> {
+        self.routers().expect_length(None);
+        self.lengths.rotate_left(1);
+        let (network, stage) = (network(1, self.lengths[0]), &mut self.stage);
+        if !stage.shape.outvotes_one() {
+            stage.cluster.apply(&network)?;
+        }
+        Fault::Split.strike(&stage.lab, &mut stage.cluster, 2)?;
+        stage.isolated(2)?;
+        if stage.shape.outvotes_one() {
+            stage.cluster.apply(&network)?;
+        }
+        wait::hold(Duration::from_millis(self.random.below(HOLD_MILLIS_MAX) as u64));
+        Fault::Split.heal(&stage.lab, &mut stage.cluster, 2)?;
+        self.is_healthy()?;
+        self.routers().expect_length(Some(self.lengths[0]));
+        // Each server must have prefixes of the new length before the next fault.
+        self.stage.servers_but(0).try_for_each(|server| self.routers().served(Some(server.id)))
     }
 
     /// A server that the random numbers choose.

@@ -1,19 +1,20 @@
 //! A cluster under load in its lab, and what is demanded of it in the end.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddrV6};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use tests::check::{Listing, Violation, check, events_around};
 use tests::cluster::Cluster;
-use tests::lab::{Lab, address, relay};
+use tests::lab::{Lab, address, address6, relay};
 use tests::load::{Ack, AckKind, AckTail, Background, LoadOptions, Retransmit, Summary, read_acks};
 use tests::member::{MemberProcess, Role, binary};
 use tests::wait;
 
 use crate::fault::{Fault, build_library};
+use crate::routers::Routers;
 
 /// Which members there are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -78,6 +79,8 @@ pub(crate) struct Stage {
     /// A host that hangs for so many seconds sends an ACK so late. A client counts its lease from
     /// its request (RFC 2131 section 4.4.1), the ACK file from the ACK.
     pub(crate) ack_delay_seconds: u32,
+    /// The clients of DHCPv6, if there are any.
+    pub(crate) routers: Option<Routers>,
     load: Option<Background>,
 }
 
@@ -98,12 +101,16 @@ impl Stage {
         let mut cluster = lab.cluster(shape.servers())?;
         let library = build_library(cluster.folder())?;
         for member in &mut cluster.members {
+            if member.role == Role::Server && network.contains("[[subnet6]]") {
+                member.dhcp6 = Some(SocketAddrV6::new(address6(member.id), 547, 0, 0));
+                member.configure("")?;
+            }
             fault.prepare(&mut lab, member, &library)?;
             member.install(program);
             member.limit_descriptors(DESCRIPTORS);
             member.start()?;
         }
-        let stage = Stage { lab, cluster, shape, ack_delay_seconds: 0, load: None };
+        let stage = Stage { lab, cluster, shape, ack_delay_seconds: 0, routers: None, load: None };
         stage.cluster.form()?;
         stage.cluster.apply(network)?;
         stage.cluster.wait_ready()?;
@@ -159,6 +166,7 @@ impl Stage {
             let enough = |kind: AckKind| seen.get(kind.name()).is_some_and(|n| *n >= ACKS_ENOUGH);
             (enough(AckKind::Dora) && enough(AckKind::Renew)).then_some(())
         })
+        .and_then(|()| self.routers.iter().try_for_each(|routers| routers.served(by)))
         .with_context(|| self.cluster.last_words())
     }
 

@@ -291,8 +291,14 @@ impl Upgrade {
         }
         let changes = self.changes as usize;
         ensure!(after.hosts.len() == changes && after.host_history.len() == changes);
-        ensure!(after.events.starts_with(&before.events), "the first events have changed");
-        ensure!(after.lease_history == before.lease_history, "{:?}", after.lease_history);
+        for (after, before) in
+            [(&after.events, &before.events), (&after.lease_history, &before.lease_history)]
+        {
+            ensure!(after.len() >= before.len(), "{} records of {}", after.len(), before.len());
+            for (after, before) in after.iter().zip(before) {
+                ensure!(includes(after, before), "{before} has become {after}");
+            }
+        }
         let revisions = |rows: &[Value]| -> Vec<Value> {
             rows.iter().map(|row| row["revision"].clone()).collect()
         };
@@ -319,6 +325,16 @@ impl Upgrade {
             ensure!(!member.accepts(&self.tokens[0].1)?, "{} accepts it: {said}", member.name);
         }
         Ok(())
+    }
+}
+
+/// True if `new` has every field of `old` with the same value. A release may add fields.
+fn includes(new: &Value, old: &Value) -> bool {
+    match (new, old) {
+        (Value::Object(new), Value::Object(old)) => {
+            old.iter().all(|(key, old)| new.get(key).is_some_and(|new| includes(new, old)))
+        }
+        _ => new == old,
     }
 }
 

@@ -1,5 +1,6 @@
 //! `leasehold demo`, which most people run first.
 
+use std::net::UdpSocket;
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
@@ -24,7 +25,13 @@ fn the_demonstration_shows_what_it_promises() -> Result<()> {
         true => ["by dhcp-a: LeaseActive", "by dhcp-b: LeaseActive"],
         false => ["refused     10.77.255.253", "the servers sent it 200 leases"],
     };
-    for words in shown.into_iter().chain([
+    let with_ipv6 = ["200 got an address and a prefix", "and its IPv6 address and prefix"];
+    let shown6: &[&str] = match (UdpSocket::bind("[::1]:0").is_ok(), is_alone) {
+        (false, _) => &["left out    IPv6"],
+        (true, true) => &with_ipv6,
+        (true, false) => &[with_ipv6[1], "the routes of 200 prefixes were back"],
+    };
+    for words in shown.into_iter().chain(shown6.iter().copied()).chain([
         "of a pair and a witness",
         "200 served",
         "(SIGKILL), which led",

@@ -2,7 +2,8 @@
 
 use anyhow::{Context, Result};
 use tests::client::Client;
-use tests::cluster::Cluster;
+use tests::client6::Client6;
+use tests::cluster::{Cluster, NETWORK, NETWORK6};
 use tests::packet::option;
 use tests::wait;
 
@@ -13,7 +14,7 @@ const HOST_NAME: u8 = 12;
 #[test]
 fn each_reply_has_its_line_and_no_name_forges_one() -> Result<()> {
     let _machine = machine_shared();
-    let mut cluster = Cluster::start(1, false)?;
+    let mut cluster = Cluster::start6(1, false, &[NETWORK, NETWORK6].concat())?;
     cluster.members[0].stop()?;
     let config = cluster.members[0].config_path();
     let text = std::fs::read_to_string(&config)?;
@@ -31,6 +32,12 @@ fn each_reply_has_its_line_and_no_name_forges_one() -> Result<()> {
     relay.exchange(&client.request_reboot([192, 0, 2, 9].into()), wait::TIMEOUT)?;
     relay.send(&client.release(ip, offer.address(option::SERVER_ID).context("a server")?))?;
 
+    let (relay6, router) = (cluster.relay6(0)?, Client6::new(1));
+    let reply = router.obtain(&relay6)?;
+    relay6.exchange(&router.release(&reply), wait::TIMEOUT)?;
+    let (address, prefix) = (reply.addresses()[0].address, reply.prefixes()[0].address);
+    let duid = "00:03:00:01:02:5a:00:00:00:01";
+
     let mac = client.mac.map(|octet| format!("{octet:02x}")).join(":");
     let via = relay.giaddr();
     let expected = [
@@ -39,6 +46,10 @@ fn each_reply_has_its_line_and_no_name_forges_one() -> Result<()> {
         format!("DHCPACK on {ip} to {mac} (Hostname Unsuitable for Printing) via {via}"),
         format!("DHCPNAK on 192.0.2.9 to {mac} via {via}"),
         format!("DHCPRELEASE of {ip} from {mac} via {via} (found)"),
+        format!("Advertise NA: address {address} to client with duid {duid} iaid = 1 valid for "),
+        format!("Reply PD: address {prefix}/56 to client with duid {duid} iaid = 2 valid for "),
+        format!("Client {duid} releases address {address}"),
+        format!("Client {duid} releases prefix {prefix}/56"),
     ];
     wait::until("all lines", wait::TIMEOUT, || {
         let log = cluster.members[0].log();

@@ -56,7 +56,7 @@ fn read_request(
 }
 
 /// Receives the requests of a webhook. The first one gets an error.
-fn take(socket: &TcpListener, taken: &Sender<Value>) -> Result<()> {
+pub(crate) fn take(socket: &TcpListener, taken: &Sender<Value>) -> Result<()> {
     let mut status = "503 Service Unavailable";
     loop {
         let (stream, _) = socket.accept()?;
@@ -74,7 +74,7 @@ fn take(socket: &TcpListener, taken: &Sender<Value>) -> Result<()> {
 }
 
 /// Returns the hardware addresses of the leases that began, in order, without repetitions.
-fn wait_taken(taken: &Receiver<Value>, wanted: usize) -> Result<Vec<String>> {
+pub(crate) fn wait_taken(taken: &Receiver<Value>, wanted: usize) -> Result<Vec<String>> {
     let (mut ids, mut clients) = (Vec::new(), Vec::new());
     while clients.len() < wanted {
         let body = taken.recv_timeout(wait::TIMEOUT).with_context(|| format!("{clients:?}"))?;

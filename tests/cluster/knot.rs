@@ -16,6 +16,8 @@ use tests::{process, wait};
 const KNOTD: &str = "/usr/sbin/knotd";
 /// A secret in base64 that only these tests use.
 pub(crate) const SECRET: &str = "bGVhc2Vob2xkLXRlc3RzLW9ubHktc2VjcmV0LTAwMDE=";
+/// The reverse zone of 2001:db8::/32.
+pub(crate) const REVERSE6: &str = "8.b.d.0.1.0.0.2.ip6.arpa";
 /// The zone before the test: a static host, and a name that belongs to another client.
 const ZONE: &str = "\
 @ 3600 SOA ns hostmaster 1 3600 600 86400 60
@@ -50,13 +52,13 @@ impl Knot {
         fs::create_dir_all(folder.join("db"))?;
         let port = free_tcp_port(Ipv4Addr::LOCALHOST)?.port();
         let place = folder.display();
-        let zones = ["example.net", "10.in-addr.arpa", "classless.test"].map(|zone| {
+        let zones = ["example.net", "10.in-addr.arpa", "classless.test", REVERSE6].map(|zone| {
             format!(
                 "  - domain: {zone}\n    file: \"{place}/{zone}.zone\"\n    acl: [ dhcp, all ]\n"
             )
         });
         let config = format!(
-            "server:\n    rundir: \"{place}\"\n    listen: 127.0.0.1@{port}\n\
+            "server:\n    rundir: \"{place}\"\n    listen: [ 127.0.0.1@{port}, ::1@{port} ]\n\
              database:\n    storage: \"{place}/db\"\n\
              log:\n  - target: \"{place}/knot.log\"\n    any: debug\n\
              key:\n  - id: dhcp-key\n    algorithm: hmac-sha256\n    secret: {SECRET}\n\
@@ -67,7 +69,7 @@ impl Knot {
         fs::write(folder.join("knot.conf"), config)?;
         fs::write(folder.join("example.net.zone"), format!("$ORIGIN example.net.\n{ZONE}"))?;
         let reverse: String = ZONE.lines().take(2).map(|line| format!("{line}\n")).collect();
-        for zone in ["10.in-addr.arpa", "classless.test"] {
+        for zone in ["10.in-addr.arpa", "classless.test", REVERSE6] {
             fs::write(folder.join(format!("{zone}.zone")), format!("$ORIGIN {zone}.\n{reverse}"))?;
         }
         let mut knot = Knot { folder, port, child: None };

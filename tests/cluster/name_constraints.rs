@@ -13,7 +13,7 @@ use crate::certificates::configure;
 use crate::machine_shared;
 
 /// Runs a shell command in a folder, and returns all that it has printed.
-fn shell(folder: &Path, command: &str) -> Result<String> {
+pub(crate) fn shell(folder: &Path, command: &str) -> Result<String> {
     let output = Command::new("sh").args(["-c", command]).current_dir(folder).output()?;
     Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
 }
@@ -37,7 +37,7 @@ fn open_cluster() -> Result<Cluster> {
     Ok(cluster)
 }
 
-fn save_authority(member: &MemberProcess, folder: &Path) -> Result<()> {
+pub(crate) fn save_authority(member: &MemberProcess, folder: &Path) -> Result<()> {
     let authority = member.succeed(&["cluster", "certificates", "--authority"])?;
     Ok(fs::write(folder.join("ca.pem"), authority)?)
 }

@@ -20,7 +20,7 @@ const OTHER_SECRET: &str = "bGVhc2Vob2xkLXRlc3RzLW9ubHktc2VjcmV0LTAwMDI=";
 const FLAGS_E_S: u8 = 0x05;
 const FLAG_S: u8 = 0x01;
 
-fn network(port: u16, secret: &str) -> String {
+pub(crate) fn network(port: u16, secret: &str) -> String {
     format!(
         r#"
 [lease]
@@ -54,7 +54,12 @@ key = "dhcp-key"
 }
 
 /// Gets an address for a client that requests this name. Returns the DHCPACK.
-fn named(relay: &Relay, number: u32, name: &str, lease_seconds: Option<u32>) -> Result<Packet> {
+pub(crate) fn named(
+    relay: &Relay,
+    number: u32,
+    name: &str,
+    lease_seconds: Option<u32>,
+) -> Result<Packet> {
     name_given(relay, &Client::new(number), name, lease_seconds)
 }
 
@@ -76,7 +81,7 @@ fn fqdn(name: &str) -> Vec<u8> {
     [&[FLAGS_E_S, 0, 0, name.len() as u8][..], name.as_bytes()].concat()
 }
 
-fn server_of(ack: &Packet) -> Result<Ipv4Addr> {
+pub(crate) fn server_of(ack: &Packet) -> Result<Ipv4Addr> {
     ack.address(option::SERVER_ID).context("an ACK names its server")
 }
 

@@ -14,7 +14,7 @@ use crate::machine_shared;
 
 /// Waits until the member has stored how far the log is committed. It does that with its next
 /// write. The member writes its authority every second, so that takes at most a second.
-fn stores_what_is_committed(member: &MemberProcess) -> Result<()> {
+pub(crate) fn stores_what_is_committed(member: &MemberProcess) -> Result<()> {
     let syncs = || member.metric("leasehold_log_fsync_total", &[]).ok().flatten();
     let before = syncs().context("no metric")?;
     wait::until("two writes", TIMEOUT, || syncs().filter(|now| *now >= before + 2.0).map(drop))

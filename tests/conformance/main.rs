@@ -6,6 +6,7 @@
 mod dtv;
 mod fixture;
 mod foreign_decoder;
+mod leasequery6;
 mod lq01;
 mod rfc1534;
 mod rfc2131;
@@ -30,4 +31,5 @@ mod rfc7724;
 mod rfc8357;
 mod rfc8910;
 mod rfc8925;
+mod rfc9915;
 mod test_links;

@@ -4,7 +4,7 @@ mod section_7_4;
 mod section_8_1;
 mod section_8_2;
 mod section_8_4;
-mod tls;
+pub(crate) mod tls;
 
 use std::net::Ipv4Addr;
 use std::sync::LazyLock;

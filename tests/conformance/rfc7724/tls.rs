@@ -27,17 +27,17 @@ const REQUESTOR: &str = "cmts-1.example";
 type Secured = Connection<StreamOwned<ClientConnection, TcpStream>>;
 
 /// A certificate authority.
-struct Authority(CertifiedIssuer<'static, KeyPair>);
+pub(crate) struct Authority(pub(crate) CertifiedIssuer<'static, KeyPair>);
 
 impl Authority {
-    fn new() -> Result<Self> {
+    pub(crate) fn new() -> Result<Self> {
         let mut params = CertificateParams::new(Vec::new())?;
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         Ok(Authority(CertifiedIssuer::self_signed(params, KeyPair::generate()?)?))
     }
 
     /// Returns a certificate for `name` and its key in PEM.
-    fn issue(&self, name: &str) -> Result<(String, String)> {
+    pub(crate) fn issue(&self, name: &str) -> Result<(String, String)> {
         let key = KeyPair::generate()?;
         let params = CertificateParams::new(vec![name.to_owned()])?;
         Ok((params.signed_by(&key, &self.0)?.pem(), key.serialize_pem()))

@@ -1,5 +1,5 @@
 //! `leasehold-load`: tools for tests and measurements with many DHCP clients.
-//! - `run` simulates clients behind relay agents or on one link.
+//! - `run` simulates clients behind relay agents or on one link, and `run6` those of DHCPv6.
 //! - `nullserver` answers without any state, and shows the highest rate that `run` can reach.
 //! - `ask` and `bulk` are leasequery requestors. `bulk` only counts the messages of an answer.
 //! - `traffic` sends packets of many subscribers through a concentrator.
@@ -15,7 +15,9 @@ use anyhow::Result;
 use clap::{Args, Parser, Subcommand};
 use tests::check;
 use tests::client::Relay;
-use tests::load::{self, BulkReadOptions, LoadOptions, NullServerOptions, TrafficOptions};
+use tests::load::{
+    self, BulkReadOptions, LoadOptions, LoadOptions6, NullServerOptions, TrafficOptions,
+};
 use tests::requestor::{Key, draft_query, query};
 
 #[derive(Parser)]
@@ -29,6 +31,8 @@ struct Arguments {
 enum Command {
     /// Load servers and print a summary as JSON
     Run(Box<LoadOptions>),
+    /// The same for DHCPv6
+    Run6(Box<LoadOptions6>),
     /// Answer every client at once and remember none: the ceiling of the generator
     Nullserver(NullServerOptions),
     /// Ask one server about one lease over UDP (RFC 4388, RFC 6148, or the draft before them) and
@@ -93,6 +97,7 @@ fn run(command: Command) -> Result<ExitCode> {
             let summary = load::run(&options, &NEVER)?;
             println!("{}", serde_json::to_string(&summary)?);
         }
+        Command::Run6(options) => println!("{}", serde_json::to_string(&load::run6(&options)?)?),
         Command::Nullserver(options) => load::serve_null(&options, &NEVER)?,
         Command::Ask(options) => ask(&options)?,
         Command::Bulk(options) => {

@@ -14,7 +14,7 @@ use crate::wait;
 const VSS: u8 = 151;
 
 /// The time without a reply after which the client sends its message again.
-const RETRY: Duration = Duration::from_millis(250);
+pub(crate) const RETRY: Duration = Duration::from_millis(250);
 
 /// The number of the next marker: a client that only shows that the server has processed all
 /// earlier messages. No other client has a number near it.

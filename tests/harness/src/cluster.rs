@@ -2,7 +2,7 @@
 //! All members and all simulated relay agents share one DHCP port above 1024. So no privilege is
 //! needed, and several clusters can run at the same time.
 
-use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
+use std::net::{Ipv4Addr, SocketAddrV4, SocketAddrV6, UdpSocket};
 use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -10,6 +10,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::client::Relay;
+use crate::client6::Relay6;
 use crate::member::{ListenAddresses, MemberProcess, Role, free_tcp_port, next_port};
 use crate::wait;
 
@@ -30,6 +31,27 @@ options = { routers = ["10.16.0.1"] }
 
 [leasequery]
 permitted = ["127.0.0.0/8"]
+"#;
+
+/// A configuration with addresses and prefixes behind [`Cluster::relay6`]. It may follow [`NETWORK`]
+/// in one file. Lines that are appended to it belong to its subnet.
+pub const NETWORK6: &str = r#"
+[lease6]
+preferred = "1h"
+valid = "2h"
+
+[options6]
+dns-servers = ["2001:db8::53"]
+
+[[prefix_pool]]
+name = "homes"
+prefix = "2001:db8:100::/40"
+length = 56
+
+[[subnet6]]
+prefix = "2001:db8:1::/64"
+pools = ["2001:db8:1::/64"]
+prefix_pools = ["homes"]
 "#;
 
 /// A running cluster. Dropping it ends its processes and deletes its folder, unless
@@ -69,15 +91,31 @@ impl Cluster {
         network: &str,
         lines: &str,
     ) -> Result<Self> {
+        let cluster = Cluster::unformed(servers, witness)?;
+        cluster.members.iter().try_for_each(|member| member.configure(lines))?;
+        cluster.started(network)
+    }
+
+    /// Does the same as [`Cluster::start_with`], with servers of both families.
+    ///
+    /// # Errors
+    /// See [`Cluster::start`].
+    pub fn start6(servers: u64, witness: bool, network: &str) -> Result<Self> {
         let mut cluster = Cluster::unformed(servers, witness)?;
-        for member in &mut cluster.members {
-            member.configure(lines)?;
-            member.start()?;
-        }
-        cluster.form()?;
-        cluster.apply(network)?;
-        cluster.wait_ready()?;
-        Ok(cluster)
+        cluster.members[..servers as usize].iter_mut().try_for_each(MemberProcess::serve_ipv6)?;
+        cluster.started(network)
+    }
+
+    /// Starts the members of [`Cluster::unformed`], joins them and applies a network.toml.
+    ///
+    /// # Errors
+    /// See [`Cluster::start`].
+    pub fn started(mut self, network: &str) -> Result<Self> {
+        self.members.iter_mut().try_for_each(MemberProcess::start)?;
+        self.form()?;
+        self.apply(network)?;
+        self.wait_ready()?;
+        Ok(self)
     }
 
     /// Returns members with configuration files and addresses. None of them is started.
@@ -214,6 +252,19 @@ impl Cluster {
     pub fn servers(&self) -> Vec<SocketAddrV4> {
         let servers = self.members.iter().filter(|member| member.role == Role::Server);
         servers.map(|member| member.addresses.dhcp).collect()
+    }
+
+    /// The DHCPv6 addresses of the servers.
+    pub fn servers6(&self) -> Vec<SocketAddrV6> {
+        self.members.iter().filter_map(|member| member.dhcp6).collect()
+    }
+
+    /// Returns a relay agent for scripted DHCPv6 clients, which sends to one member.
+    ///
+    /// # Errors
+    /// The member does not serve DHCPv6.
+    pub fn relay6(&self, member: usize) -> Result<Relay6> {
+        Relay6::bind(self.members[member].dhcp6.context("the member has no [dhcp6]")?)
     }
 
     /// Returns the address that relay agent `number` (1 to 3) of the network binds.

@@ -4,7 +4,7 @@
 //! The namespaces have fixed names. So a suite has its own `main` (`harness = false`), calls
 //! [`inside`] first to get a private `/run/netns`, and has one [`Lab`] at a time.
 
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4};
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -78,6 +78,11 @@ impl Lab {
                 place(*id),
                 address(*id)
             );
+        }
+        for (place, host) in
+            lab.members.iter().map(|id| (place(*id), *id)).chain([(CLIENTS.to_owned(), 0x21)])
+        {
+            script += &format!("ip -n {place} addr add {}/64 dev eth0 nodad\n", address6(host));
         }
         script += "ip -n clients addr add 192.0.2.21/24 dev eth0\n";
         for number in 1..=4 {
@@ -183,6 +188,11 @@ fn place(id: u64) -> String {
 /// The address of a member.
 pub fn address(id: u64) -> Ipv4Addr {
     Ipv4Addr::new(192, 0, 2, id as u8)
+}
+
+/// The IPv6 address of a member.
+pub fn address6(id: u64) -> Ipv6Addr {
+    Ipv6Addr::new(0x2001, 0xdb8, 0xff, 0, 0, 0, 0, id as u16)
 }
 
 /// Where relay agent `number` (1 to 4) is.

@@ -12,13 +12,16 @@
 pub mod authentication;
 pub mod check;
 pub mod client;
+pub mod client6;
 pub mod cluster;
+pub mod holders6;
 pub mod hostile;
 pub mod lab;
 pub mod load;
 pub mod member;
 pub mod netns;
 pub mod packet;
+pub mod packet6;
 pub mod pages;
 pub mod process;
 pub mod random;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Write;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4, SocketAddrV6, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -49,6 +49,8 @@ pub struct MemberProcess {
     pub role: Role,
     /// The addresses on which it listens.
     pub addresses: ListenAddresses,
+    /// The address for DHCPv6 and its leasequeries, after [`MemberProcess::serve_ipv6`].
+    pub dhcp6: Option<SocketAddrV6>,
     folder: PathBuf,
     /// `None` for [`binary`].
     program: Option<PathBuf>,
@@ -94,6 +96,7 @@ impl MemberProcess {
             name,
             role,
             addresses,
+            dhcp6: None,
             folder,
             program: None,
             environment: BTreeMap::new(),
@@ -113,6 +116,18 @@ impl MemberProcess {
     pub fn configure(&self, lines: &str) -> Result<()> {
         let text = self.config() + lines;
         fs::write(self.config_path(), text).context("cannot write member.toml")
+    }
+
+    /// Writes the `member.toml` of a server anew, with DHCPv6 on a free port of `::1`.
+    ///
+    /// # Errors
+    /// No port is free, or the file cannot be written.
+    pub fn serve_ipv6(&mut self) -> Result<()> {
+        let mut places = PORTS.map(|_| SocketAddrV6::new(Ipv6Addr::LOCALHOST, next_port(), 0, 0));
+        let free =
+            places.find(|place| UdpSocket::bind(place).is_ok() && TcpListener::bind(place).is_ok());
+        self.dhcp6 = Some(free.context("no free port on ::1")?);
+        self.configure("")
     }
 
     /// Returns the resident octets of the running process (`VmRSS`).
@@ -211,11 +226,15 @@ impl MemberProcess {
              role = \"{role_text}\"\n\n[peer]\nlisten = \"{peer}\"\nadvertise = \"{peer}\"\n\n\
              [admin]\nlisten = \"{admin}\"\n"
         );
+        if let Some(dhcp6) = self.dhcp6 {
+            text += &format!("\n[dhcp6]\nlisten = [\"{dhcp6}\"]\n");
+        }
         if role == Role::Server {
             let server_id = dhcp.ip();
+            let of_ipv6 = self.dhcp6.map(|it| format!(", \"{it}\"")).unwrap_or_default();
             text += &format!(
                 "\n[dhcp]\nlisten = [\"{dhcp}\"]\nserver_id = \"{server_id}\"\n\n\
-                 [leasequery]\nlisten_tcp = [\"{leasequery}\"]\n"
+                 [leasequery]\nlisten_tcp = [\"{leasequery}\"{of_ipv6}]\n"
             );
         }
         text
@@ -527,7 +546,7 @@ pub fn next_port() -> u16 {
 /// No port is free.
 pub fn free_tcp_port(address: Ipv4Addr) -> Result<SocketAddrV4> {
     let mut places = PORTS.map(|_| SocketAddrV4::new(address, next_port()));
-    places.find(|place| std::net::TcpListener::bind(place).is_ok()).context("no free port")
+    places.find(|place| TcpListener::bind(place).is_ok()).context("no free port")
 }
 
 #[cfg(test)]

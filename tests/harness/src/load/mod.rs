@@ -31,6 +31,7 @@ mod run_counters;
 mod socket;
 mod summary;
 mod traffic;
+mod v6;
 
 pub use acks::{Ack, AckKind, AckTail, read_acks, service_gap};
 pub use background::Background;
@@ -43,3 +44,4 @@ pub use options::{ExchangeKind, LoadOptions, Mix, RelayTargets, Retransmit, pars
 pub use packet::{circuit_id_of, client_id_of, mac_of, relay_id_of, remote_id_of};
 pub use summary::{Latency, Summary};
 pub use traffic::{KindSummary, SenderKind, TrafficOptions, TrafficSummary, measure_traffic};
+pub use v6::{LoadOptions6, WantedIas, overlaps_in, run6};

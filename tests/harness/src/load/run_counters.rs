@@ -57,8 +57,6 @@ impl RunCounters {
             (false, 0) => self.last_done_ns,
             (false, _) => self.last_done_ns.max(stopped),
         };
-        let usage = getrusage(UsageWho::RUSAGE_SELF).context("getrusage")?;
-        let cpu_us = usage.user_time().num_microseconds() + usage.system_time().num_microseconds();
         let summary = &mut self.summary;
         summary.seconds = span as f64 / 1e9;
         summary.rate = if span > 0 { summary.done as f64 * 1e9 / span as f64 } else { 0.0 };
@@ -68,9 +66,16 @@ impl RunCounters {
         summary.dora = Latency::of(&self.dora);
         summary.renew = Latency::of(&self.renew);
         summary.query = Latency::of(&self.query);
-        summary.cpu_seconds = cpu_us as f64 / 1e6;
+        summary.cpu_seconds = cpu_seconds()?;
         Ok(self.summary)
     }
+}
+
+/// Returns the processor time of this process, user and system.
+pub(super) fn cpu_seconds() -> Result<f64> {
+    let usage = getrusage(UsageWho::RUSAGE_SELF).context("getrusage")?;
+    let cpu_us = usage.user_time().num_microseconds() + usage.system_time().num_microseconds();
+    Ok(cpu_us as f64 / 1e6)
 }
 
 #[cfg(test)]

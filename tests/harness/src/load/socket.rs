@@ -3,15 +3,15 @@
 
 use std::array;
 use std::io::{IoSlice, IoSliceMut};
-use std::net::{SocketAddrV4, UdpSocket};
+use std::net::{SocketAddr, SocketAddrV4, SocketAddrV6, UdpSocket};
 use std::ops::Range;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 
 use anyhow::{Context, Result};
 use nix::errno::Errno;
 use nix::sys::socket::{
-    ControlMessage, MsgFlags, MultiHeaders, SockaddrIn, recvmmsg, sendmmsg, sendmsg, setsockopt,
-    sockopt,
+    ControlMessage, MsgFlags, MultiHeaders, SockaddrIn, SockaddrIn6, SockaddrLike, recvmmsg,
+    sendmmsg, sendmsg, setsockopt, sockopt,
 };
 
 use super::link::{self, HEADERS, Route};
@@ -28,34 +28,49 @@ pub(super) const RECEIVE_BUF: usize = 1514;
 /// messages arrive together.
 const KERNEL_BUFFER: usize = 16 << 20;
 
+/// The address of a socket of either family.
+pub(super) trait Endpoint: Copy + Ord + Into<SocketAddr> {
+    /// The kernel's form of it.
+    type Raw: SockaddrLike + Copy + From<Self> + Into<Self>;
+}
+
+impl Endpoint for SocketAddrV4 {
+    type Raw = SockaddrIn;
+}
+
+impl Endpoint for SocketAddrV6 {
+    type Raw = SockaddrIn6;
+}
+
 /// Receives datagrams in batches, and collects datagrams to send them in batches.
-pub(super) struct BatchSocket {
+pub(super) struct BatchSocket<A: Endpoint = SocketAddrV4> {
     socket: OwnedFd,
     /// On a link: the hardware address of the gateway. Messages are sent as whole frames then.
     gateway: Option<[u8; 6]>,
     /// Datagrams of one length for one server pass the kernel as one packet (`UDP_SEGMENT`).
     pub(super) joins: bool,
-    send_headers: MultiHeaders<SockaddrIn>,
+    send_headers: MultiHeaders<A::Raw>,
     /// The buffers for messages to be sent. Each has room for the headers of a frame before the
     /// message.
     send_buffers: Vec<[u8; HEADERS + BUF]>,
     /// Buffer, octets and destination of each datagram. One buffer may be sent to several servers.
-    queue: Vec<(usize, Range<usize>, Option<SockaddrIn>)>,
+    queue: Vec<(usize, Range<usize>, Option<A::Raw>)>,
     used_buffers: usize,
-    receive_headers: MultiHeaders<SockaddrIn>,
+    receive_headers: MultiHeaders<A::Raw>,
     receive_buffers: Vec<[u8; RECEIVE_BUF]>,
     /// Buffer, octets and sender of each datagram that was received last.
-    received: Vec<(usize, Range<usize>, Option<SocketAddrV4>)>,
+    received: Vec<(usize, Range<usize>, Option<A>)>,
     pub(super) sent: u64,
     pub(super) send_errors: u64,
 }
 
-impl BatchSocket {
+impl<A: Endpoint> BatchSocket<A> {
     /// Binds `address`.
     ///
     /// # Errors
     /// The address is in use or does not belong to this machine, or its port needs privileges.
-    pub(super) fn bind(address: SocketAddrV4) -> Result<Self> {
+    pub(super) fn bind(address: A) -> Result<Self> {
+        let address: SocketAddr = address.into();
         let socket = UdpSocket::bind(address).with_context(|| format!("cannot bind {address}"))?;
         BatchSocket::new(socket.into(), None)
     }
@@ -101,11 +116,7 @@ impl BatchSocket {
 
     /// Adds one packet to the queue for each destination. `write` writes it into a buffer. If there
     /// is no room, the queue is sent before.
-    pub(super) fn queue(
-        &mut self,
-        destinations: &[SocketAddrV4],
-        write: impl FnOnce(&mut [u8]) -> usize,
-    ) {
+    pub(super) fn queue(&mut self, destinations: &[A], write: impl FnOnce(&mut [u8]) -> usize) {
         if self.queue.len() + destinations.len() > BATCH {
             self.flush();
         }
@@ -113,17 +124,17 @@ impl BatchSocket {
         self.used_buffers += 1;
         let (headers, message) = self.send_buffers[buffer].split_at_mut(HEADERS);
         let end = HEADERS + write(message);
-        match (self.gateway, destinations) {
+        match (self.gateway, destinations.first().map(|to| (*to).into())) {
             (None, _) => {
-                let each = destinations.iter().map(|to| Some(SockaddrIn::from(*to)));
+                let each = destinations.iter().map(|to| Some(A::Raw::from(*to)));
                 self.queue.extend(each.map(|to| (buffer, HEADERS..end, to)));
             }
             // A client on a link sends each message once, whatever the number of servers is.
-            (Some(gateway), [to, ..]) => {
-                Route::of_message(message, *to, gateway).write(end - HEADERS, headers);
+            (Some(gateway), Some(SocketAddr::V4(to))) => {
+                Route::of_message(message, to, gateway).write(end - HEADERS, headers);
                 self.queue.push((buffer, 0..end, None));
             }
-            (Some(_), []) => {}
+            (Some(_), _) => {}
         }
     }
 
@@ -155,7 +166,7 @@ impl BatchSocket {
                     .map(|(buffer, octets, _)| &self.send_buffers[*buffer][octets.clone()]);
                 [IoSlice::new(octets.unwrap_or_default())]
             });
-            let addresses: [Option<SockaddrIn>; BATCH] =
+            let addresses: [Option<A::Raw>; BATCH] =
                 array::from_fn(|at| part.get(at).and_then(|(_, _, to)| *to));
             let fd = self.socket.as_raw_fd();
             let none: [ControlMessage<'_>; 0] = [];
@@ -178,8 +189,8 @@ impl BatchSocket {
     }
 
     fn send_joined(&mut self) {
-        let kind = |(_, octets, to): &(usize, Range<usize>, Option<SockaddrIn>)| {
-            (to.map(SocketAddrV4::from), octets.len())
+        let kind = |(_, octets, to): &(usize, Range<usize>, Option<A::Raw>)| {
+            (to.map(Into::<A>::into), octets.len())
         };
         self.queue.sort_by_key(kind);
         for alike in self.queue.chunk_by(|one, other| kind(one) == kind(other)) {
@@ -215,7 +226,7 @@ impl BatchSocket {
         };
         self.received.clear();
         for (buffer, message) in results.enumerate() {
-            let from = message.address.map(|from| SocketAddrV4::new(from.ip(), from.port()));
+            let from = message.address.map(Into::into);
             self.received.push((buffer, 0..message.bytes, from));
         }
         if self.gateway.is_some() {
@@ -229,7 +240,7 @@ impl BatchSocket {
     }
 
     /// Returns datagram `index` of the last [`BatchSocket::receive`], and its sender.
-    pub(super) fn datagram(&self, index: usize) -> (&[u8], Option<SocketAddrV4>) {
+    pub(super) fn datagram(&self, index: usize) -> (&[u8], Option<A>) {
         let (buffer, octets, from) = &self.received[index];
         (&self.receive_buffers[*buffer][octets.clone()], *from)
     }

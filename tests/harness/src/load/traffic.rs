@@ -302,7 +302,7 @@ fn send(
     options: &TrafficOptions,
     clock: &Clock,
 ) -> Result<Vec<u32>> {
-    let mut link = BatchSocket::new(link, Some(options.gateway.0))?;
+    let mut link: BatchSocket = BatchSocket::new(link, Some(options.gateway.0))?;
     let mut sent = vec![0u32; senders.len()];
     let spacing_ns = options.interval.as_nanos() as f64 / senders.len() as f64;
     let (begin, mut total) = (clock.now(), 0u64);
@@ -331,7 +331,7 @@ fn send(
 }
 
 fn receive(socket: UdpSocket, senders: &[Sender], clock: &Clock) -> Result<(Vec<Track>, u64)> {
-    let mut socket = BatchSocket::new(socket.into(), None)?;
+    let mut socket: BatchSocket = BatchSocket::new(socket.into(), None)?;
     let (mut tracks, mut total) = (vec![Track::default(); senders.len()], 0);
     loop {
         let stops = clock.receiver_stops.load(Ordering::Relaxed);
