@@ -105,13 +105,18 @@ for part in "$@"; do
       "${as_root[@]}" tests/namespaces/suite.sh
       "${as_root[@]}" tests/namespaces/direct.sh
       "${as_root[@]}" tests/namespaces/relayed.sh
+      "${as_root[@]}" tests/namespaces/ipv6.sh
       "${as_root[@]}" tests/namespaces/irregular.sh
       "${as_root[@]}" tests/namespaces/full_socket.sh
       "${as_root[@]}" tests/namespaces/guard.sh
       "${as_root[@]}" tests/namespaces/concentrator.sh
       "${as_root[@]}" tests/namespaces/downstream.sh
+      "${as_root[@]}" tests/namespaces/prefixes.sh
       "${as_root[@]}" tests/namespaces/clusters.sh
+      "${as_root[@]}" tests/namespaces/setup6.sh
+      "${as_root[@]}" tests/namespaces/pair6.sh
       "${as_root[@]}" tests/namespaces/moving.sh
+      "${as_root[@]}" tests/namespaces/moving6.sh
       ;;
     install | machines)
       if ! may_be_root; then

@@ -14,7 +14,7 @@ set -euo pipefail
 here=$(realpath "$(dirname "$0")")
 packages=$1 load=$2
 shift 2
-[ $# -gt 0 ] || set -- server links concentrator vrf rpm
+[ $# -gt 0 ] || set -- server links concentrator vrf ipv6 rpm
 GUEST=linux-image-amd64,initramfs-tools,udev,kmod,systemd,systemd-sysv,dbus,libstdc++6,procps
 TOOLS=iproute2,nftables,udhcpc,iputils-ping,tcpdump,curl,jq,openssl,rpm,qemu-system-x86
 MINUTES_MAX=30

@@ -15,7 +15,7 @@ work_folder() {
   trap finish EXIT
 }
 finish() {
-  local status=$?
+  local status=$? last=$BASH_COMMAND
   trap - EXIT
   take_down
   if [ $status != 0 ] || [ $failed != 0 ]; then story 2>/dev/null || true; fi
@@ -25,7 +25,12 @@ finish() {
     ! mountpoint -q "$WORK/servers" || umount "$WORK/servers"
     rm -rf "$WORK"
   fi
-  [ $status != 0 ] || [ $failed = 0 ] || status=1
+  if [ $status != 0 ]; then
+    failed=$((failed + 1))
+    echo "FAIL  the suite ended early, with status $status, at: $last"
+  elif [ $failed != 0 ]; then
+    status=1
+  fi
   echo "$SUITE: $passed checks passed, $failed failed"
   exit $status
 }

@@ -1,13 +1,15 @@
 # clients.sh: what the suites with real clients share; sourced by them, not run.
 #
 # Before: SUITE, LAB; later `server`, which takes what servers/*.sh take, and `before`, by place the address
-# that a client had. It gives what checks.sh gives, and: prepare_lab, inside, capture, sees, readable,
+# that a client had. It gives what checks.sh gives, and: prepare_lab, inside, example, capture, sees, readable,
 # start_relay, start_client, events, address_of, release, released; mine (processes to end), pid (by
 # place), STATE (the servers' folder).
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154 # $0 is the inner shell's; who sources it uses the rest.
 # shellcheck source=checks.sh
 . ./checks.sh
 inside() { ip netns exec "$LAB-$1" "${@:2}"; }
+# example PAGE LANGUAGE: the blocks of the page in this language
+example() { awk -v start="\`\`\`$2\$" '/```/ { on = $0 ~ start; next } on' "../../docs/operate/$1.md"; }
 mine=()
 declare -A pid
 

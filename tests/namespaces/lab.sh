@@ -2,8 +2,10 @@
 # lab.sh: a network of network namespaces for servers, a relay agent and clients. Nothing of it
 # touches the machine's own network.
 #
-# Usage: lab.sh up | down | run PLACE COMMAND... | pids PLACE
+# Usage: lab.sh up | ipv6 | down | run PLACE COMMAND... | pids PLACE
 #   up    makes the namespaces; a lab of the same name that is still there is taken down first
+#   ipv6  adds 2001:db8:ff::N/64 to each 192.0.2.N. The relay gets 2001:db8:1::1/64 towards the clients,
+#         and load gets 2001:db8:1::2. What load sends to 2001:db8:ff::547 reaches both servers
 #   down  ends, by process id, what still runs inside them and deletes them
 #   run   becomes COMMAND inside PLACE: server1 server2 witness relay load
 #         client1 client2 client3 switch, and those of DIRECT
@@ -91,6 +93,34 @@ up() {
   done
 }
 
+# Kea and dhclient give up on an interface whose link-local address is missing or still being checked.
+await_link_local() { # PLACE
+  for _ in {1..100}; do
+    if [ -n "$(inside "$1" ip -6 addr show dev eth0 scope link -tentative)" ] &&
+      [ -z "$(inside "$1" ip -6 addr show up tentative -dadfailed)" ]; then return; fi
+    sleep 0.1
+  done
+  echo "lab.sh: $1 has no usable link-local address after 10 s" >&2
+}
+
+ipv6() {
+  local place
+  for place in server1:1 server2:2 witness:3 relay:20 load:21; do
+    inside "${place%:*}" ip addr replace "2001:db8:ff::${place#*:}/64" dev eth0 nodad
+  done
+  inside switch sysctl -qw net.bridge.bridge-nf-call-ip6tables=0 2>/dev/null || true
+  inside relay ip addr replace 2001:db8:1::1/64 dev eth1 nodad
+  inside relay sysctl -qw net.ipv6.conf.all.forwarding=1
+  inside load ip addr replace 2001:db8:1::2/128 dev eth0 nodad
+  inside load ip neighbour replace 2001:db8:ff::547 lladdr 33:33:00:00:00:01 dev eth0
+  for place in server1 server2; do
+    inside "$place" ip addr replace 2001:db8:ff::547/128 dev lo
+    inside "$place" ip route replace 2001:db8::/32 via 2001:db8:ff::20
+    inside "$place" ip route replace 2001:db8:1::2 via 2001:db8:ff::21
+  done
+  for place in "${PLACES[@]}"; do await_link_local "$place"; done
+}
+
 down() {
   local place pid
   for place in "${PLACES[@]}" switch; do
@@ -102,6 +132,7 @@ down() {
 
 case "${1:-}" in
   up) up ;;
+  ipv6) ipv6 ;;
   down) down ;;
   run) exec ip netns exec "$LAB-$2" "${@:3}" ;;
   plug) plug "$2" "$3" "$4" ;;

@@ -134,7 +134,7 @@ start_old() {
     isc)
       touch "$STATE/old/dhcpd.leases"
       exec "${run[@]}" dhcpd -f -4 -q -cf "$STATE/old/dhcpd.conf" -lf "$STATE/old/dhcpd.leases" \
-        -pf "$STATE/old/pid" eth0 eth1 >>"$WORK/old.out" 2>&1 &
+        --no-pid eth0 eth1 >>"$WORK/old.out" 2>&1 &
       ;;
     kea)
       export KEA_PIDFILE_DIR=$STATE/old KEA_LOCKFILE_DIR=$STATE/old KEA_LOGGER_DESTINATION=$WORK/old.out

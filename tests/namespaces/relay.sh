@@ -5,7 +5,7 @@
 #   start        start it with STATE/relay.toml, with all that it stored; it is not root and has the
 #                capabilities of ops/deploy/leasehold-relay.service, or CAPABILITIES (+net_raw,...)
 #   kill         SIGKILL
-#   reboot       delete its nftables tables, as a restart of the device does
+#   reboot       delete its nftables tables and IPv6 routes, as a restart of the device does
 #   forget       the same, and delete what it stored: as on a new device
 #   stop         SIGTERM, and wait until it has ended
 #   ask ARGUMENT...  one command of the program to the running one: status, list, ask
@@ -17,7 +17,8 @@ LAB=${LAB:-lhlab}
 STATE=${STATE:?set STATE to a folder}
 RELAY_BIN=${RELAY_BIN:-${CARGO_TARGET_DIR:-$folder/../../target}/release/leasehold-relay}
 inside() { ip netns exec "$LAB-relay" "$@"; }
-running() { [ "$(sed 's/.*) \(.\).*/\1/' "/proc/$(cat "$STATE/relay.pid")/stat" 2>/dev/null || echo Z)" != Z ]; }
+# Its sockets are open until the last thread has ended, which may be after the first has become a zombie.
+running() { grep -qs '^State:\s[^ZX]' "/proc/$(cat "$STATE/relay.pid")"/task/*/status; }
 end() { # SIGNAL
   [ -e "$STATE/relay.pid" ] || return 0
   kill "-$1" "$(cat "$STATE/relay.pid")" 2>/dev/null || true
@@ -47,6 +48,8 @@ case ${1:-} in
     inside nft list tables | sed -n '/ leasehold/p' | while read -r _ family name; do
       inside nft delete table "$family" "$name"
     done
+    inside ip -6 route flush proto 67
+    inside ip -6 neighbour flush proto 67 nud permanent
     ;;
   ask) inside "$RELAY_BIN" "$2" --state-dir "$STATE/relay" "${@:3}" ;;
   *)

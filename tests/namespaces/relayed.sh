@@ -19,8 +19,6 @@ SUITE="relayed clients"
 . ./clients.sh
 server() { servers/leasehold.sh "$@"; }
 story() { tail -n 10 "$STATE"/*.out "$WORK"/*.json "$WORK/errors"; }
-# example PAGE LANGUAGE: the blocks of the page in this language
-example() { awk -v start="\`\`\`$2\$" '/```/ { on = $0 ~ start; next } on' "../../docs/operate/$1.md"; }
 prepare_lab relayed memory
 ../install-packages.sh monitoring
 ./lab.sh up

@@ -213,6 +213,33 @@ page docs/operate/hosts.md "A boot file for one modem"
 page docs/operate/hosts.md "An address for one client"
 page docs/operate/hosts.md "A lease time and a boot script for one machine"
 page docs/operate/hosts.md "No address for one client"
+page docs/operate/subnets.md "IPv6 subnets and prefix pools"
+page docs/operate/hosts.md "An IPv6 address and a prefix"
+# The files of old servers of both families. One client has an address of the subnet above.
+dual=$work/a/dual
+mkdir "$dual"
+cp ops/import/samples/kea6/* "$dual"
+echo '{ "Dhcp4": { "subnet4": [ { "id": 1, "subnet": "10.70.0.0/24" } ] } }' >"$dual/kea-dhcp4.conf"
+echo address,hwaddr,client_id,valid_lifetime,expire,subnet_id,fqdn_fwd,fqdn_rev,hostname,state >"$dual/kea-leases4.csv"
+echo 'subnet 10.70.0.0 netmask 255.255.255.0 { }' >"$dual/dhcpd.conf"
+echo 'authoring-byte-order little-endian;' >"$dual/dhcpd.leases"
+echo 'subnet6 2001:db8:50::/64 { range6 2001:db8:50::/64; }' >"$dual/dhcpd6.conf"
+cat "$dual/dhcpd.leases" - >"$dual/dhcpd6.leases" <<END
+server-duid 00:03:00:01:02:00:00:00:00:01;
+ia-na 01:00:00:00:00:03:00:01:02:00:00:00:00:09 {
+  cltt epoch $(date +%s);
+  iaaddr 2001:db8:50::9 { binding state active; preferred-life 3600; max-life 3600; ends epoch $(date -d '1 hour' +%s); }
+}
+END
+page docs/operate/moving-in.md "DHCPv6" "leasehold =cd /exchange/dual && leasehold " "6.leases --into site=6.leases --into change"
+on a leasehold lease release 2001:db8:50::9 --now --yes
+page docs/operate/history.md "IPv6"
+page docs/operate/history.md "Both families of a subscriber" "--remote-id modem-7=--mac 00:16:3e:00:00:0b"
+shows branch
+# These members have no [dhcp6], which `status` would report below.
+on a leasehold host remove branch
+on a leasehold subnet remove 2001:db8:50::/64
+on a leasehold prefix-pool remove homes
 awk '/^```csv/ { on = 1; next } /^```/ { on = 0 } on' docs/operate/hosts.md >"$work/a/modems.csv"
 on a cp /exchange/modems.csv /root
 page docs/operate/hosts.md "Many hosts"

@@ -13,6 +13,7 @@
 # STATE/pids has "NAME PID" lines, STATE/targets a server address a line (those that relay agents
 # send to). A driver defines: names, launch NAME (which execs the server), is_ready, leases NAME.
 # DESCRIPTORS, if it is set, is how many files and sockets a server may open.
+# IPV6=1 gives the lab its IPv6 addresses. Leasehold then serves both families, and Kea only IPv6.
 # shellcheck shell=bash
 LAB=${LAB:-lhlab}
 STATE=${STATE:?set STATE to a folder}
@@ -23,6 +24,7 @@ PAUSE=${PAUSE:-0.02}
 address() {
   case $1 in server1) echo 192.0.2.1 ;; server2) echo 192.0.2.2 ;; witness) echo 192.0.2.3 ;; esac
 }
+address6() { address "$1" | sed 's/.*\./2001:db8:ff::/'; }
 inside() { ip netns exec "$LAB-$1" "${@:2}"; }
 # A process that has ended may stay as a zombie where nobody reaps it: that counts as gone, but only once its other
 # threads have ended too, because until then its sockets are open.
@@ -55,6 +57,7 @@ launch_in_background() {
 start_all() {
   local name
   mkdir -p "$STATE"
+  [ -z "${IPV6:-}" ] || LAB=$LAB "$(dirname "${BASH_SOURCE[0]}")/../lab.sh" ipv6
   : >"$STATE/pids"
   : >"$STATE/targets"
   for name in $(names); do

@@ -81,8 +81,9 @@ $(pools)
 CONF
   touch "$folder/leases"
   [ "$1" != server2 ] || wait_for_primary
+  # With a pid file, dhcpd does not start while its killed predecessor is still a zombie.
   exec ip netns exec "$LAB-$1" dhcpd -f -4 -q -cf "$folder/dhcpd.conf" -lf "$folder/leases" \
-    -pf "$folder/pid" eth0
+    --no-pid eth0
 }
 
 state_of() {

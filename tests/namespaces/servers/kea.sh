@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# kea.sh: a Kea DHCPv4 server, or two as a high-availability pair, in the lab.
+# kea.sh: a Kea server, or two as a high-availability pair, in the lab.
 #
 # Verbs: see driver.sh. Settings: MODE=single|hot-standby|load-balancing; PERSIST=1|0 (a lease file
 # or none: Kea never syncs it either way); THREADS=0 (0: one a core); LEASE=7200 (seconds);
@@ -9,7 +9,8 @@ set -euo pipefail
 # shellcheck source=driver.sh
 . "$(dirname "$0")/driver.sh"
 MODE=${MODE:-single} PERSIST=${PERSIST:-1} THREADS=${THREADS:-0}
-LAST=${LAST:-10.31.255.0} KEA=${KEA:-kea-dhcp4}
+if [ -n "${IPV6:-}" ]; then FAMILY=6; else FAMILY=4; fi
+LAST=${LAST:-10.31.255.0} KEA=${KEA:-kea-dhcp$FAMILY}
 
 names() { if [ "$MODE" = single ]; then echo server1; else echo server1 server2; fi; }
 
@@ -50,20 +51,36 @@ CONF
 CONF
 }
 
+network4() {
+  cat <<CONF
+  "interfaces-config": { "interfaces": [ "eth0" ], "dhcp-socket-type": "udp" },
+  "subnet4": [ { "id": 1, "subnet": "10.16.0.0/12", "pools": [ $(pools) ],
+    "option-data": [ { "name": "routers", "data": "10.16.0.1" } ] } ],
+CONF
+}
+
+network6() {
+  cat <<CONF
+  "interfaces-config": { "interfaces": [ "eth0/$(address6 "$1")" ] },
+  "data-directory": "$STATE/$1", "preferred-lifetime": $LEASE,
+  "subnet6": [ { "id": 1, "subnet": "2001:db8:1::/64", "pools": [ { "pool": "2001:db8:1:0:1::/80" } ],
+    "pd-pools": [ { "prefix": "2001:db8:8000::", "prefix-len": 33, "delegated-len": 56 } ],
+    "option-data": [ { "name": "dns-servers", "data": "2001:db8::53" } ] } ],
+CONF
+}
+
 launch() {
   local folder=$STATE/$1 persist=true
   [ "$PERSIST" = 1 ] || persist=false
   cat >"$folder/kea.conf" <<CONF
-{ "Dhcp4": {
-  "interfaces-config": { "interfaces": [ "eth0" ], "dhcp-socket-type": "udp" },
+{ "Dhcp$FAMILY": {
   "multi-threading": { "enable-multi-threading": true, "thread-pool-size": $THREADS },
   "lease-database": { "type": "memfile", "persist": $persist, "name": "$folder/leases.csv" },
   "valid-lifetime": $LEASE, "renew-timer": $((LEASE / 2)), "rebind-timer": $((LEASE * 7 / 8)),
   "control-socket": { "socket-type": "unix", "socket-name": "$folder/control" },
 $(hooks "$1")
-  "subnet4": [ { "id": 1, "subnet": "10.16.0.0/12", "pools": [ $(pools) ],
-    "option-data": [ { "name": "routers", "data": "10.16.0.1" } ] } ],
-  "loggers": [ { "name": "kea-dhcp4", "severity": "WARN",
+$("network$FAMILY" "$1")
+  "loggers": [ { "name": "kea-dhcp$FAMILY", "severity": "WARN",
     "output_options": [ { "output": "$folder/log" } ] } ]
 } }
 CONF

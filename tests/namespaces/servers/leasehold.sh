@@ -17,6 +17,7 @@ set -euo pipefail
 . "$(dirname "$0")/driver.sh"
 MODE=${MODE:-witness} LAST=${LAST:-10.31.255.0}
 PERMITTED=${PERMITTED:-'"10.16.0.0/12", "192.0.2.0/24"'}
+PERMITTED+=${IPV6:+', "2001:db8:ff::/64"'}
 LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$(dirname "$0")/../../../target}/release/leasehold}
 
 names() {
@@ -31,8 +32,8 @@ number() { case $1 in server1) echo 1 ;; server2) echo 2 ;; witness) echo 3 ;; e
 admin() { LEASEHOLD_DATA=$STATE/$1/data inside "$1" "$LEASEHOLD_BIN" "${@:2}"; }
 
 write_member() {
-  local folder=$STATE/$1 at role=server
-  at=$(address "$1")
+  local folder=$STATE/$1 at at6 role=server
+  at=$(address "$1") at6="\"[$(address6 "$1")]:547\""
   [ "$1" != witness ] || role=witness
   cat >"$folder/member.toml" <<CONF
 [member]
@@ -57,8 +58,11 @@ listen = ["$at:67"]
 server_id = "$at"
 
 [leasequery]
-listen_tcp = ["$at:67"]
+listen_tcp = ["$at:67"${IPV6:+, $at6}]
 CONF
+  fi
+  if [ "$role" = server ] && [ -n "${IPV6:-}" ]; then
+    printf '\n[dhcp6]\nlisten = [%s, "[2001:db8:ff::547]:547"]\n' "$at6" >>"$folder/member.toml"
   fi
   cat >>"$folder/member.toml" <<CONF
 
@@ -112,6 +116,25 @@ options = { routers = ["10.16.0.1"] }
 permitted = [$PERMITTED]
 CONF
   [ -z "${NETWORK_MORE:-}" ] || cat "$NETWORK_MORE" >>"$STATE/network.toml"
+  [ -z "${IPV6:-}" ] || cat >>"$STATE/network.toml" <<CONF
+
+[lease6]
+preferred = "${LEASE}s"
+valid = "${LEASE}s"
+
+[options6]
+dns-servers = ["2001:db8::53"]
+
+[[prefix_pool]]
+name = "homes"
+prefix = "2001:db8:8000::/33"
+length = 56
+
+[[subnet6]]
+prefix = "2001:db8:1::/64"
+pools = ["2001:db8:1:0:1::/80"]
+prefix_pools = ["homes"]
+CONF
   admin server1 config apply "${NETWORK:-$STATE/network.toml}"
 }
 
