@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use crate::case::Case;
-use crate::measure::{self, Measure, Sample};
+use crate::measure;
 use crate::report::{median, thousands};
 use crate::turns::Compared;
 
@@ -15,7 +15,7 @@ pub(crate) fn table(out: &mut String, cases: &[Case], compared: &Compared) {
     for case in cases {
         let Some(baseline) = case.baseline() else { continue };
         for measure in measure::ALL.into_iter().filter(|measure| measure.is_rate()) {
-            let rates = paired_rates(compared, [case.name, baseline.name], measure);
+            let rates = compared.paired_rates([case.name, baseline.name], measure);
             if rates.is_empty() {
                 continue;
             }
@@ -44,19 +44,11 @@ pub(crate) fn table(out: &mut String, cases: &[Case], compared: &Compared) {
     }
 }
 
-/// Returns the rates of two cases, for each round in which both were measured.
-fn paired_rates(compared: &Compared, cases: [&str; 2], measure: Measure) -> Vec<[f64; 2]> {
-    let pair = |round: &Vec<Sample>| {
-        let rate = |case| Some(round.iter().find(|sample| sample.is(case, measure))?.rate);
-        Some([rate(cases[0])?, rate(cases[1])?])
-    };
-    compared.rounds.iter().filter_map(pair).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::case::{self, PAIR};
+    use crate::measure::Sample;
 
     fn table_of(rounds: &[&[(&'static str, f64)]]) -> String {
         let samples = |round: &&[(&'static str, f64)]| {

@@ -12,7 +12,6 @@ use tests::process::resident_octets;
 
 use crate::case::{Case, Lab, RunningCase};
 use crate::leasequery;
-use crate::measure::RELAY;
 use crate::report::thousands;
 
 /// The longest time for loading.
@@ -68,14 +67,11 @@ pub(crate) fn fill(
     bindings: u32,
     more: &[&str],
 ) -> Result<Value> {
-    let mut command = lab.generator();
-    command.args(["run", "--relay", RELAY, "--to", case.to()]);
+    let mut command = running.relaying(lab.generator())?;
     command.args(["--outstanding", "512", "--retransmit", "1s", "--duration", LOAD_LIMIT]);
-    command.args(["--count", &bindings.to_string(), "--clients", &bindings.to_string()]);
+    command.arg(format!("--clients={bindings}"));
+    command.args(case.ias.is_none().then(|| format!("--count={bindings}")));
     command.args(more);
-    for target in running.targets()? {
-        command.args(["--server", &target]);
-    }
     let output = command.output().context("cannot run the generator")?;
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "the generator failed: {errors}");
@@ -98,7 +94,8 @@ pub(crate) fn load(lab: &Lab, case: &Case, bindings: u32, queries: u32) -> Resul
         .find(|(name, _)| *name == first)
         .map_or(0, |(_, octets)| octets);
     let stopped = restart(lab, case, "end", &first)?;
-    let bulk_rate = case.is_ours().then(|| leasequery::read_all(lab, &running, done, queries));
+    let bulk_rate = (case.is_ours() && case.leasequery)
+        .then(|| leasequery::read_all(lab, &running, done, queries));
     Ok(Loaded {
         case: case.name,
         bulk_rate: bulk_rate.transpose()?.as_ref().map(leasequery::per_second),

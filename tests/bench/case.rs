@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail, ensure};
 use tests::member::metric_in;
 use tests::netns::Namespace;
 
-use crate::measure::Measure;
+use crate::measure::{Measure, RELAY, RELAY6};
 
 /// Names of cases that are compared.
 pub(crate) const SINGLE: &str = "leasehold-single";
@@ -39,6 +39,8 @@ pub(crate) struct Case {
     /// True if both servers of the group answer, so that relay agents send to both.
     all_answer: bool,
     pub(crate) leasequery: bool,
+    /// For DHCPv6, the generator's option `--ia`.
+    pub(crate) ias: Option<&'static str>,
 }
 
 pub(crate) const ALL: [Case; 9] = [
@@ -50,6 +52,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "synced",
         all_answer: false,
         leasequery: true,
+        ias: None,
     },
     Case {
         name: PAIR,
@@ -59,6 +62,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "synced on both",
         all_answer: true,
         leasequery: true,
+        ias: None,
     },
     Case {
         name: WITNESS,
@@ -68,6 +72,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "synced on two of three",
         all_answer: true,
         leasequery: true,
+        ias: None,
     },
     Case {
         name: KEA,
@@ -77,6 +82,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "written, not synced",
         all_answer: false,
         leasequery: false,
+        ias: None,
     },
     Case {
         name: KEA_PAIR,
@@ -86,6 +92,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "written on both, not synced",
         all_answer: false,
         leasequery: false,
+        ias: None,
     },
     Case {
         name: KEA3,
@@ -95,6 +102,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "written, not synced",
         all_answer: false,
         leasequery: true,
+        ias: None,
     },
     Case {
         name: ISC,
@@ -104,6 +112,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "synced",
         all_answer: false,
         leasequery: true,
+        ias: None,
     },
     Case {
         name: ISC_PAIR,
@@ -113,6 +122,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "synced on one",
         all_answer: true,
         leasequery: true,
+        ias: None,
     },
     Case {
         name: NULL_SERVER,
@@ -122,6 +132,7 @@ pub(crate) const ALL: [Case; 9] = [
         durability: "not stored",
         all_answer: false,
         leasequery: true,
+        ias: None,
     },
 ];
 
@@ -189,6 +200,11 @@ impl Case {
     /// The same server with a folder of its own.
     pub(crate) fn named(&self, name: &'static str) -> Case {
         Case { name, ..*self }
+    }
+
+    /// The same server for DHCPv6, with clients that ask for `ias`.
+    pub(crate) fn with_ipv6(&self, name: &'static str, ias: &'static str) -> Case {
+        Case { name, ias: Some(ias), leasequery: false, ..*self }
     }
 
     /// Returns an error if this server is not installed.
@@ -304,6 +320,7 @@ impl Lab {
             .env("LAB", &self.name)
             .env("STATE", self.folder(case))
             .env("MODE", case.mode)
+            .envs(case.ias.map(|_| ("IPV6", "1")))
             .env("LEASEHOLD_BIN", program)
             .env("LOAD_BIN", &self.load)
             .env("PERMITTED", REQUESTORS)
@@ -423,6 +440,24 @@ impl RunningCase<'_> {
     pub(crate) fn targets(&self) -> Result<Vec<String>> {
         let text = fs::read_to_string(self.file("targets")).context("no targets")?;
         Ok(text.lines().map(|address| format!("{address}:67")).collect())
+    }
+
+    /// Makes the generator a relay agent of these servers.
+    pub(crate) fn relaying(&self, mut command: Command) -> Result<Command> {
+        let mut targets = self.targets()?;
+        if let Some(ias) = self.case.ias {
+            let count = if self.case.all_answer { targets.len() } else { 1 };
+            targets = (1..=count).map(|host| format!("[2001:db8:ff::{host}]:547")).collect();
+            command.args(["run6", "--relay", RELAY6, "--ia", ias]);
+        } else {
+            command.args(["run", "--relay", RELAY, "--to", self.case.to()]);
+        }
+        command.args(targets.iter().flat_map(|target| ["--server", target]));
+        Ok(command)
+    }
+
+    pub(crate) fn is_ipv6(&self) -> bool {
+        self.case.ias.is_some()
     }
 
     /// Name and process id of each server.

@@ -17,6 +17,7 @@ const TICKS: f64 = 100.0;
 
 /// The address of the relay agent that the generator simulates.
 pub(crate) const RELAY: &str = "10.16.0.2:67";
+pub(crate) const RELAY6: &str = "[2001:db8:ff::21]:547";
 
 /// A kind of measurement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,6 +112,7 @@ impl Measure {
             Measure::Dora512 => {
                 text(&["--outstanding", "512", "--acks", &leases, &from(500_000_000)])
             }
+            Measure::Renew if running.is_ipv6() => text(&["--leases", &leases]),
             Measure::Renew => text(&["--work", "renew", "--leases", &leases]),
             Measure::QueryIp => text(&["--work", "query-ip", "--leases", &leases]),
             Measure::QueryMac => text(&["--work", "query-mac", "--leases", &leases]),
@@ -185,12 +187,8 @@ pub(crate) fn take_with(
     arguments: &[String],
     duration: Duration,
 ) -> Result<Sample> {
-    let mut command = lab.generator();
-    command.args(["run", "--relay", RELAY, "--to", case.to()]);
+    let mut command = running.relaying(lab.generator())?;
     command.args(["--duration", &format!("{}ms", duration.as_millis())]);
-    for target in running.targets()? {
-        command.args(["--server", &target]);
-    }
     command.args(arguments);
 
     let (busy, served, start) = (machine_seconds()?, servers_seconds(running)?, Instant::now());

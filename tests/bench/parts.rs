@@ -13,8 +13,8 @@ use crate::measure::{self, Measure};
 use crate::overview::{self, Overview};
 use crate::turns::{self, Compared};
 use crate::{
-    Options, attacks, baseline, bindings, console, history, leasequery, new_member, overload,
-    relaying, report, scale, slow_disk,
+    Options, attacks, baseline, bindings, console, history, ipv6, leasequery, new_member, overload,
+    relaying, report, routes, scale, slow_disk,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -26,6 +26,8 @@ pub(crate) enum Part {
     Overview,
     /// Rates, latency, drops and CPU time of each load, in detail
     Loads,
+    /// DHCPv6: rates beside DHCPv4 and Kea, the same by perfdhcp, and memory
+    Ipv6,
     /// A server of a pair is killed, hangs or loses its link, once in each round
     Failover,
     /// Memory and start time with many leases
@@ -48,6 +50,8 @@ pub(crate) enum Part {
     Console,
     /// leasehold-relay beside ISC dhcrelay
     RelayAgents,
+    /// A replaced concentrator gets the routes of 10,000 delegated prefixes back
+    Routes,
     /// One subnet of thousands is changed
     SubnetChange,
     /// The service that other clients get during an attack
@@ -59,13 +63,14 @@ impl Part {
         match self {
             Part::Overview => &[SINGLE, PAIR, KEA, KEA_PAIR, ISC, ISC_PAIR],
             Part::Loads => &[SINGLE, PAIR, WITNESS, KEA, KEA_PAIR, ISC, ISC_PAIR, NULL_SERVER],
+            Part::Ipv6 => &[SINGLE, PAIR, KEA, KEA_PAIR],
             Part::Failover => &[PAIR, WITNESS, KEA_PAIR, ISC_PAIR],
             Part::Bindings => &[SINGLE, PAIR, KEA],
             Part::Leasequery => &[SINGLE, NULL_SERVER, ISC],
             Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
             Part::Console => &[SINGLE],
             Part::Join => &[WITNESS],
-            Part::SlowDisk | Part::Overload => &[PAIR],
+            Part::SlowDisk | Part::Overload | Part::Routes => &[PAIR],
             Part::RelayAgents => &[NULL_SERVER],
             Part::SubnetChange => &[SINGLE],
             Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
@@ -110,7 +115,22 @@ impl<'a> Bench<'a> {
             }
             Part::Loads => {
                 let compared = self.compare(&cases, &measure::ALL, &mut baseline)?;
-                report::loads(out, &cases, &compared);
+                report::loads(out, &cases, &measure::ALL, &compared);
+            }
+            Part::Ipv6 => {
+                let cases = ipv6::cases(&cases);
+                let compared = self.compare(&cases, &ipv6::MEASURES, &mut baseline)?;
+                report::loads(out, &cases, &ipv6::MEASURES, &compared);
+                ipv6::ratios(out, &compared);
+                let cases = cases.iter().filter(|case| case.ias.is_some());
+                let rows =
+                    self.each(cases.clone(), |case| ipv6::perfdhcp(lab, case, &compared, duration));
+                out.extend([ipv6::PERFDHCP, &rows.concat(), "\n"]);
+                let single = cases.filter(|case| case.name == ipv6::SINGLE6);
+                bindings::table(
+                    out,
+                    &self.each(single, |case| bindings::load(lab, case, bindings, rounds)),
+                );
             }
             Part::Failover => {
                 let timing = Timing::until_all_are_served(self.options.after_fault);
@@ -175,6 +195,11 @@ impl<'a> Bench<'a> {
                 for relayed in self.each(&cases, relay) {
                     relaying::table(out, &relayed);
                 }
+            }
+            Part::Routes => {
+                let state = &self.options.state;
+                let rows = self.each(&cases, |case| routes::measure(lab, case, state, rounds));
+                out.extend([routes::HEAD, &rows.concat(), "\n"]);
             }
             Part::Attacks => attacks::table(out, &self.attacks(&cases)),
         }

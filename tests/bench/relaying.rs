@@ -28,7 +28,7 @@ const MESSAGES_EACH: f64 = 4.0;
 const SERVER: &str = "192.0.2.1";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Agent {
+pub(crate) enum Agent {
     Ours,
     Dhcrelay,
 }
@@ -66,13 +66,10 @@ pub(crate) struct Relaying {
 }
 
 /// A relay agent that runs in the lab.
-struct RunningAgent(Child);
+pub(crate) struct RunningAgent(pub(crate) Child);
 
 impl RunningAgent {
-    fn start(lab: &Lab, agent: Agent, folder: &Path) -> Result<Self> {
-        // This removes the filter of an earlier run, which would still have its subscribers.
-        let flushed = lab.namespace("relay").command().args(["nft", "flush", "ruleset"]).status();
-        ensure!(flushed.context("nft")?.success(), "nft flush ruleset failed");
+    pub(crate) fn spawn(lab: &Lab, agent: Agent, folder: &Path) -> Result<Self> {
         let [program, place, end] = lab.namespace("relay").prefix();
         let child = spawn(Path::new(&program), |command| {
             command.args([place, end]);
@@ -84,7 +81,14 @@ impl RunningAgent {
             };
             command.stdout(log(folder, agent)).stderr(log(folder, agent));
         });
-        let running = RunningAgent(child.with_context(|| agent.name())?);
+        Ok(RunningAgent(child.with_context(|| agent.name())?))
+    }
+
+    fn start(lab: &Lab, agent: Agent, folder: &Path) -> Result<Self> {
+        // This removes the filter of an earlier run, which would still have its subscribers.
+        let flushed = lab.namespace("relay").command().args(["nft", "flush", "ruleset"]).status();
+        ensure!(flushed.context("nft")?.success(), "nft flush ruleset failed");
+        let running = RunningAgent::spawn(lab, agent, folder)?;
         // The relay agent is ready when one client has got an address through it.
         let first = clients(lab, &["--count", "1", "--retransmit", "100ms", "--linger", "20s"])?;
         ensure!(first["done"] == 1, "{} relays nothing; see {}", agent.name(), folder.display());
@@ -115,18 +119,18 @@ fn clients(lab: &Lab, arguments: &[&str]) -> Result<Value> {
 }
 
 /// Returns a folder with the configuration of our relay agent, and without the table of an earlier
-/// run.
-fn fresh_folder(state: &Path) -> Result<PathBuf> {
+/// run. `more` has keys for its interface.
+pub(crate) fn fresh_folder(state: &Path, servers: &[String], more: &str) -> Result<PathBuf> {
     let folder = state.join("relay");
     if folder.exists() {
         fs::remove_dir_all(&folder).context("the folder of the relay agent")?;
     }
     fs::create_dir_all(&folder)?;
     let text = format!(
-        "[relay]\nservers = [\"{SERVER}\"]\nstate_dir = \"{}\"\n\n[[interface]]\nname = \"eth1\"\n",
+        "[relay]\nservers = {servers:?}\nstate_dir = \"{}\"\n\n[[interface]]\nname = \"eth1\"\n",
         folder.join("state").display()
     );
-    fs::write(folder.join("relay.toml"), text)?;
+    fs::write(folder.join("relay.toml"), text + more)?;
     Ok(folder)
 }
 
@@ -145,7 +149,7 @@ pub(crate) fn measure(
     for _ in 0..rounds {
         for outstanding in OUTSTANDING {
             for agent in AGENTS {
-                let folder = fresh_folder(state)?;
+                let folder = fresh_folder(state, &[SERVER.to_owned()], "")?;
                 let running = RunningAgent::start(lab, agent, &folder)?;
                 let load = take(lab, agent, [running.0.id(), server], outstanding, duration)?;
                 let (name, rate, cost) = (agent.name(), load.rate, load.microseconds);
@@ -154,7 +158,7 @@ pub(crate) fn measure(
             }
         }
     }
-    let folder = fresh_folder(state)?;
+    let folder = fresh_folder(state, &[SERVER.to_owned()], "")?;
     let running = RunningAgent::start(lab, Agent::Ours, &folder)?;
     let count = bindings.to_string();
     let more = ["--outstanding", "512", "--retransmit", "1s", "--duration", "5m"];

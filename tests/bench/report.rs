@@ -7,7 +7,7 @@ use std::fs;
 use std::process::Command;
 
 use crate::case::Case;
-use crate::measure::{self, Sample};
+use crate::measure::{Measure, Sample};
 use crate::turns::Compared;
 
 /// Returns a paragraph about the machine and the versions of the servers.
@@ -39,8 +39,8 @@ pub(crate) fn machine() -> String {
 }
 
 /// Writes a table for each load.
-pub(crate) fn loads(out: &mut String, cases: &[Case], compared: &Compared) {
-    for measure in measure::ALL {
+pub(crate) fn loads(out: &mut String, cases: &[Case], measures: &[Measure], compared: &Compared) {
+    for &measure in measures {
         // Writing to a String does not fail.
         let _ = writeln!(
             out,

@@ -9,7 +9,7 @@ use std::collections::HashSet;
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use ::tests::load::read_acks;
+use ::tests::load::{overlaps_in, read_acks};
 use anyhow::{Context, Result, ensure};
 
 use crate::case::{Case, Lab, RunningCase};
@@ -33,6 +33,15 @@ pub(crate) struct Compared {
 }
 
 impl Compared {
+    /// Returns the rates of two cases, for each round in which both were measured.
+    pub(crate) fn paired_rates(&self, cases: [&str; 2], measure: Measure) -> Vec<[f64; 2]> {
+        let pair = |round: &Vec<Sample>| {
+            let rate = |case| Some(round.iter().find(|sample| sample.is(case, measure))?.rate);
+            Some([rate(cases[0])?, rate(cases[1])?])
+        };
+        self.rounds.iter().filter_map(pair).collect()
+    }
+
     /// Returns the samples of one case and measure.
     pub(crate) fn of(&self, case: &str, measure: Measure) -> impl Iterator<Item = &Sample> {
         self.rounds.iter().flatten().filter(move |sample| sample.is(case, measure))
@@ -144,7 +153,11 @@ impl<'a> Load<'a> {
         let turns = turns.into_iter().collect::<Result<Vec<_>>>()?;
         let mut sample = joined(&turns, servers_seconds(running)? - seconds_before?);
         ensure!(sample.rate > 0.0, "nothing was answered");
-        if matches!(measure, Measure::Dora64 | Measure::Dora512) {
+        let has_new_clients = matches!(measure, Measure::Dora64 | Measure::Dora512);
+        if has_new_clients && running.is_ipv6() {
+            let files = (0..turns.len() as u32).map(|turn| measure.acks(running, turn));
+            sample.duplicates = overlaps_in(files)?;
+        } else if has_new_clients {
             let given = (0..turns.len() as u32).map(|turn| {
                 let acks = read_acks(&measure.acks(running, turn))?;
                 Ok(acks.iter().map(|ack| ack.address).collect())

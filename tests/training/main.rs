@@ -12,8 +12,10 @@ use std::time::Duration;
 use anyhow::{Error, Result, ensure};
 use clap::Parser;
 use tests::client::Client;
-use tests::cluster::Cluster;
-use tests::load::{self, BulkReadKey, BulkReadOptions, LoadOptions, Retransmit, relay_id_of};
+use tests::cluster::{Cluster, NETWORK6};
+use tests::load::{
+    self, BulkReadKey, BulkReadOptions, LoadOptions, LoadOptions6, Retransmit, relay_id_of,
+};
 use tests::member::MemberProcess;
 use tests::requestor::Key;
 
@@ -62,6 +64,7 @@ fn main() -> Result<()> {
 }
 
 fn train(cluster: &mut Cluster, clients: u64) -> Result<()> {
+    cluster.members.iter_mut().try_for_each(MemberProcess::serve_ipv6)?;
     cluster.members[0].start()?;
     cluster.members[0].succeed(&["cluster", "init"])?;
     cluster.apply(NETWORK)?;
@@ -88,6 +91,7 @@ fn train(cluster: &mut Cluster, clients: u64) -> Result<()> {
     }
     send_junk(cluster, clients / 10)?;
     administer(cluster, clients / 10)?;
+    serve_ipv6(cluster, clients / 4)?;
     restart(cluster, 1)?;
     cluster.members.iter_mut().try_for_each(stop)
 }
@@ -105,6 +109,21 @@ fn serve_clients(cluster: &Cluster, clients: u64) -> Result<()> {
         let relays = vec![cluster.relay_address(2)];
         let come_and_go = load_of(cluster, "dora=1,release=3", clients / 2)?;
         run(&LoadOptions { relays, first_client, no_client_id, ..come_and_go })?;
+    }
+    Ok(())
+}
+
+/// New clients get an address and a prefix, and renew them.
+fn serve_ipv6(cluster: &Cluster, clients: u64) -> Result<()> {
+    cluster.apply(&[NETWORK, NETWORK6].concat())?;
+    for file in ["--acks", "--leases"] {
+        let mut words = vec![format!("--clients={clients}")];
+        words.push(format!("{file}={}", cluster.folder().join("leases6").display()));
+        words.extend(cluster.servers6().iter().map(|server| format!("--server={server}")));
+        let fixed = ["run6", "--relay=[::1]:0", "--retransmit=1s"].map(str::to_owned);
+        let options = LoadOptions6::try_parse_from(fixed.into_iter().chain(words))?;
+        let done = load::run6(&LoadOptions6 { duration: LOAD_LIMIT, ..options })?.done;
+        ensure!(done >= clients * 9 / 10, "DHCPv6: only {done} of {clients} exchanges");
     }
     Ok(())
 }

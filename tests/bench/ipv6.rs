@@ -1,0 +1,87 @@
+//! The part `ipv6`: DHCPv6 beside our own DHCPv4 and beside Kea, and a second opinion by perfdhcp.
+
+use std::fmt::Write;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+
+use crate::case::{Case, KEA, KEA_PAIR, Lab, PAIR, SINGLE};
+use crate::measure::Measure;
+use crate::report::{median, thousands};
+use crate::turns::Compared;
+
+pub(crate) const MEASURES: [Measure; 3] = [Measure::Dora64, Measure::Renew, Measure::Dora512];
+
+pub(crate) const SINGLE6: &str = "leasehold6-single";
+const PAIR6: &str = "leasehold6-pair";
+const PAIR6_BOTH: &str = "leasehold6-pair-both";
+const KEA6: &str = "kea6-single";
+const KEA6_BOTH: &str = "kea6-single-both";
+const KEA6_PAIR: &str = "kea6-hot-standby";
+
+/// Each case of DHCPv6: its name, the case that it is made of, and what its clients ask for.
+const CASES: [(&str, &str, &str); 6] = [
+    (SINGLE6, SINGLE, "address"),
+    (PAIR6, PAIR, "address"),
+    (PAIR6_BOTH, PAIR, "both"),
+    (KEA6, KEA, "address"),
+    (KEA6_BOTH, KEA, "both"),
+    (KEA6_PAIR, KEA_PAIR, "address"),
+];
+
+const RATIOS: [[&str; 2]; 5] =
+    [[PAIR6, PAIR], [PAIR6, KEA6], [PAIR6, KEA6_PAIR], [PAIR6_BOTH, PAIR], [PAIR6_BOTH, KEA6_BOTH]];
+
+/// Returns the DHCPv6 forms of these cases, and our DHCPv4 pair.
+pub(crate) fn cases(chosen: &[Case]) -> Vec<Case> {
+    let find = |name| chosen.iter().find(|case| case.name == name);
+    let ipv6 = CASES.into_iter().filter_map(|(name, of, ias)| Some(find(of)?.with_ipv6(name, ias)));
+    find(PAIR).copied().into_iter().chain(ipv6).collect()
+}
+
+/// Writes the table of ratios.
+pub(crate) fn ratios(out: &mut String, compared: &Compared) {
+    *out += "### Ratios of the rates: median, and each round\n\n\
+             | | new clients, 64 in flight | renewals | new clients, 512 in flight |\n|---|---|---|---|\n";
+    for cases @ [one, other] in RATIOS {
+        let cells = MEASURES.map(|measure| {
+            let rates = compared.paired_rates(cases, measure);
+            let ratios: Vec<f64> = rates.iter().map(|[one, other]| one / other).collect();
+            let each: Vec<String> = ratios.iter().map(|ratio| format!("{ratio:.2}")).collect();
+            format!("{:.2} ({})", median(&ratios), each.join(", "))
+        });
+        // Writing to a String does not fail.
+        let _ = writeln!(out, "| {one} to {other} | {} |", cells.join(" | "));
+    }
+    *out += "\n";
+}
+
+/// The head of the table of [`perfdhcp`].
+pub(crate) const PERFDHCP: &str = "### New clients per second by perfdhcp\n\n\
+    | server | offered: the rate with 64 in flight | served |\n|---|---:|---:|\n";
+
+/// Offers a fresh server the rate that our generator has found, and returns a row of the table.
+pub(crate) fn perfdhcp(
+    lab: &Lab,
+    case: &Case,
+    compared: &Compared,
+    duration: Duration,
+) -> Result<String> {
+    let offered = median(compared.of(case.name, Measure::Dora64).map(|sample| sample.rate));
+    let _running = lab.start(case)?;
+    // perfdhcp has one destination, so the lab has an address that reaches both servers.
+    let server = if case.to() == "all" { "2001:db8:ff::547" } else { "2001:db8:ff::1" };
+    let wanted = if case.ias == Some("both") { "address-and-prefix" } else { "address-only" };
+    let seconds = duration.as_secs().max(1);
+    let line = format!(
+        "perfdhcp -6 -A 1 -l 2001:db8:1::2 -g single -R 10000000 -e {wanted} \
+         -r {offered:.0} -p {seconds} {server}"
+    );
+    let output = lab.namespace("load").command().args(line.split(' ')).output()?;
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    let number = |name| text.rsplit_once(name)?.1.split_whitespace().next()?.parse::<f64>().ok();
+    let served =
+        number("Rate: ").filter(|rate| *rate > 0.0 && number("rejected leases: ") == Some(0.0));
+    let served = served.with_context(|| format!("{line}: {text}"))?;
+    Ok(format!("| {} | {} | {} |\n", case.name, thousands(offered), thousands(served)))
+}
