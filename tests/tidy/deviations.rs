@@ -1,8 +1,9 @@
 //! Requirements that nothing here fulfils, and why. The groups named are complete: each of their IDs stands at the code or here.
 
 /// Groups of `docs/reference/rules.md` of which every ID has an answer: both leasequery drafts, RFC
-/// 4388, 6148, 6926 and 7724; RFC 2131 and BOOTP; the options of relay agents and clients.
-pub(crate) const COMPLETE_GROUPS: &[&str] = &["D", "L", "Q", "M", "B", "A", "H", "O"];
+/// 4388, 6148, 6926 and 7724; RFC 2131 and BOOTP; the options of relay agents and clients; DHCPv6.
+pub(crate) const COMPLETE_GROUPS: &[&str] =
+    &["D", "L", "Q", "M", "B", "A", "H", "O", "V", "X", "Y", "Z"];
 
 /// ID and reason.
 pub(crate) const DEVIATIONS: &[(&str, &str)] = &[

@@ -16,7 +16,10 @@ const OURS: &[(&str, &[&str])] = &[
     ("ops-api", &["ops-config", "replication-ledger", "replication-member"]),
     ("ops-oidc", &["ops-config"]),
     ("ops-tables", &["ops-api", "ops-config"]),
-    ("ops-import", &["server-wire", "ops-config", "ops-config-file", "ops-tables"]),
+    (
+        "ops-import",
+        &["server-wire", "ops-config", "ops-config-file", "ops-tables", "replication-ledger"],
+    ),
     (
         "server-relay",
         &[

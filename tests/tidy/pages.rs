@@ -92,7 +92,8 @@ fn is(token: Option<&Token>, sign: char) -> bool {
 pub(crate) fn program() -> Vec<(String, String, Vec<Token>)> {
     let program = rust_files().into_iter().filter_map(|(path, source)| {
         let (folder, file) = path.split_once("/src/")?;
-        let is_test = path.starts_with("tests/") || file.ends_with("tests.rs");
+        let is_test =
+            path.starts_with("tests/") || file.ends_with("tests.rs") || file.contains("/tests/");
         (!is_test && !has_old_names(&path))
             .then(|| (folder.replace('/', "-"), path.clone(), tokens(&source)))
     });
@@ -113,7 +114,7 @@ pub(crate) fn metrics() -> BTreeMap<String, Metric> {
     for (home, _, tokens) in program() {
         for (position, token) in tokens.iter().enumerate() {
             let Token::Text(name) = token else { continue };
-            let plain = |c: char| c.is_ascii_lowercase() || c == '_';
+            let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
             if !name.starts_with("leasehold_") || !name.chars().all(plain) {
                 continue;
             }
@@ -355,8 +356,8 @@ fn words(name: &str) -> String {
 }
 
 /// Code, name, format and document of every option that the codec knows.
-fn options() -> Vec<(String, String, String, String)> {
-    let rows = tokens_of("server/wire/src/v4/options/registry.rs");
+fn options(family: &str) -> Vec<(String, String, String, String)> {
+    let rows = tokens_of(&format!("server/wire/src/{family}/options/registry.rs"));
     let rows = rows.windows(5).filter_map(|row| match row {
         [
             Token::Name(code),
@@ -371,8 +372,8 @@ fn options() -> Vec<(String, String, String, String)> {
 }
 
 /// Every format with what its documentation says.
-fn formats() -> Vec<(String, String)> {
-    let source = tokens_of("server/wire/src/v4/options/format.rs");
+fn formats(family: &str) -> Vec<(String, String)> {
+    let source = tokens_of(&format!("server/wire/src/{family}/options/format.rs"));
     let start = source.windows(2).position(|words| {
         words == [Token::Name("enum".to_owned()), Token::Name("Format".to_owned())]
     });
@@ -387,26 +388,33 @@ fn formats() -> Vec<(String, String)> {
 
 #[test]
 fn the_page_of_options_is_current() {
-    let options = options();
-    let mut page = String::from(
-        "The names of DHCP options for `options` in network.toml, for classes, and for leasequeries. \
-         [Configuration](configuration.md#options) says how to write them.\n\n\
-         | code | name | format | document |\n| --- | --- | --- | --- |\n",
+    let page = format!(
+        "The names of DHCP options for `options` and `options6` in network.toml, for classes, and for leasequeries. \
+         [Configuration](configuration.md#options) says how to write them.\n\n## DHCPv4\n\n{}\n## DHCPv6\n\n{}",
+        tables_of_options("v4", 140, 30),
+        tables_of_options("v6", 70, 20),
     );
+    current("reference/options", "Options", &page);
+}
+
+/// The tables of one family, which has more than so many options and formats.
+fn tables_of_options(family: &str, options_min: usize, formats_min: usize) -> String {
+    let options = options(family);
+    let mut page = String::from("| code | name | format | document |\n| --- | --- | --- | --- |\n");
     for (code, name, format, source) in &options {
         page += &format!("| {code} | `{name}` | {} | {source} |\n", words(format));
     }
     page += "\nThe value of an option in network.toml, one text or number each, or a list where there are several:\n\n";
     page += "| format | value |\n| --- | --- |\n";
-    let formats = formats();
+    let formats = formats(family);
     for (name, doc) in &formats {
         page += &format!("| {} | {} |\n", words(name), doc.trim_end_matches('.'));
     }
-    assert!(options.len() > 140 && formats.len() > 30, "the tables are read");
+    assert!(options.len() > options_min && formats.len() > formats_min, "the tables are read");
     for (code, _, format, _) in &options {
         assert!(formats.iter().any(|(name, _)| name == format), "option {code}: {format}");
     }
-    current("reference/options", "Options", &page);
+    page
 }
 
 struct Event {

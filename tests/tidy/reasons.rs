@@ -11,6 +11,7 @@ const ENUMS: &[(&str, &str)] = &[
     (TABLE, "SilentReason"),
     ("server/rules/src/leasequery/udp/authentication.rs", "AuthenticationFault"),
     ("server/wire/src/error.rs", "DecodeReason"),
+    ("server/wire/src/v6/error.rs", "DecodeReason"),
     ("replication/ledger/src/log/command.rs", "Refusal"),
 ];
 
@@ -31,6 +32,10 @@ const OF_MEMBERS: &[&str] = &[
     "not_settled",
     "merge_gap",
     "epoch_changed",
+    "overlaps",
+    "shared_key",
+    "vpn_number_taken",
+    "wrong_key",
     "host_address_taken",
     "host_changed",
     "host_exists",

@@ -2,18 +2,19 @@
 //! `docs/develop/rule-map.md` says where.
 
 use crate::deviations::{COMPLETE_GROUPS, DEVIATIONS};
-use crate::sources::{root, rust_files};
+use crate::sources::{namespace_suites, root, rust_files};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Where each ID stands: files of code, files of tests.
 fn places() -> BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)> {
     let mut places: BTreeMap<String, (BTreeSet<String>, BTreeSet<String>)> = BTreeMap::new();
-    for (path, text) in rust_files() {
+    for (path, text) in rust_files().into_iter().chain(namespace_suites()) {
         if path.starts_with("tests/tidy/") {
             continue;
         }
+        let marker = if path.ends_with(".sh") { "# " } else { "//" };
         for line in text.lines() {
-            let Some((_, comment)) = line.split_once("//") else { continue };
+            let Some((_, comment)) = line.split_once(marker) else { continue };
             let proves = comment.contains("proves [");
             for id in ids(comment) {
                 let (code, tests) = places.entry(id).or_default();
@@ -35,7 +36,8 @@ fn ids(comment: &str) -> Vec<String> {
         .flat_map(|text| text.split([',', ' ']))
         .filter(|id| {
             let Some((group, number)) = id.split_once('-') else { return false };
-            let known = ["H", "L", "D", "Q", "M", "B", "A", "O", "AV"].contains(&group);
+            let known =
+                ["H", "L", "D", "Q", "M", "B", "A", "O", "V", "X", "Y", "Z", "AV"].contains(&group);
             known
                 && number.chars().any(|c| c.is_ascii_digit())
                 && number.chars().all(|c| c.is_ascii_alphanumeric())

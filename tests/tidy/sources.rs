@@ -19,9 +19,16 @@ pub(crate) fn rust_files() -> Vec<(String, String)> {
     let root = root();
     let mut files = Vec::new();
     for folder in ["server", "replication", "storage", "ops", "tests"] {
-        collect(&root.join(folder), &root, &mut files);
+        collect(&root.join(folder), "rs", &root, &mut files);
     }
     files.sort();
+    files
+}
+
+/// The scripts that test with the real kernel, in the same form.
+pub(crate) fn namespace_suites() -> Vec<(String, String)> {
+    let mut files = Vec::new();
+    collect(&root().join("tests/namespaces"), "sh", &root(), &mut files);
     files
 }
 
@@ -30,13 +37,13 @@ pub(crate) fn has_old_names(path: &str) -> bool {
     path.ends_with("/old_names.rs")
 }
 
-fn collect(folder: &Path, root: &Path, files: &mut Vec<(String, String)>) {
+fn collect(folder: &Path, wanted: &str, root: &Path, files: &mut Vec<(String, String)>) {
     for entry in std::fs::read_dir(folder).expect("a folder of ours").flatten() {
         let path = entry.path();
         let name = entry.file_name();
         if path.is_dir() && name != "target" && name != "corpus" {
-            collect(&path, root, files);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
+            collect(&path, wanted, root, files);
+        } else if path.extension().is_some_and(|extension| extension == wanted) {
             let text = std::fs::read_to_string(&path).expect("a source file is text");
             let relative = path.strip_prefix(root).expect("below the root").display().to_string();
             files.push((relative, text));
