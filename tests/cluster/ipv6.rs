@@ -124,6 +124,7 @@ fn a_full_pool_is_explained_and_ipv4_shows_none_of_it() -> Result<()> {
     says(server, &format!("why {}", advised.context("no command")?), &["no_prefix: "])?;
     says(server, "why --ip 2001:db8:100:7::1", &["DUID ", "2001:db8:100::/56"])?;
     says(server, "why --ip 2001:db8:100::1 --output csv", &[",2001:db8:100::/56,reply,"])?;
+    says(server, "why --ip 2001:db8:100::/56", &["DUID "])?;
     says(server, "why --ip ::1", &["unreadable"])?;
     says(server, "why --ip 2001:db8:1::1", &["unreadable"])?;
     says(server, "why --duid 000199", &["tcpdump port 547"])?;

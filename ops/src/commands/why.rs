@@ -1,6 +1,7 @@
 //! `leasehold why`: the reasons why a client has no address, or an unexpected one.
 
 use super::family::{Family, FamilyArgument};
+use super::lease::leased::first_address;
 use super::wait;
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
@@ -48,7 +49,7 @@ struct ClientArguments {
     subscriber_id: Option<String>,
     /// The client that has or requests this address, or a prefix around it. With the address of a
     /// relay agent: its messages that could not be decoded
-    #[arg(long)]
+    #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
 }
 

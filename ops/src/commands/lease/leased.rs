@@ -6,7 +6,7 @@ use ops_api::leases6::{LEASE6_PATH, lease_text, parse_lease};
 use ops_config::value;
 use replication_ledger::Prefix6;
 use std::fmt;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::str::FromStr;
 
 /// An IPv4 address, an IPv6 address or a delegated prefix.
@@ -34,6 +34,14 @@ impl Leased {
     pub(super) fn fill(self, path: &str, vpn: &str) -> String {
         format!("{}?vpn={}", fill(path, &self.to_string()), escape(vpn))
     }
+}
+
+/// Parses an argument that asks by address. A delegated prefix stands for its first address.
+pub(crate) fn first_address(text: &str) -> Result<IpAddr, String> {
+    Ok(match text.parse()? {
+        Leased::V4(address) => address.into(),
+        Leased::V6(prefix) => prefix.address.into(),
+    })
 }
 
 impl FromStr for Leased {

@@ -4,6 +4,7 @@ mod v6;
 
 pub(super) use v6::plan6;
 
+use crate::commands::lease::leased::first_address;
 use crate::terminal::output::Output;
 use anyhow::{Context, Result, bail};
 use clap::{ArgGroup, Args, ValueEnum};
@@ -28,7 +29,7 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "A[:PORT]", required = true, value_parser = server)]
     server: Vec<SocketAddr>,
     /// By address; in DHCPv6 also any address of a delegated prefix
-    #[arg(long)]
+    #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
     /// By hardware address
     #[arg(long)]

@@ -180,6 +180,8 @@ fn ipv6_servers_get_dhcpv6_queries() {
         assert_eq!((plan.format.check(query, mode), plan.servers[0].port()), (Ok(()), 547));
     };
     check("--ip ::1", QueryMode::Udp, QueryKey6::Address(Ipv6Addr::LOCALHOST), "::");
+    let first = QueryKey6::Address(Ipv6Addr::new(0xfd00, 0, 0, 0, 0, 0, 0, 0));
+    check("--ip fd00::/56", QueryMode::Udp, first, "::");
     check("--duid 00:09:07 --link 1::", QueryMode::Udp, QueryKey6::Duid(vec![0, 9, 7]), "1::");
     let modem = QueryKey6::RemoteId { enterprise: 9, id: b"cm".to_vec() };
     check("--remote-id cm --enterprise 9", QueryMode::Bulk, modem, "::");
