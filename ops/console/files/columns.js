@@ -62,7 +62,8 @@ function hostCell(value) {
 /** @type {T.Column[]} */
 export const HOST_FILE = ["name", "vpn", "subnet", ...KEYS.map(([key]) => key), "address", "hostname", "boot.next_server", "boot.server_name", "boot.file", "options", "classes", "blocked", "note", "lease", "boot.script", "boot.without", "labels"]
   .map(head => ({ head, value: (/** @type {T.Json} */ host) => hostCell(head.split(".").reduce((part, key) => part?.[key], host)) }))
-  .concat(["duid", "address6", "prefix", "options6", "subnet6", "lease6"].map(head => ({ head, value: host => hostCell(host.ipv6?.[head.replace("6", "")]) })));
+  .concat({ head: "duid", value: host => hostCell(host.ipv6?.duid?.map((/** @type {string} */ duid) => duid.replace(/..(?!$)/g, "$&:"))) })
+  .concat(["address6", "prefix", "options6", "subnet6", "lease6"].map(head => ({ head, value: host => hostCell(host.ipv6?.[head.replace("6", "")]) })));
 
 /** @type {(row: T.Json) => ?number} */
 const percent = ({ size, free }) => size ? Math.floor((size - free) / size * 100) : null;

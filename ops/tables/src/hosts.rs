@@ -1,5 +1,6 @@
 //! Hosts as rows.
 
+use crate::leases6::duid_cell;
 use crate::powershell::WindowsClient;
 use crate::records::{Record, RowReader};
 use ops_config::edit::Keys;
@@ -79,7 +80,7 @@ impl Record for HostEntry {
             text(script),
             joined(without),
             joined(&self.labels),
-            joined(&ipv6.duid),
+            joined(&Vec::from_iter(ipv6.duid.iter().map(|duid| duid_cell(duid)))),
             joined(&ipv6.address),
             joined(&ipv6.prefix),
             object_text(&ipv6.options),

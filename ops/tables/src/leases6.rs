@@ -36,7 +36,7 @@ impl Record for LeaseRecord6 {
         vec![
             self.prefix.clone(),
             text(self.vpn.as_ref()),
-            text(self.duid.as_ref()),
+            self.duid.as_deref().map(duid_cell).unwrap_or_default(),
             text(self.iaid.as_ref()),
             text(self.mac.as_ref()),
             text(self.hostname.as_ref()),
@@ -82,6 +82,13 @@ impl Record for LeaseRecord6 {
     fn warning(columns: &[&str]) -> Option<&'static str> {
         LeaseRecord::warning(columns)
     }
+}
+
+/// Returns a DUID with separators. A spreadsheet would round one that has only digits.
+pub(crate) fn duid_cell(duid: &str) -> String {
+    let is_bare = duid.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let (true, Ok(octets)) = (is_bare, value::hex(duid)) else { return duid.to_owned() };
+    Vec::from_iter(octets.iter().map(|octet| format!("{octet:02x}"))).join(":")
 }
 
 /// Reads a decimal number, or four octets as dhclient writes them.
@@ -132,6 +139,16 @@ mod tests {
         {
             assert!(!has_ipv6_leases(file.as_bytes()), "{file:?}");
         }
+    }
+
+    #[test]
+    fn an_exported_duid_does_not_look_like_a_number() {
+        let (duid, cell) = ("00030001001122334455", "00:03:00:01:00:11:22:33:44:55");
+        let lease = LeaseRecord6 { duid: Some(duid.to_owned()), ..LeaseRecord6::default() };
+        assert!(lease.cells().contains(&cell.to_owned()));
+        let host = serde_json::json!({"name": "a", "ipv6": {"duid": [duid, duid]}});
+        let host: ops_config::HostEntry = serde_json::from_value(host).expect("a host");
+        assert!(host.cells().contains(&format!("{cell} {cell}")));
     }
 
     #[test]
