@@ -12,6 +12,7 @@ use std::collections::BTreeMap;
 const OLD_NAMES: &[(&str, u16)] = &[
     ("clientid", 1),
     ("oro", 6),
+    ("reconf-accept", 20),
     ("sip-server-dns", 21),
     ("sip-servers-names", 21),
     ("sip-server-addr", 22),
@@ -23,16 +24,35 @@ const OLD_NAMES: &[(&str, u16)] = &[
     ("bcms-server-d", 33),
     ("bcmcs-server-addr", 34),
     ("bcms-server-a", 34),
+    ("pd-exclude", 67),
     ("client-linklayer-addr", 79),
     ("solmax-rt", 82),
     ("dhcp4o6-server-addr", 88),
     ("v6-captive-portal", 103),
 ];
 
+const NOT_CONFIGURABLE: &str =
+    "This option cannot be configured as it is here. docs/reference/options.md has those that can.";
+
 /// Returns the option with this name in another server.
 pub(crate) fn option_code(name: &str) -> Option<u16> {
     let old = OLD_NAMES.iter().find(|(old, _)| *old == name).map(|(_, code)| *code);
     old.or_else(|| OptionCode::by_name(name).map(|code| code.0))
+}
+
+/// Returns the advice for an option that belongs to the protocol, and so has no place in `options6`.
+pub(crate) fn protocol_advice(option: OptionCode) -> Option<&'static str> {
+    (!option.is_configurable()).then_some(match option {
+        OptionCode::UNICAST => {
+            "Server Unicast is obsolete. Clients that have this option get no answer until they \
+             rebind at T2. Remove it from the old server, and let them renew there before the move."
+        }
+        OptionCode::RAPID_COMMIT => "Set `rapid_commit = true` in `[clients6]`.",
+        OptionCode::RECONFIGURE_ACCEPT => "Set `reconfigure = true` in `[clients6]`.",
+        OptionCode::ADDR_REG_ENABLE => "Set `address_registration = true` in `[clients6]`.",
+        OptionCode::PREFIX_EXCLUDE => "Set `link_subnet` in the [[prefix_pool]].",
+        _ => NOT_CONFIGURABLE,
+    })
 }
 
 /// Returns the type in which other servers write a standard option.
@@ -81,7 +101,7 @@ impl Options6 {
         let has_no_form =
             option.definition().is_some_and(|known| plain(known.format, &octets).is_none());
         match enterprise {
-            None if is_refused => Err("This option cannot be configured as it is here. docs/reference/options.md has those that can.".to_owned()),
+            None if is_refused => Err(NOT_CONFIGURABLE.to_owned()),
             None if has_no_form && sending != Sending::Never => {
                 Err(format!("This is no valid value of `{option}`. Write one into `options6`."))
             }

@@ -380,3 +380,18 @@ fn the_report_names_leases_that_no_configuration_has() {
     check(kea(r#"{"Dhcp4": {}}"#, leases), &["a/leases:2: 2 IPv6 leases"]);
     check(dhcpd(None, DHCPD, [leases, ""]), &["no lease file of dhcpd", "!All before it"]);
 }
+
+#[test]
+fn options_of_the_protocol_get_advice_that_fits() {
+    for (name, data, advice) in [
+        ("unicast", "2001:db8::1", "Remove it from the old server"),
+        ("reconf-accept", "", "`reconfigure = true`"),
+        ("elapsed-time", "7", "cannot be configured"),
+    ] {
+        let option = serde_json::json!({"Dhcp6": {"option-data": [{"name": name, "data": data}]}});
+        let statement = format!("option dhcp6.{name} {data};");
+        for import in [kea(&option.to_string(), ""), dhcpd(None, &statement, ["", ""])] {
+            check(import, &[advice, "!into `options6`"]);
+        }
+    }
+}

@@ -9,6 +9,7 @@ use crate::isc::statement::Statement;
 use crate::options::Sending;
 use crate::report::Weight::{Changed, Unneeded};
 use crate::v6::hosts::key_of_option;
+use crate::v6::options::protocol_advice;
 use crate::v6::parse_prefix;
 use server_wire::v6::OptionCode;
 
@@ -105,6 +106,9 @@ impl Importer<'_> {
             _ => return Err(unknown.to_owned()),
         };
         let code = u16::try_from(known.code).map_err(|_| unknown)?;
+        if let Some(advice) = protocol_advice(OptionCode(code)).filter(|_| enterprise.is_none()) {
+            return Err(advice.to_owned());
+        }
         let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
         match (enterprise, OptionCode(code), &octets[..]) {
             (None, OptionCode::PREFERENCE, [value]) => {

@@ -6,7 +6,7 @@ use crate::kea::object::KeaObject;
 use crate::kea::options::{binary, declared_type, sending, split};
 use crate::option_type::{Atom, Given, Repeat, ValueType};
 use crate::options::Sending;
-use crate::v6::options::{option_code, value_type};
+use crate::v6::options::{option_code, protocol_advice, value_type};
 use crate::v6::parameters::Parameters6;
 use server_wire::v6::{Format, OptionCode};
 
@@ -83,6 +83,11 @@ impl Importer6<'_, '_> {
             (option.text("data").unwrap_or_default(), option.boolean("csv-format"));
         let (sending, standard) =
             (sending(option), enterprise.is_none().then_some(OptionCode(code)));
+        if let Some(advice) = standard.and_then(protocol_advice)
+            && sending != Sending::Never
+        {
+            return Err(advice.to_owned());
+        }
         let octets = match (standard, value_type) {
             _ if sending == Sending::Never => Ok(Vec::new()),
             // It has only the enterprise number. The options are in its space.
