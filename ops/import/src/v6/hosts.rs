@@ -10,6 +10,7 @@ use super::{Subnet6, given};
 use crate::hosts::{Host, HostKey, KeyKind, key_text};
 use crate::parameters::Parameters;
 use crate::report::ImportReport;
+use ops_config_file::value::display_duration;
 use replication_ledger::{Prefix6, PrefixPool};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +25,8 @@ pub(crate) struct Host6 {
     /// Addresses and delegated prefixes.
     pub(crate) leases: Vec<Prefix6>,
     pub(crate) options: Options6,
+    /// The valid lifetime, in seconds.
+    pub(crate) valid: Option<u32>,
 }
 
 impl Host6 {
@@ -34,6 +37,7 @@ impl Host6 {
             ("address", self.texts(true).collect()),
             ("prefix", self.texts(false).collect()),
             ("options", self.options.table()),
+            ("lease", json!(self.valid.map(|seconds| display_duration(seconds.into())))),
             ("subnet", json!(self.own_subnet().map(|subnet| subnet.to_string()))),
         ]))
     }
@@ -159,6 +163,7 @@ fn free_from_link(host: &mut Host) {
     let Some(own) = &mut host.ipv6 else { return };
     own.is_of_one_link &= host.blocked
         || !host.classes.is_empty()
+        || own.valid.is_some()
         || own.options != Options6::default()
         || own.leases.iter().any(|lease| !lease.is_address());
 }
@@ -231,9 +236,10 @@ fn reserve(
     };
     let len = own.leases.len();
     own.leases.retain(|lease| !lease.is_address() || subnet.prefix.covers(lease));
-    if own.leases.len() < len || host.keys.len() > 1 || !host.classes.is_empty() || host.blocked {
-        let advice = "This host has become a [[subnet6.reservation]], which has one key, one address \
-            and no classes. Write a [[class]] or another reservation for the rest.";
+    let has_more = own.leases.len() < len || own.valid.is_some();
+    if has_more || host.keys.len() > 1 || !host.classes.is_empty() || host.blocked {
+        let advice = "This host has become a [[subnet6.reservation]], which has one key, one address, \
+            no lifetime and no classes. Write a [[class]] or another reservation for the rest.";
         report.missing(&host.place, &shown, advice);
     }
     subnet.reservations.push(host);

@@ -7,7 +7,7 @@ use ops_config_file::value::display_duration;
 use serde_json::{Map, Value, json};
 
 /// The lifetime that stands for longer and infinite ones, in seconds.
-const SECONDS_MAX: u32 = ops_config::limits::LIFETIME_DAYS_MAX * 86_400;
+pub(crate) const SECONDS_MAX: u32 = ops_config::limits::LIFETIME_DAYS_MAX * 86_400;
 
 /// The settings of one level.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -395,3 +395,17 @@ fn options_of_the_protocol_get_advice_that_fits() {
         }
     }
 }
+
+#[test]
+fn a_host_keeps_its_valid_lifetime() {
+    let import = |of_group: &str, own: &str| {
+        let host = format!("host a {{ hardware ethernet 2:0:0:0:0:1; {own} }}");
+        dhcpd(None, &format!("subnet6 fd00::/64 {{ }} group {{ {of_group} {host} }}"), ["", ""])
+    };
+    let (valid, preferred) = ("default-lease-time 7200;", "preferred-lifetime 3600;");
+    check(import(valid, preferred), &[r#""ipv6":{"lease":"2h"}"#, "!half of that", "!--lease6"]);
+    check(import(valid, "default-lease-time 600;"), &[r#"{"lease":"10m"}"#, "half of that"]);
+    check(import("", "default-lease-time -1;"), &[r#"{"lease":"#, "half of that"]);
+    check(import("", preferred), &[r#"!"lease":"#, "--lease6"]);
+    check(import(valid, "fixed-address6 fd00::7;"), &[r#""lease":"2h","subnet":"fd00::/64""#]);
+}

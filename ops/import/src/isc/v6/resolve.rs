@@ -9,9 +9,9 @@ use crate::isc::DEFAULT_SECONDS;
 use crate::isc::hosts::HostDraft;
 use crate::isc::scope::{BlockIndex, GLOBAL, Step};
 use crate::network::Class;
-use crate::parameters::LeaseTimes;
 use crate::v6::on_links;
-use crate::v6::parameters::Parameters6;
+use crate::v6::parameters::{Parameters6, SECONDS_MAX};
+use ops_config_file::value::display_duration;
 
 const NO_CONDITION: &str = "Write a `when` into the pool, or a [[class]] with \
     `family = \"ipv6\"`, for these clients.";
@@ -117,16 +117,36 @@ impl Importer6<'_, '_> {
         let all: Vec<&Step> = all.filter(is_for_all).collect();
         host.host_name = all.iter().find_map(|step| step.values.dns_name.clone());
         let own = for_all(all.into_iter());
-        if own.preferred.is_some() || own.common.lease != LeaseTimes::default() {
-            let advice = "Set its valid lifetime with `leasehold host set NAME --lease6 TIME`.";
-            self.common.report.missing(&host.place, &format!("host {}", host.name), advice);
-        }
+        let valid = self.lifetime_of_host(&host, &own);
         let part = host.ipv6.get_or_insert_default();
+        part.valid = valid;
         part.options = own.options;
         // dhcpd knows a host with addresses only on their links.
         part.is_of_one_link = part.leases.iter().filter(|lease| lease.is_address()).count() == 1;
         self.place_on_link(&mut host, outer);
         self.network.hosts.push(host);
+    }
+
+    /// Returns the valid lifetime, and reports the times that a host cannot have.
+    fn lifetime_of_host(&mut self, host: &Host, own: &Parameters6) -> Option<u32> {
+        let (times, report) = (&own.common.lease, &mut self.common.report);
+        let valid = times.default.map(|seconds| seconds.clamp(1, SECONDS_MAX));
+        let shown = format!("host {}", host.name);
+        if times.renew.or(times.rebind).is_some() || valid.is_none() && own.preferred.is_some() {
+            let advice = "A host has only a valid lifetime, from which the other times follow. Set \
+                it with `leasehold host set NAME --lease6 TIME`.";
+            report.missing(&host.place, &shown, advice);
+        }
+        if let Some(valid) = valid
+            && (times.default, own.preferred) != (Some(valid), Some(valid.div_ceil(2)))
+        {
+            let advice = format!(
+                "The leases of this host are valid for {}, and preferred for half of that.",
+                display_duration(valid.into())
+            );
+            report.changed(&host.place, &shown, advice);
+        }
+        valid
     }
 
     /// An Interface-Id counts on one link, which a prefix does not name. Such a host gets the link

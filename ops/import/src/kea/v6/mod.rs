@@ -256,7 +256,7 @@ impl Importer6<'_, '_> {
             host.name = key_text(*kind, octets);
         }
         let (subnet, is_of_one_link) = (subnet.map(|it| it.prefix), subnet.is_some());
-        host.ipv6 = Some(Box::new(Host6 { subnet, is_of_one_link, leases, options }));
+        host.ipv6 = Some(Box::new(Host6 { subnet, is_of_one_link, leases, options, valid: None }));
         self.network.hosts.push(host);
     }
 }
