@@ -38,8 +38,10 @@ fn either_server_answers_the_first_renew_of_every_client_when_the_other_is_kille
         let newcomer = Client6::new(100 + killed as u32);
         bound.push((newcomer.obtain(&relays[survivor])?, newcomer));
         for (reply, client) in &bound {
-            let renewed =
-                relays[survivor].answer_if_any(&client.renew(reply))?.context("no Reply")?;
+            let renewed = relays[survivor].answer_if_any(&client.renew(reply))?;
+            let renewed = renewed.with_context(|| {
+                format!("no Reply for {:?}: {}", reply.leases(), cluster.last_words())
+            })?;
             assert_eq!(renewed.leases(), reply.leases());
             assert_eq!(renewed.option(option::SERVER_ID), reply.option(option::SERVER_ID));
         }

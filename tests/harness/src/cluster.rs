@@ -228,17 +228,16 @@ impl Cluster {
     }
 
     /// Waits until all members have applied the same log, and no further entry is being written.
+    /// Each must have a quorum: an isolated member receives the log, too, but only it knows the
+    /// leases of its journal.
     ///
     /// # Errors
     /// This did not happen in time.
     pub fn wait_level(&self) -> Result<()> {
         let mut before = None;
         wait::until("level cluster", wait::TIMEOUT, || {
-            let applied: Vec<f64> = self
-                .members
-                .iter()
-                .map(|member| member.metric("leasehold_raft_applied_index", &[]).ok().flatten())
-                .collect::<Option<_>>()?;
+            let applied: Vec<f64> =
+                self.members.iter().map(applied_with_quorum).collect::<Option<_>>()?;
             let level = applied.windows(2).all(|pair| pair[0] == pair[1]);
             // The index must be the same in two rounds. An entry that was being written has changed
             // it.
@@ -303,6 +302,14 @@ pub fn status(at: &MemberProcess) -> Result<Value> {
     let (status, body) = at.get("/v1/cluster")?;
     ensure!(status == 200, "/v1/cluster: {status} {body}");
     Ok(serde_json::from_str(&body)?)
+}
+
+/// Returns the index that a member has applied. `None` unless it has a quorum, and so has merged
+/// its journal.
+fn applied_with_quorum(member: &MemberProcess) -> Option<f64> {
+    let metric = |name, labels: &[&str]| member.metric(name, labels).ok().flatten();
+    ["quorum", "sole"].into_iter().find(|mode| metric("leasehold_mode", &[mode]) == Some(1.0))?;
+    metric("leasehold_raft_applied_index", &[])
 }
 
 /// Returns the status of one member as another one sees it.
