@@ -45,7 +45,7 @@ cd "$(dirname "$0")/.."
 may_be_root() { [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; }
 
 for part in "$@"; do
-  echo "== $part"
+  echo "== $part (after $SECONDS s)"
   case $part in
     packages)
       tests/install-packages.sh build
@@ -102,21 +102,16 @@ for part in "$@"; do
         "${as_root[@]}" python3 -B tests/differential/run.py --count "${IMPORT_COUNT:-20}" --seed "${IMPORT_SEED:-1}"
         continue
       fi
-      "${as_root[@]}" tests/namespaces/suite.sh
-      "${as_root[@]}" tests/namespaces/direct.sh
+      # Two suites must not install packages at the same time.
+      tests/install-packages.sh peers monitoring
+      "${as_root[@]}" tests/side-by-side.sh \
+        tests/namespaces/{suite,direct,downstream,ipv6,moving,prefixes,setup6,clusters,moving6,pair6}.sh
+      # These send floods or have tight limits of time.
       "${as_root[@]}" tests/namespaces/relayed.sh
-      "${as_root[@]}" tests/namespaces/ipv6.sh
       "${as_root[@]}" tests/namespaces/irregular.sh
       "${as_root[@]}" tests/namespaces/full_socket.sh
       "${as_root[@]}" tests/namespaces/guard.sh
       "${as_root[@]}" tests/namespaces/concentrator.sh
-      "${as_root[@]}" tests/namespaces/downstream.sh
-      "${as_root[@]}" tests/namespaces/prefixes.sh
-      "${as_root[@]}" tests/namespaces/clusters.sh
-      "${as_root[@]}" tests/namespaces/setup6.sh
-      "${as_root[@]}" tests/namespaces/pair6.sh
-      "${as_root[@]}" tests/namespaces/moving.sh
-      "${as_root[@]}" tests/namespaces/moving6.sh
       ;;
     install | machines)
       if ! may_be_root; then

@@ -34,7 +34,7 @@ read -ra DIRECT <<<"${DIRECT:-}"
 PLACES=(server1 server2 witness relay load "${CLIENTS[@]}" "${DIRECT[@]}")
 
 inside() { ip netns exec "$LAB-$1" "${@:2}"; }
-exists() { ip netns list | grep -q "^$LAB-$1\b"; }
+exists() { [ -e "/run/netns/$LAB-$1" ]; }
 
 # plug PLACE INTERFACE BRIDGE: a cable from PLACE to a bridge of the switch
 plug() {
