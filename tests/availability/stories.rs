@@ -21,6 +21,18 @@ use crate::vpns;
 pub(crate) struct Story {
     pub(crate) name: String,
     pub(crate) play: Box<dyn Fn() -> Result<()>>,
+    /// It has a limit of time or a heavy load, so no other story runs beside it.
+    pub(crate) alone: bool,
+}
+
+impl Story {
+    fn new(name: impl Into<String>, play: impl Fn() -> Result<()> + 'static) -> Self {
+        Story { name: name.into(), play: Box::new(play), alone: false }
+    }
+
+    fn alone(self) -> Self {
+        Story { alone: true, ..self }
+    }
 }
 
 /// New exchanges a second in stories; four of ten are new clients.
@@ -67,7 +79,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
             }
             let play = move || hit(shape, fault, hold, 1);
             let name = format!("{shape_name}: a member is {what}");
-            stories.push(Story { name, play: Box::new(play) });
+            stories.push(Story::new(name, play));
         }
     }
     for (shape_name, shape) in shapes.into_iter().take(2) {
@@ -77,19 +89,24 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
             }
             let play = move || hang_disks(shape, seconds * SECOND);
             let name = format!("{shape_name}: a disk hangs for {seconds} s");
-            stories.push(Story { name, play: Box::new(play) });
+            stories.push(Story::new(name, play).alone());
         }
     }
     if let Some(old) = std::env::var_os("LEASEHOLD_OLD_BIN") {
         for (shape_name, shape) in shapes.into_iter().take(2) {
             let old = std::path::PathBuf::from(&old);
             let name = format!("{shape_name}: the upgrade from fc4ce52");
-            stories.push(Story { name, play: Box::new(move || upgrade::play(shape, &old)) });
+            stories.push(Story::new(name, move || upgrade::play(shape, &old)).alone());
         }
     }
-    let mut add = |name: &str, play: fn() -> Result<()>| {
-        stories.push(Story { name: name.to_owned(), play: Box::new(play) });
-    };
+    if long {
+        for (shape_name, shape) in shapes.into_iter().take(2) {
+            let name = format!("{shape_name}: a member is killed 50 times");
+            stories.push(Story::new(name, move || kill_often(shape)).alone());
+        }
+    }
+    stories.push(Story::new("soak", soak::play).alone());
+    let mut add = |name: &str, play: fn() -> Result<()>| stories.push(Story::new(name, play));
     add("pair: the power fails everywhere", || lose_all_power(Shape::Pair));
     add("three servers: the power fails everywhere", || lose_all_power(Shape::Three));
     add("pair: files are damaged under load", || damage_often(Shape::Pair));
@@ -105,12 +122,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
         scarce::hands_change(Shape::PairWithWitness, Split, 10 * SECOND)
     });
     add("three servers: a mute server acknowledges too late", late_ack::play);
-    add("soak", soak::play);
     if long {
-        add("pair: a member is killed 50 times", || kill_often(Shape::Pair));
-        add("pair with witness: a member is killed 50 times", || {
-            kill_often(Shape::PairWithWitness)
-        });
         add("pair: a member is hung for 20 s", || hit(Shape::Pair, Hang, 20 * SECOND, 1));
         add("pair with witness: a member is hung for 20 s", || {
             hit(Shape::PairWithWitness, Hang, 20 * SECOND, 1)

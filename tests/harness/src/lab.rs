@@ -2,11 +2,12 @@
 //! that is the switch between them. Nothing of it touches the machine's own network.
 //!
 //! The namespaces have fixed names. So a suite has its own `main` (`harness = false`), calls
-//! [`inside`] first to get a private `/run/netns`, and has one [`Lab`] at a time.
+//! [`inside`] first to get a private `/run/netns`, and has one [`Lab`] at a time. For more, it calls
+//! [`run_apart`].
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4};
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
@@ -27,6 +28,8 @@ const SWITCH: &str = "switch";
 
 /// Set in the environment of the process that is in namespaces of its own.
 const INSIDE: &str = "LEASEHOLD_LAB_INSIDE";
+/// The arguments of `unshare` that make them.
+const OWN_NAMESPACES: [&str; 4] = ["--mount", "--net", "--propagation", "private"];
 
 /// Whether this process is in namespaces of its own; if it is not yet, it starts again inside some.
 ///
@@ -40,15 +43,25 @@ pub fn inside(suite: &str) -> Result<bool> {
         eprintln!("SKIPPED {suite}: network namespaces need root");
         return Ok(false);
     }
-    let namespaces = ["--mount", "--net", "--propagation", "private"];
-    let probe = Command::new("unshare").args(namespaces).arg("true").status();
+    let probe = Command::new("unshare").args(OWN_NAMESPACES).arg("true").status();
     if !probe.is_ok_and(|status| status.success()) {
         eprintln!("SKIPPED {suite}: this machine does not permit namespaces");
         return Ok(false);
     }
     let mut again = Command::new("unshare");
-    again.args(namespaces).arg("--").arg(std::env::current_exe()?);
+    again.args(OWN_NAMESPACES).arg("--").arg(std::env::current_exe()?);
     Err(again.args(std::env::args_os().skip(1)).env(INSIDE, "1").exec().into())
+}
+
+/// Runs this program with other arguments in namespaces of its own, and waits for its success.
+pub fn run_apart(arguments: &[&str]) -> Result<()> {
+    let program = std::env::current_exe()?;
+    let mut child = crate::process::spawn(Path::new("unshare"), |command| {
+        command.args(OWN_NAMESPACES).arg("--").arg(program).args(arguments).env(INSIDE, "1");
+    })?;
+    let status = child.wait()?;
+    ensure!(status.success(), "{status}");
+    Ok(())
 }
 
 /// The namespaces of one cluster; they end with this value, or with the mount namespace they are in.
