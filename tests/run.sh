@@ -2,9 +2,9 @@
 # run.sh: every test that CI runs, in the order in which a fault is found soonest.
 #
 # Usage: run.sh [packages] [build] [lint] [unit] [monitoring] [released] [conformance] [abuse]
-#        [cluster] [sso] [namespaces] [imports] [install] [availability] [machines] [alerts] [soak] [upgrade]
-#        [audit]
-#        (none: all but the last five)
+#        [cluster] [sso] [namespaces] [floods] [imports] [install] [availability] [machines] [alerts] [soak]
+#        [upgrade] [audit]
+#        (none: all but the last five; parts that are joined with + run two at a time)
 #   packages     installs what is missing (install-packages.sh)
 #   build        the whole workspace, release
 #   lint         formatting and clippy, without warnings; licences and sources of dependencies; the
@@ -17,10 +17,12 @@
 #   cluster      real processes on loopback, killed and restarted; the training of `make package`
 #   sso          single sign-on at a real OpenID Connect provider on loopback
 #   namespaces   in network namespaces: real DHCP clients, directly and behind a relay agent, and a
-#                dissector; the source guard; the access concentrator, also with two clusters; a
-#                socket that fills up; irregular messages, beside three other servers;
-#                the move from ISC dhcpd or Kea to Leasehold, and back. As root
-#                (sudo where that asks for no password), else skipped with a notice
+#                dissector; the access concentrator with prefixes, and with two clusters; the move
+#                from ISC dhcpd or Kea to Leasehold, and back. As root (sudo where that asks for no
+#                password), else skipped with a notice
+#   floods       in network namespaces, what needs the machine for itself: bursts through a relay
+#                agent; a socket that fills up; irregular messages, beside three other servers; the
+#                source guard; the concentrator with 10,000 subscribers; as root as above
 #   imports      imported configurations give the replies of ISC dhcpd, Kea and dnsmasq; as root as
 #                above. IMPORT_COUNT=20 are generated for each of them, from IMPORT_SEED=1 on
 #   install      the Debian packages on clean machines with systemd, in containers, and the commands of
@@ -38,8 +40,9 @@
 # Exit status: 0 all passed (or skipped with a notice), else that of what failed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-[ $# -gt 0 ] || set -- packages build lint unit monitoring released conformance abuse cluster \
-  sso namespaces imports install availability
+# The joined parts wait for timers most of the time. The longest one of each group is first.
+[ $# -gt 0 ] || set -- packages build lint unit monitoring abuse+released+conformance+sso cluster \
+  install+namespaces+imports floods availability
 
 # Debian's packages for the peers are wanted only where their suite can run.
 may_be_root() { [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; }
@@ -47,17 +50,26 @@ may_be_root() { [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; }
 for part in "$@"; do
   echo "== $part (after $SECONDS s)"
   case $part in
+    *+*)
+      # Two parts must not install packages at the same time.
+      tests/run.sh packages >/dev/null
+      IFS=+ read -ra joined <<<"$part"
+      tests/side-by-side.sh "${joined[@]/#/tests/run.sh }"
+      ;;
     packages)
       tests/install-packages.sh build
       if may_be_root; then tests/install-packages.sh peers monitoring; fi
       ;;
     # Always the whole workspace, with what only tests need: else cargo would choose other features of
     # some crates, and build everything again that uses them.
-    build) cargo build --release --workspace --all-targets --locked ;;
+    build)
+      cargo build --release --workspace --all-targets --locked
+      # The suites that start programs are not among all targets.
+      cargo build --release --workspace --test '*' --locked
+      ;;
     lint)
       cargo fmt --all --check
       cargo clippy --release --workspace --all-targets --locked -- -D warnings
-      # The suites that start programs are not among all targets.
       cargo clippy --release --workspace --test '*' --locked -- -D warnings
       tests/install-cargo-deny.sh
       cargo deny check licenses bans sources
@@ -77,14 +89,15 @@ for part in "$@"; do
       promtool check rules ops/deploy/alerts.yml
       promtool test rules tests/monitoring/*_test.yml
       ;;
-    released | conformance | abuse | cluster)
-      cargo test --release --workspace --locked --test "$part"
-      if [ "$part" = cluster ]; then
-        "${CARGO_TARGET_DIR:-target}/release/leasehold-training" --clients 4000
-      fi
+    released | conformance | abuse) cargo test --release --workspace --locked --test "$part" ;;
+    cluster)
+      # Its tests mostly wait, so two of them share a core.
+      RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))} \
+        cargo test --release --workspace --locked --test cluster
+      "${CARGO_TARGET_DIR:-target}/release/leasehold-training" --clients 4000
       ;;
     sso) tests/single-sign-on/run.sh ;;
-    namespaces | imports | alerts)
+    namespaces | floods | imports | alerts)
       if [ "$(id -u)" = 0 ]; then
         as_root=()
       elif may_be_root; then
@@ -104,9 +117,11 @@ for part in "$@"; do
       fi
       # Two suites must not install packages at the same time.
       tests/install-packages.sh peers monitoring
-      "${as_root[@]}" tests/side-by-side.sh \
-        tests/namespaces/{suite,direct,downstream,ipv6,moving,prefixes,setup6,clusters,moving6,pair6}.sh
-      # These send floods or have tight limits of time.
+      if [ "$part" = namespaces ]; then
+        "${as_root[@]}" tests/side-by-side.sh \
+          tests/namespaces/{direct,suite,downstream,ipv6,moving,prefixes,setup6,clusters,moving6,pair6}.sh
+        continue
+      fi
       "${as_root[@]}" tests/namespaces/relayed.sh
       "${as_root[@]}" tests/namespaces/irregular.sh
       "${as_root[@]}" tests/namespaces/full_socket.sh
