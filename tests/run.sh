@@ -22,7 +22,8 @@
 #                password), else skipped with a notice
 #   floods       in network namespaces, what needs the machine for itself: bursts through a relay
 #                agent; a socket that fills up; irregular messages, beside three other servers; the
-#                source guard; the concentrator with 10,000 subscribers; as root as above
+#                source guard; the concentrator with 10,000 subscribers, and how soon it learns of a
+#                release; as root as above
 #   imports      imported configurations give the replies of ISC dhcpd, Kea and dnsmasq; as root as
 #                above. IMPORT_COUNT=20 are generated for each of them, from IMPORT_SEED=1 on
 #   install      the Debian packages on clean machines with systemd, in containers, and the commands of
@@ -37,7 +38,7 @@
 #   upgrade      of the availability suite, the upgrades from fc4ce52, which it builds first
 #   audit        known weaknesses of dependencies, from a database on github.com. CI does not run
 #                it, because the answer changes from one day to the next
-# Exit status: 0 all passed (or skipped with a notice), else that of what failed.
+# Exit status: 0 all passed (or skipped with a notice), else that of what failed, or 1 for joined parts.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # The joined parts wait for timers most of the time. The longest one of each group is first.
@@ -119,7 +120,7 @@ for part in "$@"; do
       tests/install-packages.sh peers monitoring
       if [ "$part" = namespaces ]; then
         "${as_root[@]}" tests/side-by-side.sh \
-          tests/namespaces/{direct,suite,downstream,ipv6,moving,prefixes,setup6,clusters,moving6,pair6}.sh
+          tests/namespaces/{direct,suite,ipv6,moving,prefixes,setup6,clusters,moving6,pair6}.sh
         continue
       fi
       "${as_root[@]}" tests/namespaces/relayed.sh
@@ -127,6 +128,7 @@ for part in "$@"; do
       "${as_root[@]}" tests/namespaces/full_socket.sh
       "${as_root[@]}" tests/namespaces/guard.sh
       "${as_root[@]}" tests/namespaces/concentrator.sh
+      "${as_root[@]}" tests/namespaces/downstream.sh
       ;;
     install | machines)
       if ! may_be_root; then

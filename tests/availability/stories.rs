@@ -21,7 +21,7 @@ use crate::vpns;
 pub(crate) struct Story {
     pub(crate) name: String,
     pub(crate) play: Box<dyn Fn() -> Result<()>>,
-    /// It has a limit of time or a heavy load, so no other story runs beside it.
+    /// It has a tight time limit or a heavy load, so no other story runs beside it.
     pub(crate) alone: bool,
 }
 
