@@ -8,7 +8,7 @@ export PATH := $(HOME)/.cargo/bin:$(PATH)
 
 # Runs a command with the cached RocksDB, which it compiles first if need be.
 WITH_ROCKSDB := storage/with-rocksdb.sh
-CARGO := $(WITH_ROCKSDB) cargo
+CARGO := storage/bin/cargo
 
 DEMO_OPTIONS ?=
 PACKAGES ?= target/packages
@@ -76,12 +76,12 @@ compilers: toolchain
 
 # The example makes cargo choose the same features of all crates as for tests: both are one build.
 build: compilers
-	$(CARGO) build --release --locked --workspace --bins --example guard
+	$(CARGO) build --locked --workspace --bins --example guard
 
 demo: compilers
 	@[ "$$(id -u)" != 0 ] || tests/install-packages.sh demo
-	$(CARGO) build --release --locked --workspace --bin leasehold --bin leasehold-relay --example guard
-	$(CARGO_TARGET_DIR)/release/leasehold demo $(DEMO_OPTIONS)
+	$(CARGO) build --locked --workspace --bin leasehold --bin leasehold-relay --example guard
+	$(CARGO_TARGET_DIR)/debug/leasehold demo $(DEMO_OPTIONS)
 
 package: compilers
 	@tests/install-packages.sh rpm

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # with-rocksdb.sh: runs a command so that cargo links a cached RocksDB instead of compiling its own.
 #
-# Usage: with-rocksdb.sh COMMAND [ARGUMENT...]
+# Usage: with-rocksdb.sh [--light] COMMAND [ARGUMENT...]
+#   --light  use an unoptimized library, which compiles faster; for the dev profile
 #
 # The crate librocksdb-sys compiles more than 300 files one by one, and most of that time goes into
 # parsing the same headers. This script compiles the same sources with the same options as a few
@@ -25,17 +26,23 @@ fail() {
   exit 1
 }
 
+optimization=-O2
+if [ "${1:-}" = --light ]; then
+  optimization=-O0
+  shift
+fi
 if [ $# -eq 0 ]; then
   sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2
   exit 2
 fi
-[ -z "${ROCKSDB_LIB_DIR:-}" ] || exec "$@"
+# A library that an outer run of this script chose may have the other optimization level.
+[ -z "${ROCKSDB_LIB_DIR:-}" ] || [ "$ROCKSDB_LIB_DIR" = "${LEASEHOLD_CACHED_ROCKSDB:-}" ] || exec "$@"
 
 root=$(cd "$(dirname "$0")/.." && pwd)
 read -ra compiler <<<"${CXX:-c++}"
 read -ra own_flags <<<"${CXXFLAGS:-}"
 # What build.rs of the crate passes on Linux with our one optional feature, lz4.
-flags=(-std=c++20 -O2 -fPIC -ffunction-sections -fdata-sections -w -include cstdint
+flags=(-std=c++20 "$optimization" -fPIC -ffunction-sections -fdata-sections -w -include cstdint
   -DNDEBUG=1 -DLZ4=1 -DHAVE_ALIGNED_NEW -DHAVE_UINT128_EXTENSION -DOS_LINUX
   -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX -DROCKSDB_SCHED_GETCPU_PRESENT
   -DROCKSDB_AUXV_GETAUXVAL_PRESENT -DROCKSDB_FALLOCATE_PRESENT -DROCKSDB_RANGESYNC_PRESENT
@@ -77,6 +84,15 @@ default_jobs() {
   echo $((fitting < 1 ? 1 : fitting < cores ? fitting : cores))
 }
 
+# Prints a line every 15 seconds, until its standard input is closed.
+show_progress() {
+  local compiled
+  while read -r -t 15 || (($? > 128)); do
+    compiled=$(find . -name '*.o' | wc -l)
+    say "RocksDB: $compiled of $UNITS parts compiled after $SECONDS s"
+  done
+}
+
 # Leaves librocksdb.a in $folder. Units that an interrupted run has finished are not compiled again.
 compile() {
   local host crate lz4 files size unit jobs=${ROCKSDB_JOBS:-$(default_jobs)}
@@ -102,15 +118,16 @@ compile() {
   seq 0 $((UNITS - 1)) | xargs -P "$jobs" -I UNIT_NUMBER \
     bash -c '[ -e "$0.o" ] || { "$@" -c "$0.cc" -o "$0.part" && sync "$0.part" && mv "$0.part" "$0.o"; }' \
     UNIT_NUMBER "${compiler[@]}" "${flags[@]}" -I"$crate" -I"$crate/rocksdb" -I"$crate/rocksdb/include" \
-    -I"$crate/rocksdb/third-party/gtest-1.8.1/fused-src" -I"$lz4/liblz4/lib" ||
+    -I"$crate/rocksdb/third-party/gtest-1.8.1/fused-src" -I"$lz4/liblz4/lib" | show_progress ||
     fail "RocksDB could not be compiled. If the compiler was killed, memory was short: try ROCKSDB_JOBS=1." \
-      "Plain \`cargo build --release\` needs less memory and more time."
+      "Plain \`cargo build\` needs less memory and more time."
   rm -f library.part
   ar crsD library.part ./*.o
   sync library.part
   mv library.part "$folder/librocksdb.a"
   cd "$folder"
   rm -r units
+  say "RocksDB: compiled in $SECONDS s"
 }
 
 # The flags above are right for this kind of system only. On any other, the crate knows better.
@@ -135,4 +152,4 @@ if [ ! -e "$folder/librocksdb.a" ]; then
     [ -e "$folder/librocksdb.a" ] || compile
   ) 9>"$folder/lock"
 fi
-ROCKSDB_LIB_DIR=$folder ROCKSDB_STATIC=1 exec "$@"
+LEASEHOLD_CACHED_ROCKSDB=$folder ROCKSDB_LIB_DIR=$folder ROCKSDB_STATIC=1 exec "$@"

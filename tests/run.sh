@@ -64,14 +64,14 @@ for part in "$@"; do
     # Always the whole workspace, with what only tests need: else cargo would choose other features of
     # some crates, and build everything again that uses them.
     build)
-      cargo build --release --workspace --all-targets --locked
+      cargo build --workspace --all-targets --locked
       # The suites that start programs are not among all targets.
-      cargo build --release --workspace --test '*' --locked
+      cargo build --workspace --test '*' --locked
       ;;
     lint)
       cargo fmt --all --check
-      cargo clippy --release --workspace --all-targets --locked -- -D warnings
-      cargo clippy --release --workspace --test '*' --locked -- -D warnings
+      cargo clippy --workspace --all-targets --locked -- -D warnings
+      cargo clippy --workspace --test '*' --locked -- -D warnings
       tests/install-cargo-deny.sh
       cargo deny check licenses bans sources
       tests/lint/run.sh
@@ -80,7 +80,7 @@ for part in "$@"; do
     unit)
       tests/install-toolchain-test.sh
       tests/with-rocksdb-test.sh
-      cargo test --release --workspace --locked
+      cargo test --workspace --locked
       ;;
     monitoring)
       if ! command -v promtool >/dev/null; then
@@ -90,12 +90,12 @@ for part in "$@"; do
       promtool check rules ops/deploy/alerts.yml
       promtool test rules tests/monitoring/*_test.yml
       ;;
-    released | conformance | abuse) cargo test --release --workspace --locked --test "$part" ;;
+    released | conformance | abuse) cargo test --workspace --locked --test "$part" ;;
     cluster)
       # Its tests mostly wait, so two of them share a core.
       RUST_TEST_THREADS=${RUST_TEST_THREADS:-$((2 * $(nproc)))} \
-        cargo test --release --workspace --locked --test cluster
-      "${CARGO_TARGET_DIR:-target}/release/leasehold-training" --clients 4000
+        cargo test --workspace --locked --test cluster
+      "${CARGO_TARGET_DIR:-target}/debug/leasehold-training" --clients 4000
       ;;
     sso) tests/single-sign-on/run.sh ;;
     namespaces | floods | imports | alerts)
@@ -138,9 +138,9 @@ for part in "$@"; do
       target=${CARGO_TARGET_DIR:-target}
       # The target folder outlives a clone, and the suites expect the packages of one release.
       rm -rf "$target/packages"
-      ops/deploy/package.sh "$target/release" "$target/packages"
+      ops/deploy/package.sh "$target/debug" "$target/packages"
       if [ "$(id -u)" = 0 ]; then as_root=(); else as_root=(sudo -n --preserve-env=XDG_CACHE_HOME); fi
-      machines=(tests/machines/run.sh "$target/packages" "$target/release/leasehold-load")
+      machines=(tests/machines/run.sh "$target/packages" "$target/debug/leasehold-load")
       if [ "$part" = machines ]; then
         "${as_root[@]}" "${machines[@]}"
         continue
@@ -163,7 +163,7 @@ for part in "$@"; do
         export LEASEHOLD_OLD_BIN
         only=(-- "upgrade from")
       fi
-      cargo test --release --workspace --locked --test availability "${only[@]}"
+      cargo test --workspace --locked --test availability "${only[@]}"
       ;;
     audit)
       tests/install-cargo-deny.sh

@@ -18,7 +18,7 @@ esac
 cd "$(dirname "$0")/../.."
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 host=$(rustc -vV | sed -n 's/^host: //p')
-server=$target/$host/delivery/leasehold
+server=$target/$host/release/leasehold
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -41,15 +41,15 @@ find_profdata() {
 # build_server FLAGS. With --target, build scripts and macros do not get the flags.
 build_server() {
   RUSTFLAGS="${RUSTFLAGS:-} $1" storage/with-rocksdb.sh \
-    cargo build --profile delivery --locked --target "$host" --package ops --bin leasehold
+    cargo build --release --locked --target "$host" --package ops --bin leasehold
 }
 
 checksum() { cat "$@" | sha256sum | cut -c 1-16; }
 
 # Sets TRAINING to a profile. It is used again while the program and its training stay the same.
 train() {
-  local trainer=$target/delivery/leasehold-training
-  cargo build --profile delivery --locked --package tests --bin leasehold-training
+  local trainer=$target/release/leasehold-training
+  cargo build --release --locked --package tests --bin leasehold-training
   build_server "-Cprofile-generate --cfg=instrumented"
   TRAINING=$target/profiles/trained-$(checksum "$server" "$trainer")
   [ ! -e "$TRAINING" ] || return 0
@@ -75,5 +75,5 @@ else
   build_server "-Cprofile-use=$profile"
   cp "$profile" "$target/programs/leasehold.profdata"
 fi
-cargo build --profile delivery --locked --package server-relay --bin leasehold-relay
-install "$server" "$target/delivery/leasehold-relay" "$target/programs"
+cargo build --release --locked --package server-relay --bin leasehold-relay
+install "$server" "$target/release/leasehold-relay" "$target/programs"

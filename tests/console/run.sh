@@ -12,7 +12,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 "$here/../install-packages.sh" console
-bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/release/leasehold}
+bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/debug/leasehold}
 # Debian's Selenium belongs to Debian's Python.
 /usr/bin/python3 "$here/console.py" "$bin" "$@"
 if [ -z "${CONSOLE_URL:-}" ]; then

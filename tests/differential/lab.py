@@ -14,7 +14,7 @@ import packets
 from packets import GATEWAY, GATEWAY_MAC, SERVER, SERVER_MAC
 
 TARGET = os.environ.get("CARGO_TARGET_DIR", Path(__file__).resolve().parents[2] / "target")
-LEASEHOLD = os.path.abspath(os.environ.get("LEASEHOLD_BIN", f"{TARGET}/release/leasehold"))
+LEASEHOLD = os.path.abspath(os.environ.get("LEASEHOLD_BIN", f"{TARGET}/debug/leasehold"))
 MEMBER = f"""[member]
 id = 1
 data_dir = "data"

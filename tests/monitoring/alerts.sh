@@ -16,7 +16,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$here/../namespaces"
-TARGET=${CARGO_TARGET_DIR:-$here/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$here/../../target}/debug
 LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold}
 export RELAY_BIN=${RELAY_BIN:-$TARGET/leasehold-relay}
 LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}

@@ -24,7 +24,7 @@ if [ $# -gt 1 ]; then
   exit $status
 fi
 DRIVER=$1
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} RELAY_BIN=${RELAY_BIN:-$TARGET/leasehold-relay}
 LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 export LAB=lhconc$$ LEASE=${LEASE:-3600} LAST=10.16.100.255

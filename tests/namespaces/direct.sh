@@ -16,7 +16,7 @@
 # so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/release/leasehold}
+export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold}
 export LAB=lhdirect$$ LEASE=${LEASE:-20} MODE=witness INTERFACE=eth1
 CLIENTS="direct1 direct2 direct3 direct4 direct5"
 export DIRECT="$CLIENTS squatter"

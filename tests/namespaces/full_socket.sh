@@ -9,7 +9,7 @@
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhsock$$ MODE=single
 LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 CLIENTS=2000

@@ -14,7 +14,7 @@
 # checked here (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-GUARD_BIN=${GUARD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/release/examples/guard}
+GUARD_BIN=${GUARD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/examples/guard}
 
 SUITE="source guard"
 # shellcheck source=checks.sh

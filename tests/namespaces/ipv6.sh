@@ -12,7 +12,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 [ $# -gt 0 ] || set -- direct dhcrelay concentrator
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhsix$$ MODE=pair
 SUITE="DHCPv6 clients"
 # shellcheck source=clients.sh

@@ -9,7 +9,7 @@
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhodd$$ MODE=single LAST=10.16.255.255
 SEED=${SEED:-1} CLIENTS=${CLIENTS:-600}
 

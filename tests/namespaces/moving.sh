@@ -22,7 +22,7 @@ if [ $# -gt 1 ]; then
 fi
 OLD=$1
 case $OLD in isc | kea) ;; *) sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2; exit 2 ;; esac
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold}
 LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 export LAB=lhmoving$$ MODE=witness DIRECT="old direct"

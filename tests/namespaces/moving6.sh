@@ -11,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")"
 [ $# -gt 0 ] || set -- isc kea
 HERE=$PWD SUITE="moving in with DHCPv6"
-LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/release/leasehold}
+LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold}
 export LAB=lhmoving6$$ DIRECT="home printer"
 # shellcheck source=checks.sh
 . ./checks.sh

@@ -13,7 +13,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 [ $# -gt 0 ] || set -- kea leasehold
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} RELAY_BIN=${RELAY_BIN:-$TARGET/leasehold-relay}
 export LAB=lhpd$$ MODE=single LEASE=3600 IPV6=1
 SUITE="prefixes" SERVER=2001:db8:ff::1 kind=$1

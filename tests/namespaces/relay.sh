@@ -15,7 +15,7 @@ set -euo pipefail
 folder=$(cd "$(dirname "$0")" && pwd)
 LAB=${LAB:-lhlab}
 STATE=${STATE:?set STATE to a folder}
-RELAY_BIN=${RELAY_BIN:-${CARGO_TARGET_DIR:-$folder/../../target}/release/leasehold-relay}
+RELAY_BIN=${RELAY_BIN:-${CARGO_TARGET_DIR:-$folder/../../target}/debug/leasehold-relay}
 inside() { ip netns exec "$LAB-relay" "$@"; }
 # Its sockets are open until the last thread has ended, which may be after the first has become a zombie.
 running() { grep -qs '^State:\s[^ZX]' "/proc/$(cat "$STATE/relay.pid")"/task/*/status; }

@@ -11,7 +11,7 @@
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhrelayed$$ MODE=witness
 LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 SUITE="relayed clients"

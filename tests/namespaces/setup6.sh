@@ -6,7 +6,7 @@
 # Exit status: 0 all checks passed, or nothing could be checked here; 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/release/leasehold} LAB=lhset$$
+export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold} LAB=lhset$$
 SUITE="setup with IPv6"
 # shellcheck source=clients.sh
 . ./clients.sh

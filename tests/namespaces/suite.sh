@@ -16,7 +16,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 DRIVER=${1:-leasehold}
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/release
+TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
 export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold}
 LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 export LAB=lhsuite$$ LEASE=${LEASE:-20}

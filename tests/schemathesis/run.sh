@@ -10,7 +10,7 @@
 set -euo pipefail
 VERSION=4.32.5
 here=$(cd "$(dirname "$0")" && pwd)
-bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/release/leasehold}
+bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/debug/leasehold}
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/schemathesis-$VERSION
 if [ ! -x "$tools/bin/schemathesis" ]; then
   python3 -m venv "$tools"

@@ -6,7 +6,7 @@
 # Exit status: 0 everything worked.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/release/leasehold}
+bin=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$here/../../target}/debug/leasehold}
 version=$(sha256sum <"$here/package-lock.json" | cut -c 1-16)
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/leasehold/single-sign-on/$version
 command -v npm >/dev/null || "$here/../install-packages.sh" node

@@ -76,7 +76,7 @@ pub fn binary() -> Result<PathBuf> {
         .find(|path| path.is_file())
         .with_context(|| {
             format!(
-                "no leasehold beside {}; build it (cargo build --release -p ops) or set \
+                "no leasehold beside {}; build it (make build) or set \
                      LEASEHOLD_BIN",
                 own.display()
             )

@@ -18,7 +18,7 @@ set -euo pipefail
 MODE=${MODE:-witness} LAST=${LAST:-10.31.255.0}
 PERMITTED=${PERMITTED:-'"10.16.0.0/12", "192.0.2.0/24"'}
 PERMITTED+=${IPV6:+', "2001:db8:ff::/64"'}
-LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$(dirname "$0")/../../../target}/release/leasehold}
+LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$(dirname "$0")/../../../target}/debug/leasehold}
 
 names() {
   case $MODE in

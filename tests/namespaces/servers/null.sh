@@ -6,7 +6,7 @@
 set -euo pipefail
 # shellcheck source=driver.sh
 . "$(dirname "$0")/driver.sh"
-LOAD_BIN=${LOAD_BIN:-${CARGO_TARGET_DIR:-$(dirname "$0")/../../../target}/release/leasehold-load}
+LOAD_BIN=${LOAD_BIN:-${CARGO_TARGET_DIR:-$(dirname "$0")/../../../target}/debug/leasehold-load}
 
 names() { echo server1; }
 launch() { exec ip netns exec "$LAB-$1" "$LOAD_BIN" nullserver --listen "$(address "$1"):67"; }
