@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # install-packages.sh: installs, from Debian's own packages, what the build and the tests need
-# and this machine lacks. No service of any of them is started.
+# and this machine lacks. None of their services is started, or left enabled for the next boot.
 #
 # Usage: install-packages.sh [build] [demo] [peers] [console] [monitoring] [profiles] [rpm] [shellcheck] [python] [node]
 #        (none named: build and peers)
@@ -35,7 +35,7 @@ for group in "$@"; do
     rpm) wanted+=(rpm) ;;
     shellcheck) wanted+=(shellcheck) ;;
     python) wanted+=(python3-venv) ;;
-    node) wanted+=(nodejs npm) ;;
+    node) command -v npm >/dev/null || wanted+=(nodejs npm) ;;
     monitoring) wanted+=(prometheus) ;;
     *) sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2; exit 2 ;;
   esac
@@ -61,13 +61,32 @@ if [ "$(id -u)" != 0 ]; then
   as_root=(sudo)
 fi
 
+# Prints the links that start services at boot, for systemd and for init scripts.
+enabled_services() {
+  printf '%s\n' /etc/systemd/{system,user}/*.{wants,requires}/* /etc/rc[2-5S].d/S* | sort
+}
+shopt -s nullglob
+enabled_before=$(enabled_services)
+own_policy=
+restore_services() {
+  local link
+  comm -13 <(echo "$enabled_before") <(enabled_services) | while read -r link; do
+    case $link in
+      /etc/rc*) "${as_root[@]}" mv "$link" "${link%/*}/K01${link##*/S??}" ;;
+      *) "${as_root[@]}" rm "$link" ;;
+    esac
+  done
+  [ -z "$own_policy" ] || "${as_root[@]}" rm -f "$own_policy"
+}
+trap restore_services EXIT
+
 # A DHCP server that Debian starts on installation would answer on the machine's real network:
 # a policy-rc.d that forbids every start stands while apt works, unless the machine has its own.
 policy=/usr/sbin/policy-rc.d
 if ! [ -e $policy ]; then
   printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee $policy >/dev/null
   "${as_root[@]}" chmod 755 $policy
-  trap '"${as_root[@]}" rm -f $policy' EXIT
+  own_policy=$policy
 fi
 # An installation that somebody broke off would make apt refuse everything; finishing it is safe.
 "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive dpkg --configure -a >/dev/null 2>&1 || true
