@@ -13,7 +13,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import large_site
-from relay_agent import ACK, DISCOVER, NAK, Client
+from dhcp_codec import ACK, DISCOVER, NAK
+from relay_agent import Client
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from subnets import call, choose, column, export

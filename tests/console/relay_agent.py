@@ -4,24 +4,15 @@ import os
 import socket
 from contextlib import suppress
 
-DISCOVER, OFFER, REQUEST, ACK, NAK = 1, 2, 3, 5, 6
-COOKIE = bytes([99, 130, 83, 99])
-HEADER_LEN = 236
+from dhcp_codec import ACK, COOKIE, DISCOVER, OFFER, REQUEST, header, option6, options_of, relay_header6, tagged
+
 # RFC 8357: the server replies to the port of the request, so the test needs no port 67.
 SOURCE_PORT = bytes([19, 0])
 ATTEMPTS = 60
 
 
 def option(code, value):
-    return bytes([code, len(value), *value]) if value else b""
-
-
-def options_of(reply):
-    found, at = {}, HEADER_LEN + len(COOKIE)
-    while reply[at] != 255:
-        found[reply[at]] = reply[at + 2 : at + 2 + reply[at + 1]]
-        at += 2 + reply[at + 1]
-    return found
+    return tagged(code, value) if value else b""
 
 
 class Client:
@@ -35,9 +26,9 @@ class Client:
 
     def ask(self, kind, more=b"", ciaddr="0.0.0.0", attempts=ATTEMPTS):
         """Returns the type of the reply and its address, or None."""
-        addresses = b"".join(map(socket.inet_aton, (ciaddr, "0.0.0.0", "0.0.0.0", self.giaddr)))
-        header = bytes([1, 1, 6, 1]) + os.urandom(4) + bytes(4) + addresses + bytes.fromhex(self.mac.replace(":", ""))
-        message = header.ljust(HEADER_LEN, b"\0") + COOKIE + option(53, [kind]) + more + self.own + b"\xff"
+        chaddr = bytes.fromhex(self.mac.replace(":", ""))
+        message = header(int.from_bytes(os.urandom(4)), chaddr, giaddr=self.giaddr, ciaddr=ciaddr)
+        message += COOKIE + option(53, [kind]) + more + self.own + b"\xff"
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as port:
             port.bind((self.giaddr, 0))
             port.settimeout(0.5)
@@ -65,11 +56,7 @@ class Client:
         return self.ask(REQUEST, ciaddr=self.address)[0]
 
 
-SOLICIT, REQUEST6, RELEASE6, RELAY_FORWARD = 1, 3, 8, 12
-
-
-def option6(code: int, value: bytes) -> bytes:
-    return code.to_bytes(2, "big") + len(value).to_bytes(2, "big") + value
+SOLICIT, REQUEST6, RELEASE6 = 1, 3, 8
 
 
 def options6_of(octets: bytes) -> dict[int, bytes]:
@@ -85,8 +72,7 @@ class Client6:
 
     def __init__(self, port: int, link: str, duid: str, modem: str, mac: str = "") -> None:
         self.port, self.duid = port, duid
-        addresses = b"".join(socket.inet_pton(socket.AF_INET6, one) for one in (link, "fe80::1"))
-        self.relay = bytes([RELAY_FORWARD, 0]) + addresses + option6(37, bytes(4) + modem.encode()) + option6(135, bytes(2))
+        self.relay = relay_header6(link) + option6(37, bytes(4) + modem.encode()) + option6(135, bytes(2))
         if mac:
             self.relay += option6(79, bytes.fromhex("0001" + mac.replace(":", "")))
         self.options = {1: bytes.fromhex(duid), 3: bytes(12), 8: bytes(2), 25: bytes(12)}

@@ -3,7 +3,7 @@
 Every field counts, except for what docs/operate/importers.md lists under "What is different".
 """
 
-from packets import add_options
+from dhcp_codec import add_options
 
 # The options whose sub-options may come in any order.
 CAPSULES = (43, 175)

@@ -4,9 +4,11 @@ import socket
 import struct
 from dataclasses import dataclass, field
 
+import dhcp_codec
+from dhcp_codec import COOKIE, add_options, tagged
+
 SERVER, GATEWAY = "10.255.0.1", "10.255.0.254"
 SERVER_MAC, GATEWAY_MAC = "02:ff:00:00:00:01", "02:ff:00:00:00:fe"
-DISCOVER, OFFER, REQUEST, ACK = 1, 2, 3, 5
 
 
 def octets(mac):
@@ -25,11 +27,11 @@ class Client:
 
     def frame(self, xid, more):
         relay = socket.inet_aton(self.relay or "0.0.0.0")
-        message = struct.pack("!4BIHH12x", 1, 1, 6, bool(self.relay), xid, 0, 0x8000) + relay
-        message += octets(self.mac).ljust(208, b"\0") + b"c\x82Sc"
+        giaddr, hops = self.relay or "0.0.0.0", bool(self.relay)
+        message = dhcp_codec.header(xid, octets(self.mac), giaddr=giaddr, hops=hops, flags=0x8000) + COOKIE
         options = more | {57: struct.pack("!H", 1400)} | self.options
         for code in sorted(options, key=lambda code: code == 82):
-            message += bytes([code, len(options[code])]) + options[code]
+            message += tagged(code, options[code])
         message = (message + b"\xff").ljust(300, b"\0")
         datagram = struct.pack("!4H", 67 if self.relay else 68, 67, 8 + len(message), 0) + message
         target = socket.inet_aton(SERVER if self.relay else "255.255.255.255")
@@ -52,13 +54,3 @@ def parse(frame):
             add_options(reply, value)
         reply[name] = b"" if overload & bit else value.split(b"\0")[0]
     return int.from_bytes(message[4:8], "big"), reply
-
-
-def add_options(options, data):
-    at = 0
-    while at < len(data) and data[at] != 255:
-        end = at + 2 + data[at + 1] if data[at] else at + 1
-        if data[at]:
-            options[data[at]] = options.get(data[at], b"") + data[at + 2 : end]
-        at = end
-    return options

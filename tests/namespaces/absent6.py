@@ -10,11 +10,9 @@ import struct
 import sys
 import time
 
+from dhcp_codec import option6, relay_header6
+
 IP_FREEBIND = 15
-
-
-def option(code: int, value: bytes) -> bytes:
-    return struct.pack("!HH", code, len(value)) + value
 
 
 def sender(host: ipaddress.IPv6Address) -> socket.socket:
@@ -25,10 +23,10 @@ def sender(host: ipaddress.IPv6Address) -> socket.socket:
 
 
 server, first, link = map(ipaddress.IPv6Address, sys.argv[1:])
-header = bytes([12, 0]) + link.packed + ipaddress.IPv6Address("fe80::1").packed
+header = relay_header6(str(link))
 for number, each in enumerate(itertools.cycle([sender(first + n) for n in range(100)])):
-    request = bytes([11, 0, 0, 1]) + option(1, struct.pack("!HQ", 2, number))
+    request = bytes([11, 0, 0, 1]) + option6(1, struct.pack("!HQ", 2, number))
     # The reply repeats the Interface-Id, so few replies fill a buffer.
-    each.sendto(header + option(18, bytes(800)) + option(9, request), (str(server), 547))
+    each.sendto(header + option6(18, bytes(800)) + option6(9, request), (str(server), 547))
     if number % 5 == 0:
         time.sleep(0.001)

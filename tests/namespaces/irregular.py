@@ -11,21 +11,16 @@ import pathlib
 import random
 import select
 import socket
-import struct
 import sys
 from dataclasses import dataclass, field
 
+from dhcp_codec import ACK, COOKIE, DISCOVER, OFFER, REQUEST, header, options_of, tagged
+
 RELAY, SERVER = "10.16.0.2", "192.0.2.1"
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/irregular-messages.md"
-DISCOVER, OFFER, REQUEST, ACK = 1, 2, 3, 5
-COOKIE = bytes([99, 130, 83, 99])
 AT_ONCE, WAIT_SECONDS, ATTEMPTS = 40, 0.3, 2
 # A server cannot do without these. Each has faults of its own below.
 NEEDED = {50, 52, 53, 54, 61, 82}
-
-
-def tagged(code, value):
-    return bytes([code, len(value)]) + value
 
 
 @dataclass
@@ -41,12 +36,7 @@ class Client:
     header: dict = field(default_factory=dict)
 
     def message(self, kind, chosen):
-        fields = {"htype": 1, "hlen": 6, "hops": 1, "secs": 0, "flags": 0, "text": b"", **self.header}
-        octets = struct.pack(
-            "!BBBBIHH", 1, fields["htype"], fields["hlen"], fields["hops"], self.number, fields["secs"], fields["flags"]
-        )
-        octets += bytes(12) + socket.inet_aton(RELAY) + (b"\x02\x77" + self.number.to_bytes(4)).ljust(16, b"\0")
-        octets += fields["text"].ljust(192, b"\0") + self.cookie
+        octets = header(self.number, b"\x02\x77" + self.number.to_bytes(4), giaddr=RELAY, **self.header) + self.cookie
         for code, value in {53: bytes([kind]), **chosen}.items():
             octets += tagged(code, value) * (2 if code == self.repeats else 1)
         octets += self.extra + (b"" if self.agent is None else tagged(82, self.agent)) + self.end
@@ -101,15 +91,6 @@ def clients(seed, count):
     draw, faults = random.Random(seed), list(FAULTS)
     chosen = (faults[number % len(faults)] for number in range(count))
     return [Client(number + 1, fault, **FAULTS[fault](draw)) for number, fault in enumerate(chosen)]
-
-
-def options_of(octets):
-    found, at = {}, 240
-    while at + 1 < len(octets) and octets[at] != 255:
-        if octets[at] != 0:
-            found[octets[at]] = octets[at + 2 : at + 2 + octets[at + 1]]
-        at += 2 + octets[at + 1] if octets[at] != 0 else 1
-    return found
 
 
 def served_of(relay, group):
