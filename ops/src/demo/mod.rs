@@ -96,6 +96,11 @@ pub(crate) struct Plan {
 /// A member does not start, or a client was not served.
 pub(crate) fn run(plan: &Plan) -> Result<()> {
     let began = Instant::now();
+    if cfg!(debug_assertions) {
+        println!(
+            "note        this is a debug build, not for measuring performance; use `make bench` for that"
+        );
+    }
     let stop = watch_signals()?;
     let mut members = Members::new()?;
     let mut concentrator = match DemoConcentrator::new(members.directory()) {
