@@ -40,6 +40,19 @@ expect "other flags give another one" test "$(CXXFLAGS=-g library)" != "$first" 
 expect "another compiler does, too" test "$(VERSION=2 library)" != "$first" -a -s "$CALLS"
 expect "a given library is kept" test "$(ROCKSDB_LIB_DIR=/given library)" = /given -a ! -s "$CALLS"
 
+light=$(storage/with-rocksdb.sh --light printenv ROCKSDB_LIB_DIR 2>"$work/said")
+expect "the light library is another one" test "$light" != "$first" -a -e "$light/librocksdb.a"
+mkdir "$work/cargo"
+printf '#!/bin/sh\nprintenv ROCKSDB_LIB_DIR\n' >"$work/cargo/cargo"
+chmod +x "$work/cargo/cargo"
+linked_by() { PATH=$PWD/storage/bin:$work/cargo:$PATH storage/with-rocksdb.sh --light sh -c "cargo $1"; }
+for arguments in build "test install" "test --profile dev" "run -- --release"; do
+  expect "cargo $arguments links the light library" test "$(linked_by "$arguments")" = "$light"
+done
+for arguments in "build --release" "build -r" "test --profile checked" "install --path ops"; do
+  expect "cargo $arguments links the optimized library" test "$(linked_by "$arguments")" = "$first"
+done
+
 expect "the command does not run after a failure" test -z "$(VERSION=3 KILLED=2.cc library)"
 expect "the failure has advice" grep -q ROCKSDB_JOBS=1 "$work/said"
 before=$(wc -l <"$CALLS")
