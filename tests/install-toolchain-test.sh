@@ -54,7 +54,8 @@ check() {
 }
 
 RUSTUP='rustup toolchain install stable --profile minimal -c clippy,rustfmt;'
-check "new enough" 0 '' "cargo 1.90.0" rustup online
+check "new enough" 0 '' "cargo 1.95.0" rustup online
+check "one release too old" 0 "$RUSTUP" "cargo 1.94.1" rustup
 check "newer" 0 '' "cargo 1.100.1"
 check "rustup with an old toolchain" 0 "$RUSTUP" "cargo 1.75.0" rustup
 check "Debian's old cargo, Debian's rustup" 0 "apt-cache .*apt-get .*install .*rustup;$RUSTUP" \
