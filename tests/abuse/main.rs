@@ -6,7 +6,7 @@
 //! must be served, and the process must not have grown. No result depends on how fast that is.
 //!
 //! One server serves all tests, one test at a time. It has a history: each of its million addresses
-//! had a client, on a line of its own.
+//! had a client, on a line of its own. Outside the long tier, only some of them had one.
 //!
 //! A process grows a little whatever it does, because of its allocator and storage. So every abuse
 //! is done once at a small scale before the memory is measured. [`GROWTH_MAX`] is far below the
@@ -32,6 +32,7 @@ use tests::load::{self, Background, LoadOptions, Retransmit, Summary};
 use tests::packet::{Packet, kind};
 use tests::requestor::{Key, bulk_query, query};
 use tests::stream::{Connection, Framing};
+use tests::tier::is_long;
 use tests::wait::{self, TIMEOUT};
 
 /// The most octets by which the process may grow during an abuse.
@@ -73,7 +74,7 @@ static VICTIM: LazyLock<Result<Mutex<Victim>>> = LazyLock::new(|| {
     Ok(Mutex::new(Victim { cluster, relay, next_client: 0 }))
 });
 
-/// Gives each address to a client for half a minute. Some clients release theirs.
+/// Gives addresses to clients for half a minute. Some clients release theirs.
 fn age(cluster: &Cluster) -> Result<()> {
     cluster.apply(&NETWORK.replace("\"2h\"", "\"30s\"\nmin = \"30s\""))?;
     cluster.wait_ready()?;
@@ -82,7 +83,8 @@ fn age(cluster: &Cluster) -> Result<()> {
     options.outstanding = Some(1024);
     options.retransmit = Retransmit::Every(Duration::from_secs(1));
     options.duration = Duration::from_secs(3600);
-    options.count = Some(CONFIGURED as u64 * 10 / 9);
+    let addresses = if is_long() { CONFIGURED } else { CONFIGURED / 32 };
+    options.count = Some(addresses as u64 * 10 / 9);
     options.first_client = FORMER_CLIENTS;
     options.clients = 1 << 24;
     let start = Instant::now();
@@ -167,7 +169,9 @@ impl Victim {
         let sender = Relay::bind(source, self.dhcp()).context("the flood's address")?;
         // Some ten thousand messages a second. If there were more, the kernel would drop some
         // before the server receives them, and their number would depend on the machine.
-        let flood = Flood { burst: 16, pause: Duration::from_millis(1), least };
+        // The light build reads fewer.
+        let (burst, least) = if is_long() { (16, least) } else { (4, least / 4) };
+        let flood = Flood { burst, pause: Duration::from_millis(1), least };
         let flood = flood.start(sender, datagram);
         let served = (0..scale.of(40)).try_for_each(|_| self.others_are_served());
         let sent = flood.stop()?;

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use tests::load::{AckKind, AckTail};
 use tests::member::MemberProcess;
+use tests::tier::deadline;
 use tests::wait;
 
 use crate::fault::Fault;
@@ -34,7 +35,7 @@ pub(crate) fn play() -> Result<()> {
     let server = &stage.cluster.members[FULL as usize - 1];
     stops_and_says_why(server).with_context(|| server.last_words())?;
     for other in stage.cluster.members.iter().filter(|member| member.id != FULL) {
-        wait::until("ready member", SERVICE_TIMEOUT, || other.is_ready().then_some(()))
+        wait::until("ready member", deadline(SERVICE_TIMEOUT), || other.is_ready().then_some(()))
             .with_context(|| other.last_words())?;
     }
     new_clients_are_served(&stage, 2000).context("while the disk is full")?;
@@ -42,7 +43,7 @@ pub(crate) fn play() -> Result<()> {
     let start = Instant::now();
     Fault::FullDisk.heal(&stage.lab, &mut stage.cluster, FULL)?;
     let took = start.elapsed();
-    ensure!(took < SERVICE_TIMEOUT, "the recovery took {took:?}");
+    ensure!(took < deadline(SERVICE_TIMEOUT), "the recovery took {took:?}");
     stage.cluster.wait_ready()?;
     new_clients_are_served(&stage, 500).context("with room again")?;
     stage.close(&[])?.clients_content()
@@ -51,7 +52,7 @@ pub(crate) fn play() -> Result<()> {
 /// An election also makes a server unready for a moment. So only its last change counts.
 fn stops_and_says_why(server: &MemberProcess) -> Result<()> {
     let mut last_ready = Instant::now();
-    wait::until("end of service with its reason in the log", NOTICE_TIMEOUT, || {
+    wait::until("end of service with its reason in the log", deadline(NOTICE_TIMEOUT), || {
         if server.is_ready() {
             last_ready = Instant::now();
             return None;
@@ -59,7 +60,7 @@ fn stops_and_says_why(server: &MemberProcess) -> Result<()> {
         names_the_reason(&server.log()).then_some(())
     })?;
     let unexplained = last_ready.elapsed();
-    ensure!(unexplained < LOG_TIMEOUT, "the reason was logged after {unexplained:?}");
+    ensure!(unexplained < deadline(LOG_TIMEOUT), "the reason was logged after {unexplained:?}");
     Ok(())
 }
 
@@ -71,7 +72,7 @@ fn names_the_reason(log: &str) -> bool {
 /// Waits until more than `count` further clients have got a lease.
 fn new_clients_are_served(stage: &Stage, count: usize) -> Result<()> {
     let (mut tail, mut served) = (AckTail::at_end(&stage.acks()), 0);
-    wait::until(&format!("leases for {count} new clients"), SERVICE_TIMEOUT, || {
+    wait::until(&format!("leases for {count} new clients"), deadline(SERVICE_TIMEOUT), || {
         served += tail.more().ok()?.iter().filter(|ack| ack.kind == AckKind::Dora).count();
         (served > count).then_some(())
     })

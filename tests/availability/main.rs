@@ -19,8 +19,7 @@
 //!
 //! Usage: `availability [--list] [TEXT...]`: the stories whose names contain one of the texts. With
 //! `LEASEHOLD_LONG=1`, stories that take minutes run, too. With the program of fc4ce52 in
-//! `LEASEHOLD_OLD_BIN`, so do the upgrades from it. Without root, the suite prints a notice and
-//! succeeds.
+//! `LEASEHOLD_OLD_BIN`, so do the upgrades from it. The suite needs root.
 
 mod attack;
 mod fault;
@@ -52,8 +51,7 @@ fn main() -> ExitCode {
     let (flags, texts): (Vec<String>, Vec<String>) =
         arguments.into_iter().partition(|argument| argument.starts_with('-'));
     let has_flag = |wanted: &str| flags.iter().any(|flag| flag == wanted);
-    let long = std::env::var_os("LEASEHOLD_LONG").is_some();
-    let mut chosen = stories::all(long);
+    let mut chosen = stories::all(tests::tier::is_long());
     chosen.retain(|story| {
         texts.is_empty() || texts.iter().any(|text| story.name.contains(text.as_str()))
     });
@@ -61,12 +59,11 @@ fn main() -> ExitCode {
         chosen.iter().for_each(|story| println!("{}", story.name));
         return ExitCode::SUCCESS;
     }
-    let good = match lab::inside("availability") {
-        Ok(true) if has_flag(ONE_STORY) => {
+    let good = match lab::inside() {
+        Ok(()) if has_flag(ONE_STORY) => {
             chosen.iter().find(|story| texts.contains(&story.name)).is_some_and(play)
         }
-        Ok(true) => tell(&chosen),
-        Ok(false) => true,
+        Ok(()) => tell(&chosen),
         Err(error) => {
             eprintln!("availability: {error:#}");
             false
@@ -82,7 +79,7 @@ fn play(story: &Story) -> bool {
     let took = start.elapsed().as_secs_f64();
     match &result {
         Ok(()) => println!("ok    {} ({took:.1} s)", story.name),
-        Err(error) => println!("FAIL  {} ({took:.1} s): {error:#}", story.name),
+        Err(error) => println!("error {} ({took:.1} s): {error:#}", story.name),
     }
     result.is_ok()
 }

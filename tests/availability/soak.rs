@@ -26,6 +26,7 @@ use tests::member::{MemberProcess, Role};
 use tests::random::Random;
 use tests::requestor::{Key, bulk_query};
 use tests::stream::{Connection, Framing};
+use tests::tier::is_long;
 use tests::wait;
 
 use crate::attack::Attack;
@@ -34,8 +35,7 @@ use crate::routers::{self, Routers};
 use crate::stage::{self, Shape, Stage, hold_rest, wall_us};
 use crate::stories;
 
-/// Length of the events together, if `SOAK_SECONDS` does not say. `make test` has three minutes for
-/// it.
+/// Length of the events together, if `SOAK_SECONDS` does not say.
 const SECONDS: u64 = 140;
 /// Clients of one round come again in the next one. So there are only so many, however long it
 /// takes.
@@ -120,13 +120,21 @@ fn number(name: &str) -> Result<Option<u64>> {
         .transpose()
 }
 
+/// Returns `SOAK_SEED`, or a fixed seed. Only the long tier draws a new one.
+pub(crate) fn seed() -> Result<u64> {
+    let seed =
+        number("SOAK_SEED")?.unwrap_or_else(|| if is_long() { wall_us() % 1_000_000 } else { 1 });
+    println!("SOAK_SEED={seed}");
+    Ok(seed)
+}
+
 /// The story.
 pub(crate) fn play() -> Result<()> {
     let duration = Duration::from_secs(number("SOAK_SECONDS")?.unwrap_or(SECONDS));
-    let seed = number("SOAK_SEED")?.unwrap_or_else(|| wall_us() % 1_000_000);
+    let seed = seed()?;
     let mut random = Random::new(seed);
     let shape = random.pick(&[Shape::Pair, Shape::PairWithWitness, Shape::Three]);
-    println!("soak: SOAK_SEED={seed}: {shape:?}");
+    println!("soak: {shape:?}");
     let mut stage = Stage::set(shape, &network(1, LENGTHS[0]), Fault::PowerLoss)?;
     stage.routers =
         Some(Routers::start(stage.lab.clients(), stage.cluster.servers6(), LENGTHS[0], seed));

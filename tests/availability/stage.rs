@@ -11,6 +11,7 @@ use tests::cluster::Cluster;
 use tests::lab::{Lab, address, address6, relay};
 use tests::load::{Ack, AckKind, AckTail, Background, LoadOptions, Retransmit, Summary, read_acks};
 use tests::member::{MemberProcess, Role, binary};
+use tests::tier::deadline;
 use tests::wait;
 
 use crate::fault::{Fault, build_library};
@@ -131,7 +132,7 @@ impl Stage {
         options.duration = Duration::from_secs(24 * 3600);
         // Impatient clients: what they meet is more, and a test is over sooner.
         options.retransmit = Retransmit::Every(Duration::from_millis(250));
-        options.linger = Duration::from_secs(20);
+        options.linger = deadline(Duration::from_secs(20));
         options.first_client = u32::from(number) << 24;
         options.clients = 1 << 24;
         options.acks = Some(self.cluster.folder().join(match number {

@@ -6,6 +6,8 @@ use anyhow::{Context, Result, ensure};
 use tests::lab::address;
 use tests::load::AckTail;
 use tests::member::Role;
+use tests::random::Random;
+use tests::tier::deadline;
 
 use crate::fault::Fault;
 use crate::full_disk;
@@ -146,9 +148,10 @@ fn damage_often(shape: Shape) -> Result<()> {
     let mut stage = Stage::set(shape, NETWORK, Fault::Kill)?;
     stage.open(RATE)?;
     let members = stage.cluster.members.len() as u64;
+    let mut random = Random::new(soak::seed()?);
     for turn in 0..6 {
         stage.merged()?;
-        once(&mut stage, Fault::Damage(wall_us()), Duration::ZERO, 1 + turn % members)?;
+        once(&mut stage, Fault::Damage(random.draw()), Duration::ZERO, 1 + turn % members)?;
     }
     stage.close(&[])?.clients_content()
 }
@@ -205,7 +208,7 @@ fn hang_disks(shape: Shape, hold: Duration) -> Result<()> {
         let since = AckTail::at_end(&stage.acks());
         stage.served(&since, None)?;
         let took = start.elapsed();
-        ensure!(took < SERVED_AGAIN + SECOND, "nobody was served for {took:?}");
+        ensure!(took < deadline(SERVED_AGAIN + SECOND), "nobody was served for {took:?}");
         // The operator must be able to see what is wrong.
         let hung = &stage.cluster.members[id as usize - 1];
         let waits = hung.metric("leasehold_disk_oldest_write_seconds", &[])?;

@@ -2,7 +2,6 @@
 //! continues from the backup.
 
 use std::fs;
-use std::path::Path;
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
@@ -13,11 +12,9 @@ use tests::member::MemberProcess;
 use tests::wait;
 
 use crate::formation::refused;
-use crate::machine_shared;
 
 #[test]
 fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> Result<()> {
-    let _machine = machine_shared();
     // The last two members never belonged to the cluster that is destroyed.
     let mut cluster = Cluster::unformed(4, false)?;
     for place in [0, 1] {
@@ -129,7 +126,6 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
 
 #[test]
 fn members_that_start_after_a_restore_are_told_and_hand_over() -> Result<()> {
-    let _machine = machine_shared();
     // Two members start again after the restore, one is restored, and one joins that one.
     let mut cluster = Cluster::unformed(4, false)?;
     for place in [0, 1] {
@@ -194,8 +190,8 @@ fn members_that_start_after_a_restore_are_told_and_hand_over() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs age and expect"]
 fn the_program_age_decrypts_a_backup() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(1, false)?;
     cluster.members[0].start()?;
     let member = &cluster.members[0];
@@ -210,10 +206,6 @@ fn the_program_age_decrypts_a_backup() -> Result<()> {
     fs::write(&password, "of this backup\n")?;
     let written = member.succeed(&["cluster", "backup", &file, "--password-file", &password])?;
     ensure!(fs::read(&file)?.starts_with(b"age-encryption.org/v1\n-> scrypt "));
-    if !["/usr/bin/age", "/usr/bin/expect"].iter().all(|program| Path::new(program).exists()) {
-        eprintln!("SKIPPED age: age or expect is not installed (tests/install-packages.sh)");
-        return Ok(());
-    }
     // `age` reads a password only from a terminal.
     let script = format!(
         "set timeout 60; spawn age --decrypt --output {plain} {file}; expect passphrase; \
@@ -229,7 +221,6 @@ fn the_program_age_decrypts_a_backup() -> Result<()> {
 // proves [AV-J4]
 #[test]
 fn the_backup_of_an_isolated_server_has_its_own_leases() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(3, false)?;
     for place in [0, 1] {
         cluster.members[place].start()?;

@@ -11,8 +11,6 @@ use tests::packet::{Packet, kind, option};
 use tests::requestor::{Key, bulk_query};
 use tests::stream::{Connection, Framing};
 
-use crate::machine_shared;
-
 /// RFC 6926 §6.2.7.
 const AVAILABLE: u8 = 1;
 const REMOTE: u8 = 7;
@@ -43,7 +41,6 @@ fn octet(message: &Packet, code: u8) -> Option<u8> {
 // proves [B-37]
 #[test]
 fn a_lease_is_remote_to_the_server_that_learned_it() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(2, true, NETWORK)?;
     for (giver, number) in [(0, 1), (1, 2)] {
         let client = Client::new(number);
@@ -63,7 +60,6 @@ fn a_lease_is_remote_to_the_server_that_learned_it() -> Result<()> {
 // proves [B-41]
 #[test]
 fn an_address_that_one_server_may_give_is_remote_to_the_other() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(2, true, NETWORK)?;
     for member in 0..2 {
         // Each member gives an address to a client first. Then the free addresses are divided

@@ -10,7 +10,6 @@ use tests::wait;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use crate::formation::refused;
-use crate::machine_shared;
 
 /// Replaces a text in `member.toml`, for the next start.
 pub(crate) fn configure(member: &MemberProcess, from: &str, to: &str) -> Result<()> {
@@ -39,7 +38,6 @@ fn call(member: &MemberProcess, authority: &str) -> Result<String> {
 
 #[test]
 fn the_admin_port_has_a_certificate_that_nobody_made() -> Result<()> {
-    let _machine = machine_shared();
     // This fails if another test has installed a provider already. It is the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let mut cluster = Cluster::unformed(2, true)?;
@@ -91,7 +89,6 @@ fn the_admin_port_has_a_certificate_that_nobody_made() -> Result<()> {
 
 #[test]
 fn members_that_all_moved_find_each_other_again() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     for member in &mut cluster.members {
         member.stop()?;

@@ -14,7 +14,6 @@ use tests::packet::{kind, option};
 use tests::wait;
 
 use crate::advice::{has_no_problem, problem};
-use crate::machine_shared;
 
 /// The lease time. It is shorter than the difference of the clocks, so a member that used its own
 /// clock would end the leases at once.
@@ -46,7 +45,6 @@ fn skew_shown(member: &MemberProcess, of: u64) -> Option<f64> {
 // proves [AV-T1] [AV-T4]
 #[test]
 fn a_clock_that_is_a_minute_off_is_shown_and_ends_no_lease_early() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(2, true)?;
     let folder = cluster.folder().to_owned();
     skew(&mut cluster.members[1], &folder, 55)?;
@@ -114,7 +112,6 @@ fn a_clock_that_is_a_minute_off_is_shown_and_ends_no_lease_early() -> Result<()>
 // proves [AV-T1]
 #[test]
 fn a_member_that_starts_with_a_clock_a_year_ahead_serves_and_ends_no_lease() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
     let client = Client::new(1);
     let ack = client.obtain(&cluster.relay(1, 1)?)?;
@@ -156,7 +153,6 @@ fn a_member_that_starts_with_a_clock_a_year_ahead_serves_and_ends_no_lease() -> 
 // proves [AV-T1]
 #[test]
 fn a_leader_whose_clock_is_a_year_ahead_deletes_no_history() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(1, false)?;
     let (relay, client) = (cluster.relay(1, 0)?, Client::new(1));
     let ack = client.obtain(&relay)?;

@@ -10,8 +10,6 @@ use tests::cluster::{Cluster, NETWORK};
 use tests::member::MemberProcess;
 use tests::wait;
 
-use crate::machine_shared;
-
 /// Writes the configuration that a member shows to a file, with one change. Returns the path.
 fn edit(
     cluster: &Cluster,
@@ -47,7 +45,6 @@ const OTHER_DNS: (&str, &str) = ("10.16.0.53", "10.16.0.54");
 
 #[test]
 fn the_second_administrator_is_told_of_the_first_also_during_an_election() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(3, false)?;
     let leader = cluster.leader()?;
     let [one, two] = [1, 2].map(|after| (leader + after) % 3);
@@ -87,7 +84,6 @@ fn the_second_administrator_is_told_of_the_first_also_during_an_election() -> Re
 
 #[test]
 fn a_change_is_shown_confirmed_and_taken_back() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let member = &cluster.members[0];
     let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
@@ -116,7 +112,6 @@ fn a_change_is_shown_confirmed_and_taken_back() -> Result<()> {
 
 #[test]
 fn a_folder_is_one_configuration() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let member = &cluster.members[0];
     let folder = cluster.folder().join("site");

@@ -15,9 +15,8 @@ use tests::cluster::{Cluster, status};
 use tests::load::{self, LoadOptions};
 use tests::member::MemberProcess;
 use tests::packet::kind;
+use tests::tier::is_long;
 use tests::wait::{self, TIMEOUT};
-
-use crate::{is_long, machine_alone, machine_shared};
 
 #[derive(Clone, Copy, Debug)]
 enum Damage {
@@ -154,7 +153,6 @@ fn has_all_events(member: &MemberProcess, leases: usize) -> Result<()> {
 }
 
 fn heals_itself(servers: u64, witness: bool, share: usize) -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(servers, witness)?;
     let (mut clients, older) = (Clients::default(), cluster.folder().join("older"));
     let chosen = cases().into_iter().enumerate();
@@ -226,7 +224,6 @@ fn one_of_three_servers_heals_itself() -> Result<()> {
 // proves [AV-F6]
 #[test]
 fn the_small_files_of_a_member_are_repaired() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let mut clients = Clients::default();
     clients.add(&cluster, 0, 3)?;
@@ -260,7 +257,6 @@ fn the_small_files_of_a_member_are_repaired() -> Result<()> {
 
 #[test]
 fn a_leader_that_has_lost_its_ledger_lets_its_partner_lead() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let mut clients = Clients::default();
     clients.add(&cluster, 0, 3)?;
@@ -285,7 +281,6 @@ fn a_leader_that_has_lost_its_ledger_lets_its_partner_lead() -> Result<()> {
 
 #[test]
 fn a_server_with_a_repaired_log_serves_alone_again() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let mut clients = Clients::default();
     for _ in 0..2 {
@@ -310,8 +305,8 @@ fn a_server_with_a_repaired_log_serves_alone_again() -> Result<()> {
 
 // proves [AV-F5]
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_backup_that_finds_the_damage_in_a_history_waits_for_its_repair() -> Result<()> {
-    let _machine = machine_alone();
     let network = r#"
         lease.default = "2s"
         [[subnet]]
@@ -368,7 +363,6 @@ fn takes_no_new_client(cluster: &Cluster, at: usize) -> Result<()> {
 // proves [AV-F3]
 #[test]
 fn the_addresses_of_a_lost_journal_are_kept_back() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let mut clients = Clients::default();
     cluster.members[1].kill()?;
@@ -398,7 +392,6 @@ fn the_addresses_of_a_lost_journal_are_kept_back() -> Result<()> {
 // proves [AV-F4]
 #[test]
 fn a_single_server_renews_what_it_can_read_and_keeps_the_rest_back() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(1, false)?;
     let mut clients = Clients::default();
     clients.add(&cluster, 0, 5)?;
@@ -427,7 +420,6 @@ fn a_single_server_renews_what_it_can_read_and_keeps_the_rest_back() -> Result<(
 
 #[test]
 fn a_ledger_is_rebuilt_from_a_log_that_is_complete() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(1, false)?;
     let mut clients = Clients::default();
     clients.add(&cluster, 0, 5)?;
@@ -443,7 +435,6 @@ fn a_ledger_is_rebuilt_from_a_log_that_is_complete() -> Result<()> {
 // proves [AV-F4]
 #[test]
 fn partner_down_at_a_damaged_server_of_a_pair_is_lossy() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let mut clients = Clients::default();
     clients.add(&cluster, 0, 5)?;

@@ -8,9 +8,8 @@ use anyhow::{Context, Result, ensure};
 use tests::cluster::{Cluster, NETWORK};
 use tests::load::{Background, ExchangeKind, LoadOptions, Mix, Retransmit, Summary, run};
 use tests::member::MemberProcess;
+use tests::tier::{deadline, is_long};
 use tests::wait;
-
-use crate::{is_long, machine_alone};
 
 /// Leases without a quorum last four hours, so clients renew them every two.
 const MCLT: &str = "[cluster]\nmclt = \"4h\"\n";
@@ -47,8 +46,8 @@ fn is_back(member: &MemberProcess) -> Option<()> {
 
 // proves [AV-J1]
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_pairs_survivor_hands_over_a_day_of_renewals_in_seconds() -> Result<()> {
-    let _machine = machine_alone();
     let size = if is_long() { LONG } else { SHORT };
     let network = format!("{MCLT}{NETWORK}");
     let mut cluster = Cluster::start_with(2, false, &network)?;
@@ -56,7 +55,7 @@ fn a_pairs_survivor_hands_over_a_day_of_renewals_in_seconds() -> Result<()> {
     let mut options = LoadOptions::new(cluster.servers(), cluster.relay_address(1));
     options.outstanding = Some(512);
     options.retransmit = Retransmit::Every(Duration::from_secs(1));
-    options.linger = Duration::from_secs(20);
+    options.linger = deadline(Duration::from_secs(20));
     options.duration = Duration::from_secs(24 * 3600);
     options.clients = size.clients;
     options.count = Some(size.clients.into());
@@ -84,7 +83,7 @@ fn a_pairs_survivor_hands_over_a_day_of_renewals_in_seconds() -> Result<()> {
     let start = Instant::now();
     cluster.members[1].start()?;
     for member in &cluster.members {
-        let left = BACK_WITHIN.saturating_sub(start.elapsed());
+        let left = deadline(BACK_WITHIN).saturating_sub(start.elapsed());
         wait::until("member that is back", left, || is_back(member))
             .with_context(|| cluster.last_words())?;
     }

@@ -1,44 +1,66 @@
 //! `leasehold demo`, which most people run first.
 
-use std::net::UdpSocket;
+use std::io::{BufRead, BufReader};
+use std::path::Path;
 use std::process::Stdio;
 
 use anyhow::{Context, Result, ensure};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use tests::member::binary;
 use tests::process;
 
-use crate::machine_alone;
-
-#[test]
-fn the_demonstration_shows_what_it_promises() -> Result<()> {
-    let _machine = machine_alone();
-    let child = process::spawn(&binary()?, |command| {
-        command.args(["demo", "--clients", "200", "--kill-leader", "--exit-after", "20s"]);
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+/// Checks the output of a demo. Without `exit_after`, it is interrupted as soon as it is up.
+fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str]) -> Result<()> {
+    let (program, (output, writer)) = (binary()?, std::io::pipe()?);
+    let errors = writer.try_clone()?;
+    let mut child = process::spawn(Path::new("env"), |command| {
+        command.args(environment).arg(program).args(["demo", "--clients", "200", "--kill-leader"]);
+        command.args(exit_after.map(|time| format!("--exit-after={time}")));
+        command.stdin(Stdio::null()).stdout(writer).stderr(errors);
     })?;
-    let output = child.wait_with_output().context("cannot wait")?;
-    let said = String::from_utf8_lossy(&output.stdout);
-    ensure!(output.status.success(), "{said}{}", String::from_utf8_lossy(&output.stderr));
-    // The concentrator needs root. Without it, the test queries the servers over loopback.
-    let is_alone = said.contains("left out    the access concentrator: this needs root");
-    let shown = match is_alone {
-        true => ["by dhcp-a: LeaseActive", "by dhcp-b: LeaseActive"],
-        false => ["refused     10.77.255.253", "the servers sent it 200 leases"],
-    };
-    let with_ipv6 = ["200 got an address and a prefix", "and its IPv6 address and prefix"];
-    let shown6: &[&str] = match (UdpSocket::bind("[::1]:0").is_ok(), is_alone) {
-        (false, _) => &["left out    IPv6"],
-        (true, true) => &with_ipv6,
-        (true, false) => &[with_ipv6[1], "the routes of 200 prefixes were back"],
-    };
-    for words in shown.into_iter().chain(shown6.iter().copied()).chain([
+    let mut said = String::new();
+    for line in BufReader::new(output).lines() {
+        let line = line?;
+        if exit_after.is_none() && line.starts_with("up ") {
+            kill(Pid::from_raw(child.id().try_into()?), Signal::SIGINT)?;
+        }
+        said += &format!("{line}\n");
+    }
+    ensure!(child.wait().context("cannot wait")?.success(), "{said}");
+    for words in expected.iter().chain(&[
+        "not for measuring performance",
         "of a pair and a witness",
         "200 served",
         "(SIGKILL), which led",
         "every client kept its address",
+        "and its IPv6 address and prefix",
         "leasehold lease list",
     ]) {
         ensure!(said.contains(words), "{words:?} is not in:\n{said}");
     }
     Ok(())
+}
+
+#[test]
+fn the_demo_serves_both_families_on_loopback() -> Result<()> {
+    let expected = [
+        "left out    the access concentrator",
+        "by dhcp-a: LeaseActive",
+        "by dhcp-b: LeaseActive",
+        "200 got an address and a prefix",
+    ];
+    // Without `unshare` and `ip`, root gets the same demo as other users.
+    demo_shows(&["PATH=/nonexistent"], None, &expected)
+}
+
+#[test]
+#[ignore = "test-system: needs root"]
+fn the_demo_serves_both_families_behind_a_concentrator() -> Result<()> {
+    let expected = [
+        "refused     10.77.255.253",
+        "the servers sent it 200 leases",
+        "the routes of 200 prefixes were back",
+    ];
+    demo_shows(&[], Some("30s"), &expected)
 }

@@ -7,13 +7,10 @@ use tests::cluster::{Cluster, NETWORK, NETWORK6};
 use tests::packet::option;
 use tests::wait;
 
-use crate::machine_shared;
-
 const HOST_NAME: u8 = 12;
 
 #[test]
 fn each_reply_has_its_line_and_no_name_forges_one() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start6(1, false, &[NETWORK, NETWORK6].concat())?;
     cluster.members[0].stop()?;
     let config = cluster.members[0].config_path();

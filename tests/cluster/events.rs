@@ -12,8 +12,6 @@ use tests::cluster::Cluster;
 use tests::member::MemberProcess;
 use tests::wait;
 
-use crate::machine_shared;
-
 /// Returns the next events of this member after the one with this id.
 fn listen(member: &MemberProcess, after: &str, wanted: usize) -> Result<Vec<Value>> {
     let config = ureq::Agent::config_builder().timeout_global(Some(wait::TIMEOUT));
@@ -92,7 +90,6 @@ pub(crate) fn wait_taken(taken: &Receiver<Value>, wanted: usize) -> Result<Vec<S
 
 #[test]
 fn listeners_miss_nothing_while_the_leader_dies() -> Result<()> {
-    let _machine = machine_shared();
     let socket = TcpListener::bind("127.0.0.1:0")?;
     let network = format!(
         "[[subnet]]\nprefix = \"10.16.0.0/16\"\npools = [\"10.16.1.0/24\"]\n\

@@ -6,8 +6,6 @@ use tests::cluster::{Cluster, NETWORK};
 use tests::packet::Packet;
 use tests::wait;
 
-use crate::machine_shared;
-
 const VENDOR_OPTIONS: u8 = 43;
 const VENDOR_CLASS: u8 = 60;
 const USER_CLASS: u8 = 77;
@@ -22,7 +20,6 @@ fn examples(page: &str) -> Result<String> {
 
 #[test]
 fn each_firmware_gets_its_boot_file() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(1, false, &(examples("network-boot")? + NETWORK))?;
     let relay = cluster.relay(1, 0)?;
     let machine = Client::new(1);
@@ -56,7 +53,6 @@ fn each_firmware_gets_its_boot_file() -> Result<()> {
 
 #[test]
 fn each_access_point_gets_its_controllers() -> Result<()> {
-    let _machine = machine_shared();
     let page =
         examples("access-points")?.replace("[[subnet]]", "[[subnet]]\nrelays = ['127.0.1.2']");
     let cluster = Cluster::start_with(1, false, &(page + &NETWORK.replace("\"127.0.1.2\", ", "")))?;
@@ -80,7 +76,6 @@ fn each_access_point_gets_its_controllers() -> Result<()> {
 
 #[test]
 fn a_relay_agent_outside_of_a_network_selects_all_its_subnets() -> Result<()> {
-    let _machine = machine_shared();
     let page = examples("relay-agents")?.replace("198.51.100.7", "127.0.1.1");
     let cluster = Cluster::start_with(1, false, &page)?;
     let relay = cluster.relay(1, 0)?;

@@ -12,8 +12,6 @@ use tests::cluster::{Cluster, NETWORK};
 use tests::member::{MemberProcess, binary};
 use tests::{process, wait};
 
-use crate::machine_shared;
-
 /// Checks that the exit status is 1, and that the error has each of these words.
 pub(crate) fn refused(output: &Output, words: &[&str]) -> Result<()> {
     let said = [&output.stdout[..], &output.stderr[..]].concat();
@@ -55,14 +53,12 @@ fn changed(member: &MemberProcess, from: &str, to: &str) -> Result<PathBuf> {
 
 #[test]
 fn a_second_init_is_refused() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     refused(&cluster.members[0].command(&["cluster", "init"])?, &["already"])
 }
 
 #[test]
 fn a_wrong_token_and_a_used_one_are_refused() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(3, false)?;
     for member in &mut cluster.members {
         member.start()?;
@@ -78,7 +74,6 @@ fn a_wrong_token_and_a_used_one_are_refused() -> Result<()> {
 
 #[test]
 fn a_member_id_that_is_taken_is_refused() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(3, false)?;
     let twin = changed(&cluster.members[2], "id = 3", "id = 2")?;
     for member in &mut cluster.members[..2] {
@@ -97,7 +92,6 @@ fn a_member_id_that_is_taken_is_refused() -> Result<()> {
 
 #[test]
 fn a_member_that_others_cannot_reach_does_not_join_and_the_pair_goes_on() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(3, false)?;
     let own = format!("advertise = \"{}\"", cluster.members[2].addresses.peer);
     // Nobody listens on port 1.
@@ -131,7 +125,6 @@ fn a_member_that_others_cannot_reach_does_not_join_and_the_pair_goes_on() -> Res
 
 #[test]
 fn an_unreachable_peer_is_named() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(2, false)?;
     for member in &mut cluster.members {
         member.start()?;
@@ -145,7 +138,6 @@ fn an_unreachable_peer_is_named() -> Result<()> {
 
 #[test]
 fn a_taken_port_is_named() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::unformed(1, false)?;
     let member = &cluster.members[0];
     for place in [member.addresses.peer, member.addresses.admin] {
@@ -159,7 +151,6 @@ fn a_taken_port_is_named() -> Result<()> {
 
 #[test]
 fn a_data_directory_that_is_not_ours_is_named() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(2, false)?;
     let data_dir = cluster.members[0].data_dir();
     let shown = data_dir.display().to_string();
@@ -184,7 +175,6 @@ fn a_data_directory_that_is_not_ours_is_named() -> Result<()> {
 
 #[test]
 fn a_bad_member_file_is_refused_with_file_line_key_and_reason() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::unformed(1, false)?;
     let member = &cluster.members[0];
     let cases = [
@@ -201,7 +191,6 @@ fn a_bad_member_file_is_refused_with_file_line_key_and_reason() -> Result<()> {
 
 #[test]
 fn a_bad_network_file_is_refused_whole_and_what_runs_goes_on() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let member = &cluster.members[0];
     let before = member.succeed(&["config", "show"])?;

@@ -8,8 +8,6 @@ use tests::cluster::Cluster;
 use tests::member::MemberProcess;
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 /// The network has one address, which all clients get in turn.
 const NETWORK: &str = r#"
 [[subnet]]
@@ -36,7 +34,6 @@ fn holders(member: &MemberProcess, more: &[&str]) -> Result<Vec<(String, bool)>>
 
 #[test]
 fn every_member_knows_who_had_an_address() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start_with(2, true, NETWORK)?;
     let mut expected = Vec::new();
     for number in 1..=3 {

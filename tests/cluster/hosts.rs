@@ -8,8 +8,6 @@ use tests::cluster::Cluster;
 use tests::packet::kind;
 use tests::wait;
 
-use crate::machine_shared;
-
 /// Returns the hardware address of a client in the form that commands accept.
 fn mac(client: &Client) -> String {
     client.mac.map(|octet| format!("{octet:02x}")).join(":")
@@ -17,7 +15,6 @@ fn mac(client: &Client) -> String {
 
 #[test]
 fn a_host_has_its_boot_file_at_every_member_and_after_a_failure() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
     let (modem, other) = (Client::new(1), Client::new(2));
     let added = ["host", "add", "modem-1", "--mac", &mac(&modem), "--boot-file", "gold.cm"];
@@ -51,7 +48,6 @@ fn a_host_has_its_boot_file_at_every_member_and_after_a_failure() -> Result<()> 
 
 #[test]
 fn a_blocked_host_loses_its_lease_and_gets_no_other() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let (client, relay) = (Client::new(3), cluster.relay(1, 0)?);
     let address = client.obtain(&relay)?.yiaddr;
@@ -68,7 +64,6 @@ fn a_blocked_host_loses_its_lease_and_gets_no_other() -> Result<()> {
 
 #[test]
 fn a_block_ends_the_lease_whichever_key_names_the_client() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let (relay, at) = (cluster.relay(1, 0)?, &cluster.members[0]);
     let on_line = |number, code: u8, name: &str| Client {
@@ -98,7 +93,6 @@ fn a_block_ends_the_lease_whichever_key_names_the_client() -> Result<()> {
 
 #[test]
 fn a_file_of_hosts_goes_in_and_comes_out() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let [one, two, _] = &cluster.members[..] else { unreachable!("there are three") };
     let mut hosts: Vec<String> = (0..5000u32)

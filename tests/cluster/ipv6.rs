@@ -9,8 +9,6 @@ use tests::member::MemberProcess;
 use tests::packet6::{option, status};
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 /// Waits until the output of a command has all these texts, and returns it.
 fn says(member: &MemberProcess, command: &str, texts: &[&str]) -> Result<String> {
     let (arguments, mut said) = (command.split(' ').collect::<Vec<_>>(), String::new());
@@ -24,7 +22,6 @@ fn says(member: &MemberProcess, command: &str, texts: &[&str]) -> Result<String>
 
 #[test]
 fn either_server_answers_the_first_renew_of_every_client_when_the_other_is_killed() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start6(2, false, NETWORK6)?;
     let relays = [cluster.relay6(0)?, cluster.relay6(1)?];
     let mut bound = Vec::new();
@@ -55,7 +52,6 @@ fn either_server_answers_the_first_renew_of_every_client_when_the_other_is_kille
 
 #[test]
 fn clients_renew_at_a_restored_server_without_noticing() -> Result<()> {
-    let _machine = machine_shared();
     let (old, client) = (Cluster::start6(1, false, NETWORK6)?, Client6::new(1));
     let reply = client.obtain(&old.relay6(0)?)?;
     let mut new = Cluster::unformed(2, false)?;
@@ -88,7 +84,6 @@ fn clients_renew_at_a_restored_server_without_noticing() -> Result<()> {
 // proves [AV-I7]
 #[test]
 fn a_renew_of_a_free_prefix_tells_its_owner_that_the_partner_went_on() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start6(2, false, NETWORK6)?;
     let (relay, known, stranger) = (cluster.relay6(0)?, Client6::new(1), Client6::new(2));
     let reply = known.obtain(&relay)?;
@@ -109,7 +104,6 @@ fn a_renew_of_a_free_prefix_tells_its_owner_that_the_partner_went_on() -> Result
 
 #[test]
 fn a_full_pool_is_explained_and_ipv4_shows_none_of_it() -> Result<()> {
-    let _machine = machine_shared();
     let network = format!("{NETWORK}{NETWORK6}");
     let cluster = Cluster::start6(1, false, &network.replace("/40", "/56"))?;
     let (relay, server) = (cluster.relay6(0)?, &cluster.members[0]);
@@ -147,7 +141,6 @@ fn a_full_pool_is_explained_and_ipv4_shows_none_of_it() -> Result<()> {
 
 #[test]
 fn a_server_without_dhcp6_is_named_until_it_has_it() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start_with(2, false, NETWORK6)?;
     let lacks = "m2 does not serve the IPv6 subnets";
     says(&cluster.members[0], "status", &["Some clients get no", &format!("CRITICAL: {lacks}")])?;
@@ -164,7 +157,6 @@ fn a_server_without_dhcp6_is_named_until_it_has_it() -> Result<()> {
 
 #[test]
 fn an_export_of_hosts_has_ipv6_columns_only_if_it_needs_them() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start6(1, false, NETWORK6)?;
     let (member, export) = (&cluster.members[0], "host export --format csv");
     says(member, "host add a --remote-id a", &["added"])?;

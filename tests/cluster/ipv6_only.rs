@@ -10,7 +10,7 @@ use tests::wait;
 use crate::certificates::configure;
 use crate::knot::{Knot, SECRET};
 use crate::name_constraints::{save_authority, shell};
-use crate::{events, machine_shared, names};
+use crate::{events, names};
 
 /// Starts two servers and a witness on ::1. Their admin ports have TLS.
 fn cluster_on_ipv6() -> Result<Cluster> {
@@ -33,10 +33,10 @@ fn cluster_on_ipv6() -> Result<Cluster> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn members_admin_ports_dns_and_webhooks_need_no_ipv4() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = cluster_on_ipv6()?;
-    let Some(knot) = Knot::start(cluster.folder())? else { return Ok(()) };
+    let knot = Knot::start(cluster.folder())?;
     let receiver = TcpListener::bind("[::1]:0")?;
     cluster.apply(&format!(
         "{}[[hook]]\nurl = 'http://{}/'\nevents = ['lease_began']\nsecret = 'whsec_{SECRET}'",

@@ -9,9 +9,8 @@ use tests::client::Client;
 use tests::cluster::Cluster;
 use tests::load::{Background, LoadOptions, Retransmit};
 use tests::packet::kind;
+use tests::tier::is_long;
 use tests::wait::{self, TIMEOUT};
-
-use crate::{is_long, machine_alone};
 
 /// The number of starts, and the size of the log at each of them.
 struct Size {
@@ -28,8 +27,8 @@ fn octets_in(folder: &Path) -> u64 {
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_member_with_a_large_log_serves_after_each_kill() -> Result<()> {
-    let _machine = machine_alone();
     let mut cluster = Cluster::start(1, false)?;
     let client = Client::new(0xff00_0001);
     let relay = cluster.relay(2, 0)?;

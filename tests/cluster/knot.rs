@@ -41,12 +41,12 @@ pub(crate) struct Knot {
 }
 
 impl Knot {
-    /// Starts the server. Returns `None` and prints a line if Knot is not installed.
-    pub(crate) fn start(folder: &Path) -> Result<Option<Knot>> {
-        if !Path::new(KNOTD).exists() {
-            eprintln!("SKIPPED names in DNS: {KNOTD} is not installed (tests/install-packages.sh)");
-            return Ok(None);
-        }
+    /// Starts the server.
+    pub(crate) fn start(folder: &Path) -> Result<Knot> {
+        ensure!(
+            Path::new(KNOTD).exists(),
+            "{KNOTD} is missing: run tests/install-packages.sh peers"
+        );
         let folder = folder.join("knot");
         // Knot does not create the directory itself.
         fs::create_dir_all(folder.join("db"))?;
@@ -74,7 +74,7 @@ impl Knot {
         }
         let mut knot = Knot { folder, port, child: None };
         knot.run()?;
-        Ok(Some(knot))
+        Ok(knot)
     }
 
     pub(crate) fn run(&mut self) -> Result<()> {

@@ -9,18 +9,13 @@ use tests::member::{ListenAddresses, MemberProcess, Role};
 use tests::wait;
 
 use crate::advice::{has_no_problem, problem};
-use crate::machine_shared;
 use crate::own_host::Host;
 
 const RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 1, 1);
 
 #[test]
+#[ignore = "test-system: needs root"]
 fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<()> {
-    if !nix::unistd::geteuid().is_root() {
-        eprintln!("SKIPPED: a network namespace needs root");
-        return Ok(());
-    }
-    let _machine = machine_shared();
     let host = Host::new("late-address")?;
     let namespace = &host.namespace;
     let addresses =

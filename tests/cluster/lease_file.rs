@@ -9,11 +9,8 @@ use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait;
 
-use crate::machine_shared;
-
 #[test]
 fn clients_keep_their_addresses_when_another_cluster_takes_over() -> Result<()> {
-    let _machine = machine_shared();
     let old = Cluster::start(1, false)?;
     let relay = old.relay(1, 0)?;
     let clients: Vec<Client> = (1..=20).map(Client::new).collect();
@@ -44,7 +41,6 @@ fn clients_keep_their_addresses_when_another_cluster_takes_over() -> Result<()> 
 // proves [AV-Q11]
 #[test]
 fn an_import_waits_for_every_server_and_names_the_absent_one() -> Result<()> {
-    let _machine = machine_shared();
     for (witness, version) in [(true, "7"), (false, "7"), (true, "6")] {
         let mut cluster = Cluster::unformed(2, witness)?;
         for member in &mut cluster.members {
@@ -98,7 +94,6 @@ address,hwaddr,client_id,valid_lifetime,expire,subnet_id,fqdn_fwd,fqdn_rev,hostn
 
 #[test]
 fn leases_of_other_servers_need_no_ethernet_address() -> Result<()> {
-    let _machine = machine_shared();
     let expected = ["declined", "declined", "active", "active", "declined", "active"];
     for (server, config, leases) in
         [("isc-dhcpd", DHCPD_CONF, DHCPD_LEASES), ("kea", KEA_CONF, KEA_LEASES)]

@@ -7,8 +7,6 @@ use tests::cluster::{Cluster, NETWORK6};
 use tests::packet6::{kind, option};
 use tests::wait;
 
-use crate::machine_shared;
-
 fn import(cluster: &Cluster, file: &str) -> Result<String> {
     let output = cluster.members[0].command_with_input(&["lease", "import", "/dev/stdin"], file)?;
     Ok(String::from_utf8([output.stdout, output.stderr].concat())?)
@@ -16,7 +14,6 @@ fn import(cluster: &Cluster, file: &str) -> Result<String> {
 
 #[test]
 fn an_export_does_not_end_an_imported_lease_before_its_client_does() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start6(1, false, NETWORK6)?;
     let now = std::time::UNIX_EPOCH.elapsed()?.as_secs();
     let (cltt, expires) = (now - 20 * 86_400, now + 86_400);
@@ -31,7 +28,6 @@ fn an_export_does_not_end_an_imported_lease_before_its_client_does() -> Result<(
 
 #[test]
 fn imported_leases_are_renewed_and_the_others_are_explained() -> Result<()> {
-    let _machine = machine_shared();
     let network = format!(
         "former_server_duids = ['00:03:09']{NETWORK6}clients.identify_by = 'remote-id'\n\
          [[subnet6.reservation]]\nduid = '00:03:05'\naddress = '2001:db8:1::5'"

@@ -55,23 +55,3 @@ mod vrf;
 mod waits;
 mod why;
 mod wildcard;
-
-use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
-
-/// Tests that measure time run alone on the machine. The others share it.
-static MACHINE: RwLock<()> = RwLock::new(());
-
-/// Locks the machine for a test whose result does not depend on its speed.
-fn machine_shared() -> RwLockReadGuard<'static, ()> {
-    MACHINE.read().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Locks the machine for a test that has a limit of time.
-fn machine_alone() -> RwLockWriteGuard<'static, ()> {
-    MACHINE.write().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// True if tests may take long, because `LEASEHOLD_LONG=1` is set.
-fn is_long() -> bool {
-    std::env::var_os("LEASEHOLD_LONG").is_some()
-}

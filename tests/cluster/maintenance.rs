@@ -11,10 +11,10 @@ use tests::check::check;
 use tests::cluster::{Cluster, NETWORK, has_its_share, seen, status};
 use tests::load::{Background, LoadOptions, Retransmit, read_acks};
 use tests::member::MemberProcess;
+use tests::tier::deadline;
 use tests::wait;
 
 use crate::formation::refused;
-use crate::machine_alone;
 
 /// The number of DHCPACKs that must follow each step. They show that the cluster still serves.
 const ACKS_BETWEEN: u64 = 200;
@@ -34,7 +34,7 @@ impl Load {
         options.outstanding = Some(5_000);
         options.duration = Duration::from_secs(3600);
         options.retransmit = Retransmit::Every(Duration::from_millis(100));
-        options.linger = Duration::from_secs(10);
+        options.linger = deadline(Duration::from_secs(10));
         options.acks = Some(acks.clone());
         let load = Load { background: Background::start(options, None), acks };
         load.goes_on("the start")?;
@@ -112,7 +112,6 @@ pub(crate) fn away_and_back(cluster: &mut Cluster, load: &Load, leaves: usize) -
 
 /// Takes the leader among the servers away and brings it back, and then a follower.
 fn every_server_in_turn(servers: u64, witness: bool) -> Result<()> {
-    let _machine = machine_alone();
     let mut cluster = Cluster::start(servers, witness)?;
     for id in 1..=servers {
         has_its_share(&cluster.members[0], id)?;
@@ -129,23 +128,25 @@ fn every_server_in_turn(servers: u64, witness: bool) -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_pair_is_maintained_member_by_member_without_a_client_noticing() -> Result<()> {
     every_server_in_turn(2, false)
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_pair_with_a_witness_is_maintained_member_by_member_without_a_client_noticing() -> Result<()> {
     every_server_in_turn(2, true)
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn three_servers_are_maintained_member_by_member_without_a_client_noticing() -> Result<()> {
     every_server_in_turn(3, false)
 }
 
 #[test]
 fn what_must_not_be_drained_is_refused_with_the_reason() -> Result<()> {
-    let _machine = machine_alone();
     let mut cluster = Cluster::start(2, true)?;
     has_its_share(&cluster.members[0], 2)?;
     let first = &cluster.members[0];
@@ -167,7 +168,6 @@ fn what_must_not_be_drained_is_refused_with_the_reason() -> Result<()> {
 
 #[test]
 fn commands_take_the_name_of_a_member() -> Result<()> {
-    let _machine = machine_alone();
     let cluster = Cluster::start(2, true)?;
     let [first, second, witness] = &cluster.members[..] else { bail!("three members") };
     has_its_share(first, 2)?;
@@ -187,8 +187,8 @@ fn commands_take_the_name_of_a_member() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_pair_grows_to_three_servers_and_shrinks_again_under_load() -> Result<()> {
-    let _machine = machine_alone();
     let mut cluster = Cluster::unformed(3, true)?;
     for place in [0, 1] {
         cluster.members[place].start()?;
@@ -233,8 +233,8 @@ fn a_pair_grows_to_three_servers_and_shrinks_again_under_load() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_dead_member_is_replaced_by_an_empty_one_under_load() -> Result<()> {
-    let _machine = machine_alone();
     let mut cluster = Cluster::unformed(3, true)?;
     for place in [0, 1, 3] {
         cluster.members[place].start()?;

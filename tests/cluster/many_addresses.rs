@@ -7,8 +7,6 @@ use serde_json::Value;
 use tests::client::Client;
 use tests::cluster::Cluster;
 
-use crate::machine_shared;
-
 const NETWORK: &str = r#"
 [clients]
 addresses_per_remote_id = 0
@@ -25,7 +23,6 @@ permitted = ["127.0.0.0/8"]
 
 #[test]
 fn the_requestor_gets_the_addresses_that_a_datagram_lacks_over_tcp() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(1, false)?;
     let member = &mut cluster.members[0];
     // UDP and TCP use the same port, as the documents require.

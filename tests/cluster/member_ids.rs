@@ -8,7 +8,6 @@ use tests::cluster::{Cluster, NETWORK, seen, status};
 use tests::member::MemberProcess;
 
 use crate::formation::refused;
-use crate::machine_shared;
 use crate::rejoin::{done, rejoin};
 
 /// Replaces the line with the id in member.toml.
@@ -29,7 +28,6 @@ fn founded(servers: u64) -> Result<Cluster> {
 
 #[test]
 fn members_without_an_id_join_at_the_same_time() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = founded(3)?;
     for member in &mut cluster.members[1..] {
         write_id(member, "")?;
@@ -50,7 +48,6 @@ fn members_without_an_id_join_at_the_same_time() -> Result<()> {
 
 #[test]
 fn a_setup_with_a_used_id_is_repeated_with_another_or_with_none() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = founded(3)?;
     let peer = cluster.members[0].addresses.peer.to_string();
     for (place, more, expected) in [(1, &["--id", "5"][..], 5), (2, &[], 6)] {
@@ -79,7 +76,6 @@ fn a_setup_with_a_used_id_is_repeated_with_another_or_with_none() -> Result<()> 
 
 #[test]
 fn a_member_with_an_empty_disk_gets_a_new_id() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
     cluster.members[1].stop()?;
     fs::remove_dir_all(cluster.members[1].data_dir())?;
@@ -94,7 +90,6 @@ fn a_member_with_an_empty_disk_gets_a_new_id() -> Result<()> {
 
 #[test]
 fn a_restore_chooses_an_id_or_takes_one_that_member_toml_lacks() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = founded(3)?;
     let file = cluster.folder().join("backup").display().to_string();
     cluster.members[0].succeed(&["cluster", "backup", &file, "--no-password"])?;

@@ -13,7 +13,6 @@ use tests::wait;
 
 use crate::advice::{has_no_problem, problem};
 use crate::formation::refused;
-use crate::machine_shared;
 use crate::rejoin::{done, rejoin, replace_second};
 
 /// A certificate authority.
@@ -62,7 +61,6 @@ fn equip(member: &MemberProcess, shown: &(String, String), trusted: &Authority) 
 
 #[test]
 fn a_cluster_over_mutual_tls_serves_and_outlives_its_leader() -> Result<()> {
-    let _machine = machine_shared();
     let authority = Authority::new("the cluster")?;
     let mut cluster = Cluster::unformed(2, true)?;
     for member in &mut cluster.members {
@@ -103,7 +101,6 @@ fn a_cluster_over_mutual_tls_serves_and_outlives_its_leader() -> Result<()> {
 
 #[test]
 fn a_member_that_rejoins_is_told_which_certificate_it_needs() -> Result<()> {
-    let _machine = machine_shared();
     let authority = Authority::new("the cluster")?;
     let mut cluster = Cluster::unformed(2, false)?;
     for member in &mut cluster.members {
@@ -165,7 +162,6 @@ const STRANGERS: &[Stranger] = &[
 
 #[test]
 fn who_has_no_certificate_of_the_cluster_is_refused_and_told_why() -> Result<()> {
-    let _machine = machine_shared();
     for stranger in STRANGERS {
         let authority = Authority::new("the cluster")?;
         let mut cluster = Cluster::unformed(2, false)?;
@@ -203,7 +199,6 @@ fn who_has_no_certificate_of_the_cluster_is_refused_and_told_why() -> Result<()>
 
 #[test]
 fn a_new_certificate_and_a_reload_end_the_problem_of_an_expired_one() -> Result<()> {
-    let _machine = machine_shared();
     let authority = Authority::new("the cluster")?;
     let mut cluster = Cluster::unformed(1, false)?;
     equip(&cluster.members[0], &authority.issue_until(1, 2020)?, &authority)?;

@@ -9,7 +9,6 @@ use tests::packet::{Packet, option};
 use tests::wait;
 
 use crate::knot::{Knot, SECRET};
-use crate::machine_shared;
 
 const HOST_NAME: u8 = 12;
 /// The TXT record with which ISC dhcpd marks a name.
@@ -23,12 +22,12 @@ struct Site {
 }
 
 impl Site {
-    fn start() -> Result<Option<Site>> {
+    fn start() -> Result<Site> {
         let cluster = Cluster::start(1, false)?;
-        let Some(knot) = Knot::start(cluster.folder())? else { return Ok(None) };
+        let knot = Knot::start(cluster.folder())?;
         let site = Site { knot, links: [cluster.relay(1, 0)?, cluster.relay(2, 0)?], cluster };
         site.configure("", "")?;
-        Ok(Some(site))
+        Ok(site)
     }
 
     /// Applies the configuration with more keys of `[dns]` and of the zone example.net.
@@ -89,9 +88,9 @@ impl Site {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_name_follows_a_client_that_roams() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let mut acks = Vec::new();
     for link in [0, 1, 0] {
         acks.push(site.lease(link, 1, "tern")?);
@@ -113,9 +112,9 @@ fn a_name_follows_a_client_that_roams() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_name_that_becomes_free_goes_to_the_next_client() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let wired = site.lease(0, 1, "tern")?;
     site.resolves("tern", wired.yiaddr)?;
     let wireless = site.lease(0, 2, "tern")?;
@@ -125,9 +124,9 @@ fn a_name_that_becomes_free_goes_to_the_next_client() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_host_has_the_name_that_the_operator_gave_it() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let early = site.lease(0, 1, "files")?;
     site.resolves("files", early.yiaddr)?;
     for (number, name) in [(8, "files"), (9, "Mail")] {
@@ -143,9 +142,9 @@ fn a_host_has_the_name_that_the_operator_gave_it() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn names_that_the_name_server_has_lost_come_back() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let address = site.lease(0, 1, "tern")?.yiaddr;
     let comes_back = |by: &dyn Fn() -> Result<()>| {
         site.resolves("tern", address)?;
@@ -162,9 +161,9 @@ fn names_that_the_name_server_has_lost_come_back() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_name_with_a_dot_gets_both_records() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let address = site.lease(0, 1, "heron.localdomain")?.yiaddr;
     site.resolves("heron", address)?;
     assert_eq!(site.knot.name_of(address)?, "heron.example.net.");
@@ -172,9 +171,9 @@ fn a_name_with_a_dot_gets_both_records() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_zone_takes_over_only_what_it_permits() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let mark = format!("add old 60 TXT {MARK}");
     site.knot.update(&[
         "add old 60 A 192.0.2.7",

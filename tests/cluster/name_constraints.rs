@@ -10,7 +10,6 @@ use tests::member::MemberProcess;
 use tests::wait;
 
 use crate::certificates::configure;
-use crate::machine_shared;
 
 /// Runs a shell command in a folder, and returns all that it has printed.
 pub(crate) fn shell(folder: &Path, command: &str) -> Result<String> {
@@ -43,8 +42,8 @@ pub(crate) fn save_authority(member: &MemberProcess, folder: &Path) -> Result<()
 }
 
 #[test]
+#[ignore = "test-system: needs OpenSSL and curl"]
 fn the_authority_vouches_for_no_other_website() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = open_cluster()?;
     let folder = cluster.folder();
     for (member, which) in [(&cluster.members[1], "last"), (&cluster.members[2], "first")] {
@@ -77,8 +76,8 @@ fn the_authority_vouches_for_no_other_website() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs OpenSSL and curl"]
 fn an_open_port_has_a_link_for_other_machines_and_redirects_plain_http() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = open_cluster()?;
     let curl = |arguments: String| {
         let options = "--silent --show-error --max-time 30 --noproxy '*' --cacert ca.pem";

@@ -13,7 +13,6 @@ use tests::packet::{Packet, option};
 use tests::wait;
 
 use crate::knot::{Knot, SECRET};
-use crate::machine_shared;
 
 const OTHER_SECRET: &str = "bGVhc2Vob2xkLXRlc3RzLW9ubHktc2VjcmV0LTAwMDI=";
 /// Flags E and S of option 81 (RFC 4702 section 2).
@@ -87,10 +86,10 @@ pub(crate) fn server_of(ack: &Packet) -> Result<Ipv4Addr> {
 
 // proves [O-58]
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn names_come_and_go_with_leases_and_other_hosts_keep_theirs() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
-    let Some(knot) = Knot::start(cluster.folder())? else { return Ok(()) };
+    let knot = Knot::start(cluster.folder())?;
     cluster.apply(&network(knot.port, SECRET))?;
     let relay = cluster.relay(1, 0)?;
     let ack = named(&relay, 1, "alpha", None)?;
@@ -163,12 +162,12 @@ fn network_of_vpns(global: &Knot, red: &Knot) -> String {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn names_of_a_vpn_go_into_its_own_zones_and_no_others() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let folders = ["global", "red"].map(|name| cluster.folder().join(name));
-    let Some(global) = Knot::start(&folders[0])? else { return Ok(()) };
-    let red = Knot::start(&folders[1])?.context("it is installed")?;
+    let global = Knot::start(&folders[0])?;
+    let red = Knot::start(&folders[1])?;
     cluster.apply(&network_of_vpns(&global, &red))?;
     let relay = cluster.relay(1, 0)?;
     let client = |vpn: &[u8]| Client::new(1).within(vpn);
@@ -202,10 +201,10 @@ fn names_of_a_vpn_go_into_its_own_zones_and_no_others() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_wrong_key_is_said_and_the_right_one_mends_it() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
-    let Some(knot) = Knot::start(cluster.folder())? else { return Ok(()) };
+    let knot = Knot::start(cluster.folder())?;
     cluster.apply(&network(knot.port, OTHER_SECRET))?;
     let relay = cluster.relay(1, 0)?;
     let ack = named(&relay, 1, "alpha", None)?;
@@ -222,10 +221,10 @@ fn a_wrong_key_is_said_and_the_right_one_mends_it() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn nothing_is_lost_and_nothing_is_left_while_servers_of_both_kinds_fail() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
-    let Some(mut knot) = Knot::start(cluster.folder())? else { return Ok(()) };
+    let mut knot = Knot::start(cluster.folder())?;
     cluster.apply(&network(knot.port, SECRET))?;
     let mut relay = cluster.relay(1, 0)?;
     let mut acks: Vec<Packet> = Vec::new();

@@ -9,7 +9,7 @@ use tests::packet6::{Packet6, option};
 use tests::wait;
 
 use crate::knot::{Knot, REVERSE6, SECRET};
-use crate::{machine_shared, names};
+use crate::names;
 
 /// Option 39 and its flags (RFC 4704 section 4).
 const FQDN: u16 = 39;
@@ -23,15 +23,15 @@ struct Site {
 }
 
 impl Site {
-    fn start() -> Result<Option<Site>> {
+    fn start() -> Result<Site> {
         let cluster = Cluster::start6(1, false, NETWORK6)?;
-        let Some(knot) = Knot::start(cluster.folder())? else { return Ok(None) };
+        let knot = Knot::start(cluster.folder())?;
         cluster.apply(&format!(
             "{}[[dns.zone]]\nname = '{REVERSE6}'\nservers = ['[::1]:{}']\nkey = 'dhcp-key'{NETWORK6}",
             names::network(knot.port, SECRET),
             knot.port
         ))?;
-        Ok(Some(Site { knot, cluster }))
+        Ok(Site { knot, cluster })
     }
 
     fn exchange(&self, packet: &Packet6) -> Result<Packet6> {
@@ -85,9 +85,9 @@ fn with_name(packet: Packet6, flags: u8, name: &str) -> Packet6 {
 
 // proves [X-09]
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn records_follow_option_39_and_stay_out_of_the_calls_for_ipv4() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     // The client of the example in RFC 4701 section 3.6.1.
     let duid = vec![0, 1, 0, 6, 0x41, 0x2d, 0xf1, 0x66, 1, 2, 3, 4, 5, 6];
     let client = Client6 { duid, ..Client6::new(1) };
@@ -129,9 +129,9 @@ fn records_follow_option_39_and_stay_out_of_the_calls_for_ipv4() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_dual_stack_client_has_one_name_whichever_family_comes_or_goes_first() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(mut site) = Site::start()? else { return Ok(()) };
+    let mut site = Site::start()?;
     let [one, two] = [1, 2].map(Client6::new);
     let (one4, two6) = (site.named4(1, "one")?, site.named6(&two, "two")?);
     site.wait_for("one", Some(&one4), None)?;
@@ -154,9 +154,9 @@ fn a_dual_stack_client_has_one_name_whichever_family_comes_or_goes_first() -> Re
 }
 
 #[test]
+#[ignore = "test-system: needs Knot DNS"]
 fn a_name_changes_hands_in_both_families_together() -> Result<()> {
-    let _machine = machine_shared();
-    let Some(site) = Site::start()? else { return Ok(()) };
+    let site = Site::start()?;
     let first = site.named4(1, "nas")?;
     site.wait_for("nas", Some(&first), None)?;
     let (second4, second6) = (site.named4(2, "nas")?, site.named6(&Client6::new(2), "nas")?);

@@ -13,8 +13,6 @@ use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 /// The members record every 10 s what they know of each other's disks. They compare a disk with
 /// what they knew 10 s earlier.
 const KNOWN_WELL: Duration = Duration::from_secs(21);
@@ -53,7 +51,6 @@ fn set_back(cluster: &mut Cluster) -> Result<()> {
 // proves [AV-R1]
 #[test]
 fn a_member_with_an_older_disk_stops_and_the_others_go_on() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
     set_back(&mut cluster)?;
     in_mode(&cluster.members[1], "silent (replaced)")?;
@@ -66,7 +63,6 @@ fn a_member_with_an_older_disk_stops_and_the_others_go_on() -> Result<()> {
 
 #[test]
 fn a_pair_goes_on_without_the_member_with_an_older_disk() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let client = Client::new(1);
     let address = client.obtain(&cluster.relay(1, 0)?)?.yiaddr;

@@ -8,8 +8,6 @@ use tests::cluster::{Cluster, NETWORK6};
 use tests::packet6::{Packet6, kind, option};
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 const PAGE: &str = include_str!("../../docs/operate/prefix-delegation.md");
 const AUTHENTICATION: u16 = 11;
 const RECONFIGURE_MESSAGE: u16 = 19;
@@ -43,9 +41,9 @@ fn hmac_md5(key: &[u8], message: &[u8]) -> Result<Vec<u8>> {
 
 // proves [V-46] [V-48] [V-49]
 #[test]
+#[ignore = "test-system: needs Python"]
 fn a_replaced_router_gets_the_prefix_of_its_line_and_renews_when_any_server_tells_it_to()
 -> Result<()> {
-    let _machine = machine_shared();
     let example = PAGE.split("```").find_map(|it| it.strip_prefix("toml")).context("no example")?;
     let cluster = Cluster::start6(2, false, example)?;
     let (mut relay, old) = (cluster.relay6(0)?, Client6::new(1));
@@ -88,7 +86,6 @@ fn a_replaced_router_gets_the_prefix_of_its_line_and_renews_when_any_server_tell
 // proves [X-20]
 #[test]
 fn a_registered_address_is_in_the_history_of_every_server() -> Result<()> {
-    let _machine = machine_shared();
     let network = format!("{NETWORK6}[clients6]\naddress_registration = true\n");
     let cluster = Cluster::start6(2, false, &network)?;
     let address: Ipv6Addr = "2001:db8:1::5".parse()?;

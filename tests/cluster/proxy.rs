@@ -9,14 +9,11 @@ use tests::cluster::Cluster;
 use tests::member::binary;
 use tests::wait;
 
-use crate::machine_shared;
-
 const VARIABLES: [&str; 6] =
     ["ALL_PROXY", "all_proxy", "HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"];
 
 #[test]
 fn commands_call_their_member_directly_whatever_proxy_is_named() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let proxy = TcpListener::bind("127.0.0.1:0")?;
     proxy.set_nonblocking(true)?;

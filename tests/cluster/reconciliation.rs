@@ -11,8 +11,6 @@ use tests::packet::{kind, option};
 use tests::requestor::{Key, query};
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 /// The one address of each network.
 const ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 16, 1, 5);
 
@@ -110,7 +108,6 @@ fn newest_is(servers: [&Lone; 2], winner: &Lone, client: &Client, loser: &Client
 
 #[test]
 fn of_two_states_of_one_binding_the_newer_one_is_printed_and_said_to_be_newer() -> Result<()> {
-    let _machine = machine_shared();
     let (a, b) = (Lone::start()?, Lone::start()?);
     let (one, two) = (Client::new(1), Client::new(2));
     ensure!(one.obtain(&a.relay)?.yiaddr == ADDRESS);
@@ -125,7 +122,6 @@ fn of_two_states_of_one_binding_the_newer_one_is_printed_and_said_to_be_newer() 
 
 #[test]
 fn when_nobody_knows_the_exit_status_says_so() -> Result<()> {
-    let _machine = machine_shared();
     let server = Lone::start()?;
     let place = server.tcp();
     let line = ["leasequery", "--server", &place, "--tcp", "--mac", "02:00:00:00:00:01"];

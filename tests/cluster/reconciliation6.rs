@@ -9,8 +9,6 @@ use tests::cluster::{Cluster, NETWORK6, status};
 use tests::packet6::option;
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 const PERMITTED: &str = "\n[leasequery]\npermitted = ['::1/128']\n";
 
 /// Returns the prefix and the verdict of each line that the requestor prints.
@@ -27,7 +25,6 @@ fn printed(cluster: &Cluster, servers: &[SocketAddrV6], key: &str) -> Result<Vec
 // proves [Y-10]
 #[test]
 fn of_two_overlapping_prefixes_that_of_the_later_transaction_counts() -> Result<()> {
-    let _machine = machine_shared();
     let network = NETWORK6.replace("/40", "/56") + PERMITTED;
     let wide = Cluster::start6(1, false, &network)?;
     let narrow = Cluster::start6(1, false, &network.replace("length = 56", "length = 60"))?;
@@ -61,7 +58,6 @@ fn of_two_overlapping_prefixes_that_of_the_later_transaction_counts() -> Result<
 // proves [AV-I6]
 #[test]
 fn an_isolated_server_reports_the_leases_of_its_journal() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start6(2, false, &format!("{NETWORK6}{PERMITTED}"))?;
     let (relay, servers) = (cluster.relay6(0)?, cluster.servers6());
     let behind = |relay_id: &str, number| {

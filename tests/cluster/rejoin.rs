@@ -12,7 +12,6 @@ use tests::member::MemberProcess;
 use tests::wait::{self, TIMEOUT};
 
 use crate::formation::refused;
-use crate::machine_shared;
 use crate::older_disk::{copy, in_mode};
 
 /// Runs `cluster rejoin` at the second member, towards the first.
@@ -76,7 +75,6 @@ fn is_back(cluster: &Cluster, id: u64, address: Ipv4Addr) -> Result<()> {
 // proves [AV-R2]
 #[test]
 fn a_member_that_was_declared_down_rejoins_with_its_leases() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = started(false)?;
     done(&rejoin(&cluster, "", &[])?, &["nothing to do"])?;
     others(&mut cluster, stop)?;
@@ -117,7 +115,6 @@ fn a_member_that_was_declared_down_rejoins_with_its_leases() -> Result<()> {
 
 #[test]
 fn a_removed_member_rejoins_although_it_is_killed_half_way() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = started(true)?;
     others(&mut cluster, stop)?;
     let address = lease_in_journal(&cluster, 1)?;
@@ -173,7 +170,6 @@ fn set_back(cluster: &mut Cluster) -> Result<Ipv4Addr> {
 // proves [AV-R2]
 #[test]
 fn a_member_with_an_older_disk_is_removed_by_its_rejoin() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = started(true)?;
     let address = set_back(&mut cluster)?;
     in_mode(&cluster.members[0], "mode       quorum")?;
@@ -183,7 +179,6 @@ fn a_member_with_an_older_disk_is_removed_by_its_rejoin() -> Result<()> {
 
 #[test]
 fn in_a_pair_the_member_with_an_older_disk_names_the_command_for_its_partner() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = started(false)?;
     let address = set_back(&mut cluster)?;
     refused(&rejoin(&cluster, &cluster.join_token()?, &[])?, &["leasehold cluster replace 2"])?;

@@ -10,8 +10,6 @@ use tests::member::MemberProcess;
 use tests::packet::kind;
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 /// Waits until the member has stored how far the log is committed. It does that with its next
 /// write. The member writes its authority every second, so that takes at most a second.
 pub(crate) fn stores_what_is_committed(member: &MemberProcess) -> Result<()> {
@@ -22,7 +20,6 @@ pub(crate) fn stores_what_is_committed(member: &MemberProcess) -> Result<()> {
 
 #[test]
 fn whichever_server_of_a_pair_comes_back_alone_knows_the_clients_of_both() -> Result<()> {
-    let _machine = machine_shared();
     for alone in 0..2 {
         let mut cluster = Cluster::start(2, false)?;
         let mut held = Vec::new();
@@ -57,7 +54,6 @@ fn whichever_server_of_a_pair_comes_back_alone_knows_the_clients_of_both() -> Re
 
 #[test]
 fn a_damaged_pointer_to_the_ledger_loses_no_lease() -> Result<()> {
-    let _machine = crate::machine_shared();
     let mut cluster = Cluster::start(1, false)?;
     let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
     let member = &mut cluster.members[0];
@@ -83,7 +79,6 @@ fn pair_with_short_authority() -> Result<Cluster> {
 #[test]
 fn the_only_server_that_boots_after_a_long_power_failure_serves_old_and_new_clients() -> Result<()>
 {
-    let _machine = machine_shared();
     let mut cluster = pair_with_short_authority()?;
     let relay = cluster.relay(1, 1)?;
     let known = Client::new(1).obtain(&relay)?.yiaddr;
@@ -101,7 +96,6 @@ fn the_only_server_that_boots_after_a_long_power_failure_serves_old_and_new_clie
 // proves [AV-I7]
 #[test]
 fn a_lost_server_that_reaches_only_the_dhcp_port_of_the_survivor_stays_silent() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = pair_with_short_authority()?;
     cluster.members.iter().try_for_each(stores_what_is_committed)?;
     cluster.members[1].kill()?;

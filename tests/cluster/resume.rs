@@ -8,9 +8,9 @@ use anyhow::{Result, ensure};
 use tests::client::{Client, Relay};
 use tests::cluster::Cluster;
 use tests::packet::{Packet, kind};
+use tests::tier::deadline;
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_alone;
 use crate::waits::{follow, json};
 
 const NETWORK: &str = r#"
@@ -53,7 +53,6 @@ fn obtain_all(relay: &Relay, numbers: std::ops::Range<u32>) -> Result<Vec<(Clien
 // proves [AV-W4] [AV-W5]
 #[test]
 fn after_resume_a_thousand_clients_keep_their_addresses_and_new_ones_are_served() -> Result<()> {
-    let _machine = machine_alone();
     // The third member never belonged to the pair.
     let mut cluster = Cluster::unformed(3, false)?;
     cluster.members[..2].iter_mut().try_for_each(|member| member.start())?;
@@ -93,7 +92,7 @@ fn after_resume_a_thousand_clients_keep_their_addresses_and_new_ones_are_served(
     }
     let took = start.elapsed();
     println!("1,000 renewals and 50 new clients took {took:?}");
-    ensure!(took < Duration::from_secs(10), "invariant 7: {took:?}");
+    ensure!(took < deadline(Duration::from_secs(10)), "invariant 7: {took:?}");
     let all: BTreeSet<Ipv4Addr> = held.iter().chain(&new).map(|(_, address)| *address).collect();
     ensure!(all.len() == 1050 && at.leases()?.leases.len() == 1050, "{} addresses", all.len());
     at.succeed(&["status", "--check"]).map(drop)

@@ -27,14 +27,6 @@ pools = ["198.18.0.10-198.18.0.250"]
 options = { routers = ["198.18.0.1"] }
 "#;
 
-pub(crate) fn is_root() -> bool {
-    let is_root = nix::unistd::geteuid().is_root();
-    if !is_root {
-        eprintln!("SKIPPED: this test needs root");
-    }
-    is_root
-}
-
 /// A single server, and a router on its link that relays for 198.18.0.0/24.
 pub(crate) struct Site {
     pub(crate) cluster: Cluster,

@@ -10,8 +10,6 @@ use tests::client::Client;
 use tests::cluster::{Cluster, NETWORK};
 use tests::member::MemberProcess;
 
-use crate::machine_shared;
-
 const TSIG: &str = "marked-secret-of-the-dns-key";
 /// The secret of [`TSIG`] in base64, as in the configuration.
 const TSIG_BASE64: &str = "bWFya2VkLXNlY3JldC1vZi10aGUtZG5zLWtleQ==";
@@ -107,7 +105,6 @@ fn search_files(folder: &Path, secrets: &[String], found: &mut Vec<String>) -> R
 
 #[test]
 fn no_disk_has_a_readable_secret_of_the_configuration() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start_with(2, true, &network())?;
     let [server, _, witness] = &cluster.members[..] else { unreachable!("there are three") };
     // Applying the same file again changes nothing, and members show the same text as before.
@@ -139,7 +136,6 @@ fn no_disk_has_a_readable_secret_of_the_configuration() -> Result<()> {
 
 #[test]
 fn marked_secrets_are_shown_nowhere() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(2, false)?;
     let folder = cluster.folder().to_owned();
     let write = |name: &str, text: &str| -> Result<String> {

@@ -11,15 +11,12 @@ use serde_json::{Value, json};
 use tests::client::Client;
 use tests::cluster::Cluster;
 
-use crate::machine_shared;
-
 const ROUTERS: u8 = 3;
 const NAME_SERVERS: u8 = 6;
 const LEASE_TIME: u8 = 51;
 
 #[test]
 fn clients_get_what_the_commands_set() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(1, false, "# Ours\n")?;
     let member = &cluster.members[0];
     let run = |line: &str| member.succeed(&line.split(' ').collect::<Vec<_>>());
@@ -105,8 +102,8 @@ fn netbox(lists: Arc<Mutex<Value>>) -> Result<String> {
 }
 
 #[test]
+#[ignore = "test-system: needs Python"]
 fn the_script_follows_netbox_and_keeps_what_people_have_set() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let member = &cluster.members[0];
     let address = |id: u8, kind: Option<&str>| {

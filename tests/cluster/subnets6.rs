@@ -5,8 +5,6 @@ use tests::client6::Client6;
 use tests::cluster::{Cluster, NETWORK};
 use tests::wait;
 
-use crate::machine_shared;
-
 /// Runs a command that must succeed, and returns all that it prints.
 fn run(cluster: &Cluster, line: &str) -> Result<String> {
     let output = cluster.members[0].command(&Vec::from_iter(line.split(' ')))?;
@@ -23,7 +21,6 @@ fn prefix_of(cluster: &Cluster, client: &Client6) -> Result<String> {
 
 #[test]
 fn commands_make_subnets_prefix_pools_classes_and_hosts() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start6(1, false, NETWORK)?;
     let (first, second) = (Client6::new(1), Client6::new(2));
     let mac = second.mac.map(|octet| format!("{octet:02x}")).join(":");

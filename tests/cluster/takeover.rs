@@ -8,9 +8,8 @@ use anyhow::{Context, Result, ensure};
 use tests::check::check;
 use tests::cluster::Cluster;
 use tests::load::{Ack, Background, LoadOptions, Retransmit, read_acks, service_gap};
+use tests::tier::deadline;
 use tests::wait;
-
-use crate::machine_alone;
 
 const KILLS: usize = 20;
 /// The number of DHCPACKs that must follow each kill. They show that the cluster serves again.
@@ -37,8 +36,8 @@ fn wait_for_acks(path: &Path, more: u64) -> Result<()> {
 
 // proves [AV-Q1]
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn no_acked_binding_is_lost_when_the_leader_is_killed_twenty_times() -> Result<()> {
-    let _machine = machine_alone();
     let mut cluster = Cluster::start(2, true)?;
     let acks_path = cluster.folder().join("acks");
     let mut options = LoadOptions::new(cluster.servers(), cluster.relay_address(1));
@@ -46,7 +45,7 @@ fn no_acked_binding_is_lost_when_the_leader_is_killed_twenty_times() -> Result<(
     options.outstanding = Some(5_000);
     options.duration = Duration::from_secs(3600);
     options.retransmit = Retransmit::Every(Duration::from_millis(100));
-    options.linger = Duration::from_secs(10);
+    options.linger = deadline(Duration::from_secs(10));
     options.acks = Some(acks_path.clone());
     let load = Background::start(options, None);
     wait_for_acks(&acks_path, ACKS_BETWEEN)?;
@@ -98,6 +97,6 @@ fn assert_service_went_on(acks: &[Ack], kills: &[u64]) -> Result<()> {
     gaps.sort_unstable();
     let median = gaps[gaps.len() / 2];
     println!("service gaps of {KILLS} kills: median {median:?}, all {gaps:?}");
-    ensure!(median < MEDIAN_GAP_MAX, "the median service gap is {median:?}: {gaps:?}");
+    ensure!(median < deadline(MEDIAN_GAP_MAX), "the median service gap is {median:?}: {gaps:?}");
     Ok(())
 }

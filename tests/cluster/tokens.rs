@@ -10,7 +10,6 @@ use tests::member::MemberProcess;
 use tests::wait::{self, TIMEOUT};
 
 use crate::formation::refused;
-use crate::machine_shared;
 
 fn make(at: &MemberProcess, name: &str, role: &str) -> Result<String> {
     Ok(at.succeed(&["token", "new", name, "--role", role])?.trim().to_owned())
@@ -27,7 +26,6 @@ fn accepted(cluster: &Cluster, secret: &str) -> Result<Vec<bool>> {
 
 #[test]
 fn a_token_is_valid_at_all_members_until_one_removes_it() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
     let [anna, ben] =
         [make(&cluster.members[1], "anna", "admin")?, make(&cluster.members[0], "ben", "read")?];
@@ -56,7 +54,6 @@ fn a_token_is_valid_at_all_members_until_one_removes_it() -> Result<()> {
 
 #[test]
 fn one_server_of_a_pair_reads_and_removes_without_a_quorum() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     let [anna, ben] = ["anna", "ben"].map(|name| make(&cluster.members[0], name, "read"));
     let (anna, ben) = (anna?, ben?);
@@ -86,7 +83,6 @@ fn one_server_of_a_pair_reads_and_removes_without_a_quorum() -> Result<()> {
 
 #[test]
 fn tokens_in_files_are_valid_at_their_member_until_they_are_adopted() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(2, true)?;
     cluster.members.iter_mut().try_for_each(MemberProcess::start)?;
     // Without a cluster, tokens go into the member's file.
@@ -130,7 +126,6 @@ fn tokens_in_files_are_valid_at_their_member_until_they_are_adopted() -> Result<
 
 #[test]
 fn a_backup_has_the_tokens() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(2, false)?;
     let backup = cluster.folder().join("backup").display().to_string();
     let [lost, new] = &mut cluster.members[..] else { unreachable!("there are two") };

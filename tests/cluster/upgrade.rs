@@ -9,7 +9,6 @@ use tests::wait;
 
 use crate::formation::refused;
 use crate::maintenance::{Load, away_and_back, join};
-use crate::{machine_alone, machine_shared};
 
 /// The version of the release before, and that of this one.
 const VERSIONS: [u64; 2] = [6, 7];
@@ -29,9 +28,9 @@ fn in_force(cluster: &Cluster, version: u64) -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system/load: generates load"]
 fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<()> {
     let [old, new] = VERSIONS;
-    let _machine = machine_alone();
     let mut cluster = Cluster::unformed(3, true)?;
     (0..4).for_each(|place| runs(&mut cluster, place, old));
     for place in [0, 1, 3] {
@@ -107,7 +106,6 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
 #[test]
 fn a_limit_for_hardware_addresses_stays_hard_through_an_upgrade() -> Result<()> {
     let [old, new] = VERSIONS;
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(1, false)?;
     runs(&mut cluster, 0, old);
     cluster.members[0].start()?;

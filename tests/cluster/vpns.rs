@@ -13,8 +13,6 @@ use tests::member::MemberProcess;
 use tests::packet::{Packet, kind, option};
 use tests::wait::{self, TIMEOUT};
 
-use crate::machine_shared;
-
 /// The name of a VPN in network.toml, and the value that a relay agent sends for it.
 type Vpn = (Option<&'static str>, &'static [u8]);
 
@@ -97,7 +95,6 @@ fn all_list(cluster: &Cluster, expected: &Listed) -> Result<()> {
 // proves [O-48]
 #[test]
 fn one_address_is_leased_in_three_vpns_at_once_and_ends_in_one() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start_with(2, true, &network())?;
     let address = obtained_everywhere(1, &cluster.relay(1, 0)?)?;
     cluster.wait_level()?;
@@ -170,7 +167,6 @@ fn one_address_is_leased_in_three_vpns_at_once_and_ends_in_one() -> Result<()> {
 
 #[test]
 fn a_member_alone_keeps_vpns_apart_and_so_does_its_merge() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start_with(2, false, &network())?;
     let relay = cluster.relay(1, 0)?;
     let first = obtained_everywhere(1, &relay)?;

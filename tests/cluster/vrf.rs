@@ -5,20 +5,13 @@ use tests::client::Client;
 
 use crate::advice::has_no_problem;
 use crate::certificates::configure;
-use crate::machine_shared;
-use crate::routed_site::{NETWORK, SERVER, Site, is_root};
+use crate::routed_site::{NETWORK, SERVER, Site};
 
 #[test]
+#[ignore = "test-system/vrf: needs root and a kernel with VRFs"]
 fn a_server_in_a_vrf_answers_relay_agents_and_direct_clients_and_probes_there() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
-    let _machine = machine_shared();
     let mut site = Site::start("vrf")?;
-    if site.server.ip("link add blue up type vrf table 10").is_err() {
-        eprintln!("SKIPPED: this kernel has no VRF");
-        return Ok(());
-    }
+    site.server.ip("link add blue up type vrf table 10")?;
     site.server.ip("link set eth0 master blue")?;
     site.server.ip("route add 198.18.0.0/24 via 192.0.2.2 vrf blue")?;
     let (relay, own) = (site.relay()?, format!("listen = [\"{SERVER}\"]"));

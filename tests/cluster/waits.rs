@@ -7,8 +7,6 @@ use tests::cluster::Cluster;
 use tests::member::MemberProcess;
 use tests::wait;
 
-use crate::machine_shared;
-
 /// One address in the pool, and others for hosts. No host has an address of this range (RFC 2544).
 pub(crate) const NETWORK: &str = r#"
 [[subnet]]
@@ -56,7 +54,6 @@ fn why_names(at: &MemberProcess, client: &Client, relay: &Relay, command: &str) 
 // proves [AV-W1]
 #[test]
 fn a_released_lease_waits_until_the_operator_says_that_its_device_is_gone() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(2, false, NETWORK)?;
     let (at, relay) = (&cluster.members[1], cluster.relay(1, 1)?);
     // The address may belong to the server that this client does not reach.
@@ -78,7 +75,6 @@ fn a_released_lease_waits_until_the_operator_says_that_its_device_is_gone() -> R
 // proves [AV-W1]
 #[test]
 fn a_replaced_device_gets_the_address_of_its_host_and_its_quarantine_ends() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(1, false, &NETWORK.replace("pools", "# pools"))?;
     let (at, relay, ip) = (&cluster.members[0], cluster.relay(1, 0)?, "198.18.0.50");
     let [old, new, newest] = [1, 2, 3].map(Client::new);
@@ -104,7 +100,6 @@ fn a_replaced_device_gets_the_address_of_its_host_and_its_quarantine_ends() -> R
 // proves [AV-W3]
 #[test]
 fn the_addresses_of_a_lost_server_are_given_out_after_resume() -> Result<()> {
-    let _machine = machine_shared();
     let network = NETWORK.replace("198.18.0.10", "198.18.0.10-198.18.0.13");
     let mut cluster = Cluster::start_with(2, true, &network)?;
     tests::cluster::has_its_share(&cluster.members[0], 2)?;

@@ -9,8 +9,6 @@ use tests::member::MemberProcess;
 use tests::packet::{Packet, option};
 use tests::wait;
 
-use crate::machine_shared;
-
 /// One address behind the first relay agent, and only known clients behind the second one.
 const NETWORK: &str = r#"
 [[subnet]]
@@ -45,7 +43,6 @@ fn why(at: &MemberProcess, key: [&str; 2], field: &str, value: &str) -> Result<V
 
 #[test]
 fn every_member_knows_how_a_client_got_its_address() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let client = Client::new(1);
     let ack = client.obtain(&cluster.relay(1, 0)?)?;
@@ -75,7 +72,6 @@ fn every_member_knows_how_a_client_got_its_address() -> Result<()> {
 
 #[test]
 fn the_reasons_for_silence_are_told_apart() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(1, false, NETWORK)?;
     let member = &cluster.members[0];
     Client::new(1).obtain(&cluster.relay(1, 0)?)?;
@@ -98,7 +94,6 @@ fn the_reasons_for_silence_are_told_apart() -> Result<()> {
 
 #[test]
 fn a_server_that_does_not_answer_is_named() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, true)?;
     let client = Client::new(1);
     client.obtain(&cluster.relay(1, 0)?)?;
@@ -115,7 +110,6 @@ fn a_server_that_does_not_answer_is_named() -> Result<()> {
 
 #[test]
 fn the_partner_is_no_foreign_server() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let (client, mut relay) = (Client::new(1), cluster.relay(1, 0)?);
     let (member, mac) = (&cluster.members[0], hex(&client.mac, ":"));

@@ -7,11 +7,8 @@ use tests::client::{Client, Relay};
 use tests::cluster::Cluster;
 use tests::packet::kind;
 
-use crate::machine_shared;
-
 #[test]
 fn a_server_on_the_wildcard_address_takes_requests_that_name_any_of_its_addresses() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(1, false)?;
     let member = &mut cluster.members[0];
     let (own, port) = (member.addresses.dhcp, member.addresses.dhcp.port());

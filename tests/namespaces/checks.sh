@@ -2,8 +2,12 @@
 # an end that tells the count; sourced, not run.
 #
 # Before: SUITE, its name. The suite defines take_down (ends and removes what it started) and story
-# (the last of its logs; called when something failed). It gives: skip, work_folder, check, within.
+# (the last of its logs; called when something failed). It gives: skip, work_folder, check, within, at_most.
 # shellcheck shell=bash
+programs=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
+export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$programs/leasehold} RELAY_BIN=${RELAY_BIN:-$programs/leasehold-relay}
+export LOAD_BIN=${LOAD_BIN:-$programs/leasehold-load} GUARD_BIN=${GUARD_BIN:-$programs/examples/guard}
+export PYTHONDONTWRITEBYTECODE=1
 passed=0 failed=0
 skip() {
   echo "SKIPPED $SUITE: $*" >&2
@@ -43,8 +47,12 @@ check() { # TEXT COMMAND...
     echo "FAIL  $1"
   fi
 }
-# within SECONDS COMMAND...: the command succeeds before the time is over
-within() {
+# deadline SECONDS: prints them if LEASEHOLD_DEADLINES is set, and otherwise a time that only a hang exceeds
+deadline() { if [ -n "${LEASEHOLD_DEADLINES:-}" ]; then echo "$1"; else echo $(($1 + 60)); fi; }
+# within SECONDS COMMAND...: the command succeeds before this deadline
+within() { at_most "$(deadline "$1")" "${@:2}"; }
+# at_most SECONDS COMMAND...: the same in every tier, for limits that follow from a lease time
+at_most() {
   local end=$((SECONDS + $1))
   until "${@:2}"; do
     [ $SECONDS -lt $end ] || return 1

@@ -5,13 +5,11 @@
 # Each cluster has one server, and the subnet of one interface of the concentrator.
 # Checks: each subscriber gets its address from its own cluster, and passes; a requestor finds both; a
 # concentrator without a table gets both back; the loss of one cluster cuts nobody off.
-# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} RELAY_BIN=${RELAY_BIN:-$TARGET/leasehold-relay}
 export LAB=lhtwo$$ MODE=pair
 GATEWAY=([1]=10.16.0.1 [2]=10.32.0.1)
 

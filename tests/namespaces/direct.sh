@@ -11,12 +11,11 @@
 # whose interface is deleted, made again, or comes only after the start serves it without a restart and says
 # so. A client on the link that writes option 82 itself does not get the reservation of another
 # line. tshark finds nothing wrong with the replies, their checksums included.
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder; KEEP=1 keeps the work folder.
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder; KEEP=1 keeps the work folder.
 # Exit status: 0 all checks passed, or nothing could be checked here (not root, no namespaces: it says
 # so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold}
 export LAB=lhdirect$$ LEASE=${LEASE:-20} MODE=witness INTERFACE=eth1
 CLIENTS="direct1 direct2 direct3 direct4 direct5"
 export DIRECT="$CLIENTS squatter"
@@ -105,7 +104,7 @@ check "a server tells of them" eval 'answered server1 || answered server2'
 check "an event names them" eval 'grep -q "address_in_use.*192\.0\.3\..*quarantined=true" "$STATE"/server[12].out'
 moment=$(date +%s.%N)
 for number in 1 2 3 4; do
-  check "${clients[number - 1]} renews" within "$LEASE" events direct$number renew "$moment"
+  check "${clients[number - 1]} renews" at_most "$LEASE" events direct$number renew "$moment"
 done
 
 # A PXE client: options 60, 93, 94 and 97 as the PXE specification 2.1 and RFC 4578 have them, every reply by broadcast.
@@ -176,7 +175,7 @@ start_relay "${targets[@]}"
 boots client1 "behind the relay agent"
 start_client client2 networkd 12 10.16.0.1
 check "networkd behind the relay agent gets an address" within 20 events client2 bound
-check "networkd behind the relay agent renews" within "$LEASE" events client2 'renew|rebind'
+check "networkd behind the relay agent renews" at_most "$LEASE" events client2 'renew|rebind'
 
 # Only the clients remember; they ask whether it is still theirs.
 reboot() { # PLACE CLIENT
@@ -212,7 +211,7 @@ inside "$victim" ip link del eth1
 echo "      $victim was killed, and its interface deleted"
 for number in 1 2 3 4; do
   place=direct$number client=${clients[number - 1]}
-  check "$client renews or rebinds" within $((LEASE * 2)) events $place 'renew|rebind' "$moment"
+  check "$client renews or rebinds" at_most $((LEASE * 2)) events $place 'renew|rebind' "$moment"
   check "$client keeps its address" [ "$(address_of $place)" = "${before[$place]}" ]
 done
 
@@ -241,9 +240,9 @@ check "$survivor serves eth1 again" within 10 serving "$survivor" 1
 
 for number in 1 2 3 4; do
   place=direct$number client=${clients[number - 1]}
-  within "$LEASE" events $place renew "$(date +%s.%N)" || true
+  at_most "$LEASE" events $place renew "$(date +%s.%N)" || true
   release $place "$client"
-  check "$client's address is no longer active after its release" within $((LEASE / 4)) released $place
+  check "$client's address is no longer active after its release" at_most $((LEASE / 4)) released $place
 done
 
 # shellcheck disable=SC2086 # Several words are wanted.

@@ -7,13 +7,11 @@
 # A new device without bulk leasequery
 # finds a silent subscriber within 2 s and without ARP, with and without host routes. promtool finds
 # nothing wrong with the metrics.
-# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} RELAY_BIN=${RELAY_BIN:-$TARGET/leasehold-relay}
 export LAB=lhdown$$ MODE=single LEASE=3600
 SUITE="downstream"
 # shellcheck source=clients.sh
@@ -46,7 +44,7 @@ in_table() { inside relay nft list set ip leasehold taken | grep -Fw "$(address_
 # leaves_table PLACE SECONDS COMMAND...: the command of the server cuts the host off in this time
 leaves_table() {
   server admin server1 "${@:3}"
-  local end=$((${EPOCHREALTIME/./} + $2 * 1000000))
+  local end=$((${EPOCHREALTIME/./} + $(deadline "$2") * 1000000))
   while in_table "$1"; do
     [ "${EPOCHREALTIME/./}" -lt $end ] || return 1
     sleep 0.1
@@ -62,7 +60,7 @@ for place in client1 client2 client3; do
 done
 # The end of a lease that is younger than 2 s may need a second query.
 sleep 2
-check "with active leasequery, a release cuts off within 2 s" \
+check "with active leasequery, a release cuts off within $(deadline 2) s" \
   leaves_table client1 2 lease release --yes "$(address_of client1)"
 check "and so does a block" leaves_table client2 2 host add thief --mac "$(mac_of client2)" --blocked
 check "the third host still passes" passes client3
@@ -81,8 +79,8 @@ finds_silent() {
   mine+=("$tcpdump")
   within 5 grep -qs listening "$WORK/tcpdump$1"
   inside server1 ping -q -c 1 -W 1 10.31.255.200 >/dev/null || true
-  check "a silent subscriber is reachable within 2 s ($3)" \
-    inside server1 ping -q -c 1 -i 0.5 -w 2 "$(address_of client3)"
+  check "a silent subscriber is reachable within $(deadline 2) s ($3)" \
+    inside server1 ping -q -c 1 -i 0.5 -w "$(deadline 2)" "$(address_of client3)"
   sleep 1
   kill $tcpdump
   check "no ARP request was sent ($3)" sh -c "! grep Request '$WORK/arp'"
@@ -95,5 +93,5 @@ inside relay ip route add blackhole 10.16.0.0/12
 servers+=', "192.0.2.2"'
 finds_silent 2 "guard = { host_routes = true }" "host routes"
 
-check "with UDP alone and a server that is off, a block cuts off within a minute" \
+check "with UDP alone and a server that is off, a block cuts off within $(deadline 60) s" \
   leaves_table client3 60 host add line --subnet 10.16.0.0/12 --circuit-id eth1 --blocked

@@ -4,14 +4,12 @@
 # Usage: full_socket.sh
 # Checks: the log still commits, although its thread sends the DHCPACKs; when the link is quick again,
 # the server sends all of them.
-# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhsock$$ MODE=single
-LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
+export LAB=lhsock$$ MODE=single
 CLIENTS=2000
 
 SUITE="full socket"

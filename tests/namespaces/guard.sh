@@ -9,12 +9,11 @@
 # of them cause few reports. A reload under traffic loses no packet. A removed table is noticed, and
 # new interfaces are guarded. A new process finds the table. Errors say what to do. Prints how long
 # 10,000 subscribers take.
-# Environment: GUARD_BIN (the example `guard` of server-guard), default: release/examples/ in the
+# Environment: GUARD_BIN (the example `guard` of server-guard), default: debug/examples/ in the
 # target folder; KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be
 # checked here (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-GUARD_BIN=${GUARD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/examples/guard}
 
 SUITE="source guard"
 # shellcheck source=checks.sh
@@ -238,7 +237,7 @@ ip link del sub1
 cable host2 sub1 $MAC2
 becomes host2 $MAC2 10.9.0.20
 # Some kernels guard a new interface without that.
-load_for() { if within 1 changed "$1 exists now"; then guard load 20000; fi; }
+load_for() { if at_most 1 changed "$1 exists now"; then guard load 20000; fi; }
 load_for sub1
 check "an interface that was made again is guarded" not passes_ip host2
 ip link set sub1 down name sub2

@@ -6,14 +6,13 @@
 # Checks: each client gets an address and a prefix. It renews both while either server is killed, while
 # the pair is partitioned, and after an interface was replaced. It never rebinds, and never has others.
 # tshark accepts every reply. Replies to absent hosts get only a part of the send buffer.
-# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
 [ $# -gt 0 ] || set -- direct dhcrelay concentrator
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhsix$$ MODE=pair
+export LAB=lhsix$$ MODE=pair
 SUITE="DHCPv6 clients"
 # shellcheck source=clients.sh
 . ./clients.sh
@@ -128,7 +127,7 @@ all_renew() { # TEXT
   local place since=$EPOCHREALTIME end=$((SECONDS + 50))
   for place in "${places[@]}"; do
     check "${program[$place]} (${way[$place]}) renews an address and a prefix $1" \
-      within $((end - SECONDS)) renews "$place" "$since"
+      at_most $((end - SECONDS)) renews "$place" "$since"
   done
 }
 # leases PLACE: all addresses and prefixes that it has ever renewed

@@ -4,13 +4,12 @@
 # Usage: irregular.sh
 # Checks: Leasehold gives a lease to every client that two of the others give one to, unless
 # docs/reference/irregular-messages.md has the reason why not.
-# Environment: SEED=1 and CLIENTS=600 choose the messages; LEASEHOLD_BIN, default: release/ in the target
+# Environment: SEED=1 and CLIENTS=600 choose the messages; LEASEHOLD_BIN, default: debug/ in the target
 # folder; KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhodd$$ MODE=single LAST=10.16.255.255
+export LAB=lhodd$$ MODE=single LAST=10.16.255.255
 SEED=${SEED:-1} CLIENTS=${CLIENTS:-600}
 
 SUITE="irregular messages"

@@ -9,7 +9,7 @@
 # and the pools have little room. Every old client renews with its address, no address has two holders, and
 # nobody gets a DHCPNAK. Then the way back: the old server knows every lease that the pair made. The example
 # configurations of Debian's packages are imported, too.
-# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: release/ in the target folder; KEEP=1 keeps
+# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: debug/ in the target folder; KEEP=1 keeps
 # the work folder. Exit status: 0 all checks passed, or nothing could be checked here (not root, no
 # namespaces: it says so); 1 a check failed.
 set -euo pipefail
@@ -22,9 +22,6 @@ if [ $# -gt 1 ]; then
 fi
 OLD=$1
 case $OLD in isc | kea) ;; *) sed -n '2,/^set -eu/p' "$0" | sed '$d; s/^# \{0,1\}//' >&2; exit 2 ;; esac
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold}
-LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 export LAB=lhmoving$$ MODE=witness DIRECT="old direct"
 SUITE="moving in from $OLD"
 # shellcheck source=clients.sh

@@ -5,13 +5,12 @@
 # The old server runs with its sample of ops/import/samples. Two dhclients get an address and a prefix:
 # one of the pools, and one as a host. After the import, their Renew with the old server's DUID is
 # answered with the same leases and options.
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder; KEEP=1 keeps the work folder.
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder; KEEP=1 keeps the work folder.
 # Exit status: 0 all checks passed, or nothing could be checked here (it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
 [ $# -gt 0 ] || set -- isc kea
 HERE=$PWD SUITE="moving in with DHCPv6"
-LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold}
 export LAB=lhmoving6$$ DIRECT="home printer"
 # shellcheck source=checks.sh
 . ./checks.sh

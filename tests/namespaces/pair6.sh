@@ -2,11 +2,11 @@
 # pair6.sh: a pair without IPv4. It leases no address of a member, and a server that was declared
 # down learns that from the DHCPv6 port of the survivor.
 #
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder; KEEP=1 keeps the work folder.
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder; KEEP=1 keeps the work folder.
 # Exit status: 0 all checks passed, or nothing could be checked here; 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold} LAB=lhp6$$
+export LAB=lhp6$$
 SUITE="a pair without IPv4"
 # shellcheck source=clients.sh
 . ./clients.sh

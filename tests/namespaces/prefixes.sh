@@ -7,14 +7,12 @@
 #              ISC dhcrelay
 #   leasehold  a replaced device gets its routes back by bulk and by single leasequery, and loses a
 #              route that the server ends
-# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, RELAY_BIN (leasehold-relay), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
 [ $# -gt 0 ] || set -- kea leasehold
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} RELAY_BIN=${RELAY_BIN:-$TARGET/leasehold-relay}
 export LAB=lhpd$$ MODE=single LEASE=3600 IPV6=1
 SUITE="prefixes" SERVER=2001:db8:ff::1 kind=$1
 # shellcheck source=clients.sh

@@ -9,7 +9,7 @@
 #   forget       the same, and delete what it stored: as on a new device
 #   stop         SIGTERM, and wait until it has ended
 #   ask ARGUMENT...  one command of the program to the running one: status, list, ask
-# Environment: RELAY_BIN, the program (default: release/leasehold-relay in the target folder).
+# Environment: RELAY_BIN, the program (default: debug/leasehold-relay in the target folder).
 # STATE/relay.log has its log, STATE/relay its files.
 set -euo pipefail
 folder=$(cd "$(dirname "$0")" && pwd)

@@ -6,14 +6,12 @@
 # dhcrelay over a veth, with and without its offload for UDP. A flood of DHCPINFORMs for hosts that do
 # not answer ARP, or whose gateway does not, delays no relayed client.
 # promtool finds nothing wrong with the metrics.
-# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold} LAB=lhrelayed$$ MODE=witness
-LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
+export LAB=lhrelayed$$ MODE=witness
 SUITE="relayed clients"
 # shellcheck source=clients.sh
 . ./clients.sh
@@ -45,7 +43,7 @@ burst() { # FIRST CLIENT
   kill -STOP "${servers[@]}"
   (sleep 0.1 && kill -CONT "${servers[@]}") &
   inside client2 "$LOAD_BIN" run --link eth0 --first-client "$1" --count 30 --outstanding 30 \
-    --timeout 5s --linger 5s >"$WORK/burst.json"
+    --timeout "$(deadline 5)s" --linger "$(deadline 5)s" >"$WORK/burst.json"
   jq -e '.done == 30' "$WORK/burst.json"
 }
 check "30 clients at once get addresses" burst 0
@@ -61,7 +59,7 @@ has_dropped() { [ "$(metric server1 'dhcp_drops_total.*send_failed')" -gt "$drop
 check "replies that wait for ARP get only a part of the send buffer" within 30 has_dropped
 served() {
   inside load "$LOAD_BIN" run --relay 10.16.0.2:67 --server 192.0.2.1:67 --server 192.0.2.2:67 \
-    --first-client 200 --count 40 --rate 20 --timeout 2s --linger 2s >"$WORK/beside.json"
+    --first-client 200 --count 40 --rate 20 --timeout "$(deadline 2)s" --linger "$(deadline 2)s" >"$WORK/beside.json"
   jq -e '.done == 40' "$WORK/beside.json"
 }
 check "relayed clients are served meanwhile" served

@@ -2,11 +2,11 @@
 # setup6.sh: `leasehold setup` for both families, and on a machine without IPv4.
 #
 # Each new server must answer a Solicit: the next `setup` on its link finds it, and refuses to go on.
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder; KEEP=1 keeps the work folder.
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder; KEEP=1 keeps the work folder.
 # Exit status: 0 all checks passed, or nothing could be checked here; 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-${CARGO_TARGET_DIR:-$PWD/../../target}/debug/leasehold} LAB=lhset$$
+export LAB=lhset$$
 SUITE="setup with IPv6"
 # shellcheck source=clients.sh
 . ./clients.sh

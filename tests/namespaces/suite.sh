@@ -10,15 +10,12 @@
 # member lists every lease with its option 82 and no promise made to the new clients is missing;
 # leasequeries in every dialect over UDP are answered by both servers and tshark reads the replies; a
 # released address is no longer active.
-# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: release/ in the target folder;
+# Environment: LEASEHOLD_BIN, LOAD_BIN (leasehold-load), default: debug/ in the target folder;
 # KEEP=1 keeps the work folder. Exit status: 0 all checks passed, or nothing could be checked here
 # (not root, no namespaces: it says so); 1 a check failed.
 set -euo pipefail
 cd "$(dirname "$0")"
 DRIVER=${1:-leasehold}
-TARGET=${CARGO_TARGET_DIR:-$PWD/../../target}/debug
-export LEASEHOLD_BIN=${LEASEHOLD_BIN:-$TARGET/leasehold}
-LOAD_BIN=${LOAD_BIN:-$TARGET/leasehold-load}
 export LAB=lhsuite$$ LEASE=${LEASE:-20}
 case $DRIVER in leasehold) export MODE=witness ;; kea) export MODE=hot-standby ;; *) export MODE=single ;; esac
 
@@ -78,13 +75,13 @@ if [ "$DRIVER" = leasehold ]; then
 fi
 for number in 1 2 3; do
   place=client$number client=${clients[number - 1]}
-  check "$client renews" within $((LEASE * 2)) events $place 'renew|rebind' "$moment"
+  check "$client renews" at_most $((LEASE * 2)) events $place 'renew|rebind' "$moment"
   check "$client keeps its address" [ "$(address_of $place)" = "${before[$place]}" ]
   check "$client sees no option 82" sh -c "! tshark -r '$WORK/$place.pcap' \
     -Y 'dhcp.option.dhcp == 5 && dhcp.option.type == 82' 2>/dev/null | grep -q ."
 done
 # If the killed server had all three clients, they have rebound, and renew only now.
-check "a renewal by unicast was answered" within "$LEASE" sees servers \
+check "a renewal by unicast was answered" at_most "$LEASE" sees servers \
   'dhcp.option.dhcp == 5 && dhcp.ip.relay == 0.0.0.0 && dhcp.ip.client != 0.0.0.0'
 
 if [ "$DRIVER" = leasehold ]; then
@@ -129,7 +126,7 @@ if [ "$DRIVER" = leasehold ]; then
     # one that never was.
     inside load "$LOAD_BIN" run "${to[@]}" --relay 10.16.0.2:67 --count 1 --first-client 5000000 \
       --retransmit 100ms --linger 10s >>"$WORK/asked"
-    within 10 asks_about_device "$target" 5000000 'type 13' || true
+    at_most 10 asks_about_device "$target" 5000000 'type 13' || true
     asks_about_device "$target" 4000000 'type 12' || true
     check "tshark reads $target's reply about a device" within 5 sees load \
       "dhcp.option.dhcp == 13 && ip.src == $target && dhcp.hw.mac_addr == 02:5a:00:4c:4b:40 &&
@@ -146,7 +143,7 @@ for number in 1 2 3; do
   # Less than what a lease renewed in time has left: it is the release that ends it.
   release $place "$client"
   check "$client's address is no longer active after its release" \
-    within $((LEASE / 4)) released $place
+    at_most $((LEASE / 4)) released $place
   check "$client's release arrived" within 5 sees servers \
     "dhcp.option.dhcp == 7 && dhcp.ip.client == ${before[$place]}"
 done

@@ -10,7 +10,6 @@ use tests::packet::{Packet, kind};
 use tests::wait;
 
 use super::{advice_for, command_in, has_no_problem, problem};
-use crate::machine_shared;
 use crate::waits::{NETWORK, follow, mac};
 
 fn decline(client: &Client, relay: &Relay) -> Result<()> {
@@ -20,7 +19,6 @@ fn decline(client: &Client, relay: &Relay) -> Result<()> {
 
 #[test]
 fn the_advice_about_an_address_gets_it_to_the_client_that_requests_it() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start_with(1, false, NETWORK)?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     let [first, second, third] = [1, 2, 3].map(Client::new);
@@ -61,7 +59,6 @@ fn the_advice_about_an_address_gets_it_to_the_client_that_requests_it() -> Resul
 
 #[test]
 fn a_faulty_client_is_served_when_it_stops_as_the_advice_says() -> Result<()> {
-    let _machine = machine_shared();
     let network = NETWORK.replace(".10\"", ".10-198.18.0.99\"");
     let cluster = Cluster::start_with(1, false, &format!("{network}clients.rates.client = 1"))?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
@@ -85,7 +82,6 @@ fn a_faulty_client_is_served_when_it_stops_as_the_advice_says() -> Result<()> {
 
 #[test]
 fn a_bootp_client_is_served_when_the_other_member_is_back() -> Result<()> {
-    let _machine = machine_shared();
     let network = NETWORK.replace(".10\"", ".10-198.18.0.99\"") + "clients.bootp = 'automatic'";
     let mut cluster = Cluster::start_with(2, false, &network)?;
     tests::cluster::has_its_share(&cluster.members[0], 2)?;

@@ -12,17 +12,13 @@ use tests::wait;
 
 use super::{advice_for, has_no_problem, problem};
 use crate::certificates::configure;
-use crate::routed_site::{NETWORK, SERVER, Site, is_root};
-use crate::{is_long, machine_alone, machine_shared};
+use crate::routed_site::{NETWORK, SERVER, Site};
 
 const RMEM_MAX: &str = "/proc/sys/net/core/rmem_max";
 
 #[test]
+#[ignore = "test-system: needs root"]
 fn the_advice_about_a_network_behind_a_router_serves_its_clients() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
-    let _machine = machine_shared();
     let site = Site::start("routes")?;
     let (Site { cluster, server, router }, relay) = (&site, site.relay()?);
     let at = &cluster.members[0];
@@ -46,11 +42,8 @@ fn the_advice_about_a_network_behind_a_router_serves_its_clients() -> Result<()>
 }
 
 #[test]
+#[ignore = "test-system: needs root"]
 fn the_advice_about_an_interface_serves_the_clients_of_its_link() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
-    let _machine = machine_shared();
     let mut site = Site::start("links")?;
     let anywhere = SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, 68);
     let direct = site.router.namespace.run(|| Relay::bind(anywhere, SERVER))?;
@@ -73,7 +66,6 @@ fn the_advice_about_an_interface_serves_the_clients_of_its_link() -> Result<()> 
 
 #[test]
 fn an_open_way_to_the_peer_port_ends_the_problem_of_a_one_way_link() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::start(2, false)?;
     // The second member is behind a gateway, which does not forward its port yet.
     let second = &mut cluster.members[1];
@@ -118,11 +110,8 @@ fn burst(cluster: &Cluster, count: u32) -> Result<f64> {
 }
 
 #[test]
+#[ignore = "test-system: needs root"]
 fn a_buffer_of_full_size_gets_no_advice_to_enlarge_it() -> Result<()> {
-    if !is_root() {
-        return Ok(());
-    }
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     ensure!(burst(&cluster, 40_000)? > 0.0);
     let advice = problem(&cluster.members[0], "buffer")?;
@@ -140,12 +129,8 @@ impl Drop for FormerLimit {
 }
 
 #[test]
+#[ignore = "test-long/sysctl: sets net.core.rmem_max"]
 fn the_advised_buffer_takes_a_burst_whole() -> Result<()> {
-    if !is_long() || !is_root() {
-        eprintln!("SKIPPED: it sets net.core.rmem_max of the machine; `make endurance` runs it");
-        return Ok(());
-    }
-    let _machine = machine_alone();
     let _former = FormerLimit(fs::read_to_string(RMEM_MAX)?);
     fs::write(RMEM_MAX, "212992")?;
     let mut cluster = Cluster::unformed(1, false)?;

@@ -10,7 +10,6 @@ use tests::member::MemberProcess;
 use tests::wait;
 
 use super::{command_in, problem};
-use crate::machine_shared;
 use crate::rejoin::{done, rejoin};
 
 const IDENTIFIER: &[u8] = b"\0in-memory";
@@ -46,7 +45,6 @@ fn flip_each(member: &MemberProcess, octets: &[u8]) -> Result<()> {
 
 #[test]
 fn a_member_with_a_flipped_bit_in_its_ledger_falls_silent_and_rejoins() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(2, true)?;
     let (faulty, relay) = (&cluster.members[1], cluster.relay(1, 0)?);
     let client = Client { client_id: Some(IDENTIFIER.to_vec()), ..Client::new(1) };

@@ -13,7 +13,6 @@ use tests::member::MemberProcess;
 use tests::packet::{Packet, kind};
 use tests::wait;
 
-use crate::machine_shared;
 use crate::waits::{NETWORK, follow, json, mac};
 
 /// Sends the message until `why` has this reason for it, and returns the advice.
@@ -145,7 +144,6 @@ const CASES: [Case; 11] = [
 
 #[test]
 fn the_advised_change_of_the_configuration_serves_the_client() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     for (number, Case { reason, advised, wrong, right, before, kind }) in (0..).zip(CASES) {
@@ -182,7 +180,6 @@ fn the_advised_change_of_the_configuration_serves_the_client() -> Result<()> {
 
 #[test]
 fn the_advised_change_of_the_configuration_gets_the_message_its_reply() -> Result<()> {
-    let _machine = machine_shared();
     let cluster = Cluster::start(1, false)?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     let mut number = 0;
@@ -229,7 +226,6 @@ fn the_advised_change_of_the_configuration_gets_the_message_its_reply() -> Resul
 
 #[test]
 fn the_advised_command_serves_the_client() -> Result<()> {
-    let _machine = machine_shared();
     let mut cluster = Cluster::unformed(1, false)?;
     cluster.members[0].start()?;
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
@@ -249,7 +245,6 @@ fn the_advised_command_serves_the_client() -> Result<()> {
 
 #[test]
 fn the_advice_about_members_brings_the_service_back() -> Result<()> {
-    let _machine = machine_shared();
     let network = NETWORK.replace("198.18.0.10", "198.18.0.10-198.18.0.99");
     let settings = "[cluster]\nmclt = \"3s\"\nafter_restart = \"wait\"\n";
     let mut cluster = Cluster::start_with(2, false, &format!("{settings}{network}"))?;

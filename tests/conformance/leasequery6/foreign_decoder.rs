@@ -36,11 +36,8 @@ fn decoded(transport: &str, payloads: &[Vec<u8>]) -> Result<String> {
 }
 
 #[test]
+#[ignore = "test-system: needs tshark"]
 fn tshark_reads_queries_and_answers() -> Result<()> {
-    if Command::new("text2pcap").arg("--version").output().is_err() {
-        eprintln!("SKIPPED leasequery in tshark: it is not installed (tests/install-packages.sh)");
-        return Ok(());
-    }
     let ((client, leased), _) = (subscriber(30, 1)?, subscriber(30, 2)?);
     let (address, prefix) = (leased.addresses()[0].address, leased.prefixes()[0].address);
     let mut messages = Vec::new();

@@ -33,9 +33,6 @@ pub struct Relay {
     server: SocketAddrV4,
 }
 
-/// The time until a port counts as taken.
-const BIND_TIMEOUT: Duration = Duration::from_secs(10);
-
 impl Relay {
     /// Binds `address`, whose IP address becomes giaddr.
     ///
@@ -45,7 +42,7 @@ impl Relay {
         // When a test starts a process, that process has copies of all sockets of this one for a
         // moment, including those that were closed here. So a port may seem to be in use.
         let what = format!("free port {address}");
-        let socket = wait::until(&what, BIND_TIMEOUT, || UdpSocket::bind(address).ok())?;
+        let socket = wait::until(&what, wait::TIMEOUT, || UdpSocket::bind(address).ok())?;
         Ok(Relay { socket, giaddr: *address.ip(), server })
     }
 
@@ -330,9 +327,9 @@ impl Client {
     /// # Errors
     /// The client has no address after 10 s (invariant 7 of docs/develop/promises.md).
     pub fn obtain_oddly(&self, relay: &Relay) -> Result<Packet> {
-        const SERVICE: Duration = Duration::from_secs(10);
+        let limit = crate::tier::deadline(Duration::from_secs(10));
         let (start, mut next) = (Instant::now(), self.discover());
-        while start.elapsed() < SERVICE {
+        while start.elapsed() < limit {
             let xid = relay.send(&next)?;
             let reply = loop {
                 match relay.receive(Duration::from_secs(1))? {
@@ -348,7 +345,7 @@ impl Client {
             }
         }
         bail!(
-            "{}: no address in {SERVICE:?}; the last message had type {}",
+            "{}: no address in {limit:?}; the last message had type {}",
             relay.server,
             next.kind()
         )

@@ -11,8 +11,8 @@ use tempfile::TempDir;
 
 use crate::client::Relay;
 use crate::client6::Relay6;
-use crate::member::{ListenAddresses, MemberProcess, Role, free_tcp_port, next_port};
-use crate::wait;
+use crate::member::{ListenAddresses, MemberProcess, Role, free_tcp_port};
+use crate::{ports, wait};
 
 /// The default configuration of clusters. It has a /12 of addresses behind the relay agents of
 /// [`Cluster::relay_address`], and permits leasequeries from all of loopback.
@@ -341,7 +341,7 @@ fn free_dhcp_port(members: u64) -> Result<u16> {
         .map(|host| Ipv4Addr::new(127, 0, 0, host))
         .chain((1..=3).map(|host| Ipv4Addr::new(127, 0, 1, host)))
         .collect();
-    for port in std::iter::repeat_with(next_port).take(1000) {
+    for port in ports::candidates() {
         if addresses.iter().all(|address| UdpSocket::bind((*address, port)).is_ok()) {
             return Ok(port);
         }

@@ -31,23 +31,12 @@ const INSIDE: &str = "LEASEHOLD_LAB_INSIDE";
 /// The arguments of `unshare` that make them.
 const OWN_NAMESPACES: [&str; 4] = ["--mount", "--net", "--propagation", "private"];
 
-/// Whether this process is in namespaces of its own; if it is not yet, it starts again inside some.
-///
-/// Returns false, after a notice that names `suite`, if the machine permits no namespaces.
-pub fn inside(suite: &str) -> Result<bool> {
+/// Returns if this process is in namespaces of its own. Otherwise it starts again inside some.
+pub fn inside() -> Result<()> {
     if std::env::var_os(INSIDE).is_some() {
-        shell("mkdir -p /run/netns && mount -t tmpfs tmpfs /run/netns")?;
-        return Ok(true);
+        return shell("mkdir -p /run/netns && mount -t tmpfs tmpfs /run/netns");
     }
-    if !nix::unistd::geteuid().is_root() {
-        eprintln!("SKIPPED {suite}: network namespaces need root");
-        return Ok(false);
-    }
-    let probe = Command::new("unshare").args(OWN_NAMESPACES).arg("true").status();
-    if !probe.is_ok_and(|status| status.success()) {
-        eprintln!("SKIPPED {suite}: this machine does not permit namespaces");
-        return Ok(false);
-    }
+    ensure!(nix::unistd::geteuid().is_root(), "network namespaces need root");
     let mut again = Command::new("unshare");
     again.args(OWN_NAMESPACES).arg("--").arg(std::env::current_exe()?);
     Err(again.args(std::env::args_os().skip(1)).env(INSIDE, "1").exec().into())

@@ -6,7 +6,6 @@ use std::io::Write;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddrV4, SocketAddrV6, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Output, Stdio};
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
@@ -15,7 +14,8 @@ use nix::unistd::Pid;
 
 use crate::check::{ListedLease, Listing};
 use crate::netns::Namespace;
-use crate::{process, wait};
+pub use crate::ports::next_port;
+use crate::{ports, process, tier, wait};
 
 /// The role of a member in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +123,8 @@ impl MemberProcess {
     /// # Errors
     /// No port is free, or the file cannot be written.
     pub fn serve_ipv6(&mut self) -> Result<()> {
-        let mut places = PORTS.map(|_| SocketAddrV6::new(Ipv6Addr::LOCALHOST, next_port(), 0, 0));
+        let mut places =
+            ports::candidates().map(|port| SocketAddrV6::new(Ipv6Addr::LOCALHOST, port, 0, 0));
         let free =
             places.find(|place| UdpSocket::bind(place).is_ok() && TcpListener::bind(place).is_ok());
         self.dhcp6 = Some(free.context("no free port on ::1")?);
@@ -390,7 +391,7 @@ impl MemberProcess {
 
     fn get_from_here(&self, path: &str, token: Option<String>) -> Result<(u16, String)> {
         let agent: ureq::Agent = ureq::Agent::config_builder()
-            .timeout_global(Some(Duration::from_secs(5)))
+            .timeout_global(Some(tier::deadline(Duration::from_secs(5))))
             .http_status_as_error(false)
             .build()
             .into();
@@ -524,28 +525,12 @@ pub fn metric_in(text: &str, name: &str, labels: &[&str]) -> Result<Option<f64>>
     Ok(sum)
 }
 
-/// The ports on which tests listen. The system chooses other ports for sockets that name none, such
-/// as those of clients. So a port that was found free is still free when it is used.
-const PORTS: std::ops::Range<u32> = 10_000..32_000;
-
-/// The number of ports that this process has tried.
-static TRIED: AtomicU32 = AtomicU32::new(0);
-
-/// Returns another port at each call. Processes that run at the same time start at different ports.
-pub fn next_port() -> u16 {
-    const APART: u32 = 997;
-    let tried = TRIED.fetch_add(1, Ordering::Relaxed);
-    let place = std::process::id().wrapping_mul(APART).wrapping_add(tried);
-    // The result is below 32,000, so it has 16 bits.
-    (PORTS.start + place % (PORTS.end - PORTS.start)) as u16
-}
-
 /// Returns a free port of a loopback address. No other test of this process gets the same one.
 ///
 /// # Errors
 /// No port is free.
 pub fn free_tcp_port(address: Ipv4Addr) -> Result<SocketAddrV4> {
-    let mut places = PORTS.map(|_| SocketAddrV4::new(address, next_port()));
+    let mut places = ports::candidates().map(|port| SocketAddrV4::new(address, port));
     places.find(|place| TcpListener::bind(place).is_ok()).context("no free port")
 }
 

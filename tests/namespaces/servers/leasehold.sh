@@ -2,7 +2,7 @@
 # leasehold.sh: our server in the lab: one member, a pair, or a pair with a witness.
 #
 # Verbs: see driver.sh. Settings: MODE=single|pair|witness; LEASE=7200 (seconds);
-# LEASEHOLD_BIN, the binary (default: release/leasehold in the target folder); INTERFACE, where
+# LEASEHOLD_BIN, the binary (default: debug/leasehold in the target folder); INTERFACE, where
 # clients are served directly (default none); NETWORK_MORE, a file with more of network.toml, or
 # NETWORK, a whole one; LAST=10.31.255.0 (the first address is 10.16.1.0); PERMITTED, who may send
 # leasequeries. A member.toml that is there stays as it is.

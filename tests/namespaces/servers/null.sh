@@ -2,7 +2,7 @@
 # null.sh: a responder that keeps nothing (leasehold-load nullserver), in the lab: what the load
 # generator reaches against it is the most it can show of any server.
 #
-# Verbs: see driver.sh. Settings: LOAD_BIN (default: release/leasehold-load in the target folder).
+# Verbs: see driver.sh. Settings: LOAD_BIN (default: debug/leasehold-load in the target folder).
 set -euo pipefail
 # shellcheck source=driver.sh
 . "$(dirname "$0")/driver.sh"
