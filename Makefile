@@ -6,67 +6,44 @@ export CARGO_TARGET_DIR ?= $(CACHE)/leasehold/target
 # Where rustup puts cargo; a shell that was open before the installation does not know.
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
-# Runs a command with the cached RocksDB, which it compiles first if need be.
-WITH_ROCKSDB := storage/with-rocksdb.sh
+# cargo with the cached RocksDB, which it compiles first if need be.
 CARGO := storage/bin/cargo
+RUNNER = $(CARGO_TARGET_DIR)/debug/leasehold-tests $(if $(TEST_PROFILE),--profile $(TEST_PROFILE))
 
 DEMO_OPTIONS ?=
 PACKAGES ?= target/packages
 BENCH_OPTIONS ?= --page docs/develop/performance.md
 # A commit that `make bench` measures in the same turns; none: no comparison.
 BASELINE ?=
-SCHEMATHESIS_OPTIONS ?=
-# How far `make simulate` goes, and from which seed on.
-SIMULATE_STEPS ?= 40000000
-SIMULATE_FIRST ?= 1
-SIMULATE_SEEDS ?= 1000
-# Names of mutations; none: all.
-MUTATIONS ?=
-# How long `make soak` takes, and the seed of what happens; none: a new one.
-SOAK_SECONDS ?= 3600
-SOAK_SEED ?=
-# How many configurations `make imports` generates for each server, and the seed of the first one.
-IMPORT_COUNT ?= 700
-IMPORT_SEED ?= 1
-# A folder for pictures of the console; none: no pictures.
-CONSOLE_PICTURES ?=
-# Seconds of each fuzz target, and their names (the folders in tests/fuzz/corpus); none: all.
-FUZZ_SECONDS ?= 60
-FUZZ_TARGETS ?=
+# Parts of a test tier; none: all. tests/runner/parts.rs defines them and their settings.
+PARTS ?=
+# The cargo profile to test; none: that of each part.
+TEST_PROFILE ?=
+# Parts of test-long that are also targets.
+LONG_PARTS := simulate mutations endurance soak imports alerts fuzz schemathesis console
 
-.PHONY: help toolchain compilers build demo package test simulate mutations endurance soak upgrade fuzz schemathesis
-.PHONY: imports machines console audit bench alerts lint fix shell
+.PHONY: help toolchain compilers build demo package test test-system test-long $(LONG_PARTS)
+.PHONY: upgrade machines audit bench lint fix shell
 
 help:
-	@echo "make demo    build, then run a pair and a witness with clients (DEMO_OPTIONS=...); as root the"
-	@echo "             clients are behind an access concentrator"
-	@echo "make package packages, archives and a container image, in the folder PACKAGES=target/packages"
-	@echo "             (TRAINING=no compiles once instead of twice, and gives a slower server)"
-	@echo "make test    everything that CI runs"
-	@echo "make simulate  the rules of availability under every fault"
-	@echo "             (SIMULATE_STEPS=..., SIMULATE_SEEDS=..., SIMULATE_FIRST=...)"
-	@echo "make mutations  breaks each rule in a copy of the source, and checks that a test notices"
-	@echo "             (MUTATIONS=... chooses some by name)"
-	@echo "make endurance  what takes an hour: disks that hang, 200 kills, a day without the partner"
-	@echo "make alerts  every alert is fired by its fault, seen by a real Prometheus; needs root"
-	@echo "make soak    an hour of faults, upgrades and attacks under load; needs root"
-	@echo "             (SOAK_SECONDS=..., SOAK_SEED=...)"
-	@echo "make imports  2,100 generated configurations of dhcpd, Kea and dnsmasq give the same replies"
-	@echo "             after an import; needs root (IMPORT_COUNT=..., IMPORT_SEED=...)"
-	@echo "make machines  the packages on Debian 12 with its own kernel, in QEMU; needs root"
-	@echo "make upgrade  builds fc4ce52, and upgrades clusters from it under load and faults; needs root"
-	@echo "make fuzz    fuzzes every parser of untrusted input"
-	@echo "             (FUZZ_SECONDS=..., FUZZ_TARGETS=... chooses some by name)"
-	@echo "make schemathesis  calls the HTTP API in 5,000 right and wrong ways, and by a generated client;"
-	@echo "             needs PyPI (SCHEMATHESIS_OPTIONS=...)"
-	@echo "make console  uses the console in Chromium as people do (CONSOLE_PICTURES=... is a folder for"
-	@echo "             pictures of all screens)"
-	@echo "make audit   known weaknesses of our dependencies; needs github.com"
-	@echo "make bench   measures speed beside ISC Kea and dhcpd, and writes docs/develop/performance.md; needs"
-	@echo "             root (BASELINE=COMMIT compares with that commit; BENCH_OPTIONS=--help lists other parts)"
-	@echo "make lint    formatting, clippy, and the linters of other languages, read-only"
-	@echo "make fix     format, and let clippy mend what it can"
-	@echo "make shell   a shell in which plain cargo uses the same RocksDB and target folder as make"
+	@echo "make demo         build, then run two servers, a witness and clients (DEMO_OPTIONS=...)"
+	@echo "make package      build optimized packages, archives and a container image (PACKAGES=FOLDER;"
+	@echo "                  TRAINING=no compiles once instead of twice, and gives a slower server)"
+	@echo
+	@echo "make test         unit tests, simulations, conformance and clusters on loopback; needs no root"
+	@echo "make test-system  real clients and servers, packages, QEMU and a browser; needs root"
+	@echo "make test-long    everything else; takes hours, and needs root and an idle machine"
+	@echo "                  PARTS=list describes the parts of a tier, and PARTS='a b' runs some of them."
+	@echo "                  These parts of test-long are also targets:"
+	@echo "                  $(LONG_PARTS) audit"
+	@echo "make upgrade      test rolling upgrades from 0.1.0 and 0.2.0; needs root"
+	@echo "make machines     test the optimized packages in containers and QEMU; needs root"
+	@echo "make bench        measure speed against Kea and dhcpd, and write docs/develop/performance.md; needs"
+	@echo "                  root (BASELINE=COMMIT compares with a commit; BENCH_OPTIONS=--help lists more)"
+	@echo
+	@echo "make lint         check formatting, clippy, dependencies and the linters of other languages"
+	@echo "make fix          format the code, and apply clippy's fixes"
+	@echo "make shell        open a shell in which cargo uses the same RocksDB and target folder as make"
 
 toolchain:
 	@tests/install-toolchain.sh
@@ -88,60 +65,39 @@ package: compilers
 	ops/deploy/build.sh
 	ops/deploy/package.sh $(CARGO_TARGET_DIR)/programs $(PACKAGES)
 
-test: compilers
-	$(WITH_ROCKSDB) tests/run.sh
+test test-system test-long: build
+	@$(RUNNER) $@ $(PARTS)
 
-simulate: toolchain
-	SIMULATE_STEPS=$(SIMULATE_STEPS) SIMULATE_FIRST=$(SIMULATE_FIRST) SIMULATE_STORY_SEEDS=2000 \
-	  $(CARGO) test --release --locked --workspace --test simulation -- --nocapture
-	SIMULATE_SEEDS=$(SIMULATE_SEEDS) SIMULATE_FIRST=$(SIMULATE_FIRST) \
-	  $(CARGO) test --release --locked --workspace --test simulated -- --nocapture openraft_simulation
-
-mutations: toolchain
-	$(CARGO) run --release --locked --package tests --bin leasehold-mutations -- $(MUTATIONS)
-
-endurance: build
-	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test cluster -- --nocapture \
-	  kill_loop day_alone damage advised_buffer
-	LEASEHOLD_LONG=1 $(CARGO) test --release --locked --workspace --test availability -- "disk hangs"
-
-soak: build
-	SOAK_SECONDS=$(SOAK_SECONDS) SOAK_SEED=$(SOAK_SEED) $(WITH_ROCKSDB) tests/run.sh soak
-
-imports: build
-	IMPORT_COUNT=$(IMPORT_COUNT) IMPORT_SEED=$(IMPORT_SEED) tests/run.sh packages imports
+$(LONG_PARTS): build
+	@$(RUNNER) test-long $@
 
 upgrade: build
-	$(WITH_ROCKSDB) tests/run.sh upgrade
+	@$(RUNNER) test-long upgrade-0.1.0 upgrade-0.2.0
 
 machines: build
-	tests/run.sh packages machines
-
-alerts: build
-	tests/run.sh alerts
-
-fuzz: toolchain
-	$(WITH_ROCKSDB) tests/fuzz/run.sh $(FUZZ_SECONDS) $(FUZZ_TARGETS)
-
-schemathesis: build
-	tests/schemathesis/run.sh $(SCHEMATHESIS_OPTIONS)
-
-console: build
-	tests/console/run.sh $(CONSOLE_PICTURES)
+	@$(RUNNER) test-long packages
 
 audit: toolchain
-	tests/run.sh audit
+	@tests/install-cargo-deny.sh
+	@cargo deny fetch db || { echo "Nothing was checked: the advisory database on github.com is unreachable." >&2; exit 1; }
+	cargo deny check --disable-fetch advisories
 
 bench: toolchain
 	BASELINE='$(BASELINE)' tests/bench/run.sh $(BENCH_OPTIONS)
 
-lint: toolchain
-	$(WITH_ROCKSDB) tests/run.sh lint
+lint: compilers
+	cargo fmt --all --check
+	$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
+	$(CARGO) clippy --locked --workspace --test '*' -- -D warnings
+	@tests/install-cargo-deny.sh
+	cargo deny check licenses bans sources
+	tests/lint/run.sh
+	tests/lint/run-test.sh
 
-fix: toolchain
+fix: compilers
 	cargo fmt --all
-	$(CARGO) clippy --release --workspace --all-targets --fix --allow-dirty --allow-staged
+	$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 
-shell: toolchain
-	@$(WITH_ROCKSDB) "$${SHELL:-bash}"
+shell: compilers
+	@PATH="$(CURDIR)/storage/bin:$$PATH" "$${SHELL:-bash}"

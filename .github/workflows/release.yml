@@ -23,7 +23,9 @@ jobs:
         run: grep -qxF "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: rustup component add clippy rustfmt llvm-tools
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test
+      # `make lint` installs actionlint with it.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run
       - run: make package PACKAGES=dist
       - name: The delivered packages work
         run: tests/packages/suite.sh dist

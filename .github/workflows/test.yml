@@ -33,4 +33,6 @@ jobs:
           restore-keys: rocksdb-
       - run: rustup component add clippy rustfmt
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make test
+      # `make lint` installs actionlint with it.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run

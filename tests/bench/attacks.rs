@@ -3,7 +3,7 @@
 //! A new server is started for each attack. After [`LEAD`], harmless clients come at a fixed rate
 //! during the attack, and again after it. Attacker, clients and server share the processor cores.
 //!
-//! This file only measures. `make test` checks that enough clients are answered.
+//! This file only measures. `make test-system` checks that enough clients are answered.
 
 use std::fmt::Write as _;
 use std::net::{Ipv4Addr, SocketAddrV4};

@@ -50,7 +50,6 @@ build_baseline() {
 }
 
 tests/install-packages.sh build peers
-# All servers get the same generator, so it needs no link-time optimization.
 cargo build --release --locked --package tests --bin leasehold-bench --bin leasehold-load
 case " $* " in *" --help "* | *" -h "*) exec "$bench" "$@" ;; esac
 if [ -z "${LEASEHOLD_BIN:-}" ]; then

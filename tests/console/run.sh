@@ -6,7 +6,7 @@
 # Usage: run.sh [FOLDER]   (writes a picture of each screen into FOLDER)
 # Needs Debian's packages chromium, chromium-driver, python3-selenium and ieee-data, and installs them if they are missing.
 # UPDATE_DOCS=1 writes the pictures in docs/pictures.
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder. CONSOLE_URL and CONSOLE_DATA use the
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder. CONSOLE_URL and CONSOLE_DATA use the
 # member there, with that data directory, instead of a new cluster.
 # Exit status: 0 everything worked.
 set -euo pipefail

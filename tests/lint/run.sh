@@ -85,6 +85,7 @@ check_workflows() {
     check actionlint actionlint "$@"
   else
     echo "SKIPPED workflows: install actionlint, or micromamba" >&2
+    [ -z "${CI:-}" ] || failed+=("actionlint (CI must not skip it)")
   fi
 }
 

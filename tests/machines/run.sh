@@ -35,7 +35,7 @@ if [ ! -e "$machine/disk" ]; then
   rm -rf "$cache"
   mkdir -p "$machine"
   debootstrap --variant=minbase --include="$GUEST,$TOOLS" bookworm "$machine/tree" \
-    >"$work/debootstrap.out" || skip "debootstrap got no Debian 12: $(tail -n 1 "$work/debootstrap.out")"
+    >"$work/debootstrap.out" || { tail "$work/debootstrap.out" >&2; exit 1; }
   rm "$machine"/tree/var/cache/apt/archives/*.deb
   echo debian >"$machine/tree/etc/hostname"
   cp "$here/checks.service" "$machine/tree/etc/systemd/system"

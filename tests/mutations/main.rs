@@ -39,12 +39,7 @@ impl Mutation {
 
     /// The arguments of `cargo test` and the environment of the test that must notice it.
     fn test(&self) -> (Vec<&'static str>, Vec<(&'static str, &'static str)>) {
-        // RocksDB is built for the release profile only. The simulation never needs it.
-        let needs_rocksdb = matches!(self.noticed, Noticed::Test(_))
-            && !self.file.starts_with("replication/ledger")
-            && !self.file.starts_with("replication/member");
-        let profile = if needs_rocksdb { "release" } else { "mutations" };
-        let mut arguments = vec!["--profile", profile];
+        let mut arguments = Vec::new();
         let mut environment = Vec::new();
         match self.noticed {
             Noticed::Story(story) => {
@@ -85,8 +80,7 @@ impl Copied {
 
     fn cargo(&self, mutation: &Mutation, more: &[&str]) -> anyhow::Result<Output> {
         let (arguments, environment) = mutation.test();
-        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let mut command = Command::new(cargo);
+        let mut command = Command::new(root().join("storage/bin/cargo"));
         command.args(["test", "--offline"]).args(arguments).args(more);
         command.envs(environment).current_dir(&self.folder);
         Ok(command.output()?)

@@ -40,7 +40,7 @@ if [ ! -e "$tree/usr/bin/jq" ]; then
   release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
   debootstrap --variant=minbase \
     --include=systemd,systemd-sysv,dbus,iproute2,libstdc++6,curl,openssl,jq,iputils-arping,isc-dhcp-server \
-    "$release" "$tree.new" >"$work/debootstrap.out" || skip "debootstrap got no Debian $release; it needs a mirror"
+    "$release" "$tree.new" >"$work/debootstrap.out"
   # It has the name of this machine. Each container has its own.
   rm "$tree.new/etc/hostname"
   rm -rf "$tree"

@@ -5,7 +5,7 @@
 # Usage: run.sh [OPTION...]   (options of `schemathesis run`, such as --include-path /v1/leases)
 # Checks: no call fails inside the member, and each response has a status, headers and a body that the
 # description has.
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder; KEEP=1 keeps the work folder.
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder; KEEP=1 keeps the work folder.
 # Exit status: 0 all checks passed; else that of what failed.
 set -euo pipefail
 VERSION=4.32.5

@@ -36,7 +36,7 @@
 //!
 //! ```text
 //! SIMULATE_SEED=n [SIMULATE_STORY=name] \
-//!   cargo test --release -p tests-simulation -- replay --nocapture
+//!   cargo test -p tests-simulation -- replay --nocapture
 //! ```
 
 mod beyond_rate;
@@ -171,7 +171,7 @@ impl Run {
         let with =
             String::from_iter(with.filter(|(_, has)| *has).flat_map(|(name, _)| [" +", name]));
         Err(format!(
-            "seed {seed} fails after {} steps: {why}\n{tail}\n{}\nreplay: SIMULATE_SEED={seed} {named}cargo test --release -p tests-simulation \
+            "seed {seed} fails after {} steps: {why}\n{tail}\n{}\nreplay: SIMULATE_SEED={seed} {named}cargo test -p tests-simulation \
              -- replay --nocapture\nkeep: echo '{}{with}' >> tests/simulation/seeds.txt",
             world.steps,
             traced.describe(),

@@ -2,7 +2,7 @@
 # run.sh: signs in to a member through oidc-provider, an OpenID Connect provider, on loopback.
 #
 # Installs the provider from npm into leasehold/single-sign-on of the cache.
-# Environment: LEASEHOLD_BIN, default: release/ in the target folder.
+# Environment: LEASEHOLD_BIN, default: debug/ in the target folder.
 # Exit status: 0 everything worked.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)

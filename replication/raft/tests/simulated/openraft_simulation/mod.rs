@@ -89,7 +89,7 @@ fn report(seed: u64, oracle: &Oracle, why: &str) -> String {
     let trace = oracle.trace();
     let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
     format!(
-        "seed {seed} fails: {why}\n{tail}\nreplay: SIMULATE_FIRST={seed} SIMULATE_SEEDS=1 SIMULATE_TRACE=1 cargo test --release \
+        "seed {seed} fails: {why}\n{tail}\nreplay: SIMULATE_FIRST={seed} SIMULATE_SEEDS=1 SIMULATE_TRACE=1 cargo test \
          -p replication-raft --test simulated -- openraft_simulation::chance --nocapture\nkeep: echo {seed} >> replication/raft/tests/simulated/openraft_simulation/seeds.txt"
     )
 }

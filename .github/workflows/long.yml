@@ -1,0 +1,57 @@
+name: long tests
+
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test-long:
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - simulate
+          - properties
+          - mutations
+          - fuzz
+          - endurance
+          - sysctl
+          - clients
+          - floods
+          - availability
+          - soak
+          - upgrade-0.1.0
+          - upgrade-0.2.0
+          - imports
+          - packages
+          - alerts
+          - console
+          - schemathesis
+          - audit
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The upgrade tests build earlier releases.
+          fetch-depth: 0
+      # A job's own container cannot join the network namespace of the host, and net.core.rmem_max
+      # can only be set there.
+      - name: make test-long
+        env:
+          PARTS: ${{ matrix.part }}
+        run: >-
+          docker run --privileged --init --network host --env CI --env PARTS
+          --volume "$PWD:/source" --workdir /source --env CARGO_TARGET_DIR=/source/target
+          rust:1.95-bookworm sh -ec
+          'rustup component add llvm-tools; git config --global --add safe.directory /source; make test-long'
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs-${{ matrix.part }}
+          path: target/test-logs

@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# run.sh: packages built programs, and tests the packages with lintian, in containers and in QEMU.
+#
+# Usage: run.sh PROGRAMS [PART...]
+#   PROGRAMS  the folder with `leasehold` and `leasehold-relay`
+#   PART      the checks in QEMU, as for tests/machines/run.sh; default: all
+# Environment: LOAD_BIN, the program `leasehold-load`. Needs root, or sudo without a password.
+set -euo pipefail
+programs=$(realpath "${1:?name the folder with the programs}")
+cd "$(dirname "$0")/../.."
+as_root=()
+[ "$(id -u)" = 0 ] || as_root=(sudo -n "--preserve-env=XDG_CACHE_HOME,KEEP")
+"${as_root[@]}" true
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+packages=$work/packages
+status=0
+
+# check NAME COMMAND...: a suite that skips something is not reported as passed.
+check() {
+  local start=$SECONDS
+  if ! "${@:2}" 2>&1 | tee "$work/output"; then
+    echo "FAIL  $1"
+    status=1
+  elif ! grep -q ^SKIPPED "$work/output"; then
+    echo "ok    $1 ($((SECONDS - start)) s)"
+  fi
+}
+
+ops/deploy/package.sh "$programs" "$packages"
+check lintian lintian --allow-root --fail-on error --display-level '>=error' "$packages"/*.deb
+check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
+check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
+check "Debian's kernel in QEMU" "${as_root[@]}" tests/machines/run.sh "$packages" "$LOAD_BIN" "${@:2}"
+exit $status

@@ -1,0 +1,456 @@
+//! The three tiers, and the named parts of each.
+
+use anyhow::{Result, ensure};
+
+use Selection::{Labelled, Remaining, Suite};
+use Step::{Rust, Script};
+
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum Tier {
+    #[value(name = "test")]
+    Quick,
+    #[value(name = "test-system")]
+    System,
+    #[value(name = "test-long")]
+    Long,
+}
+
+impl Tier {
+    /// The name of its make target.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Tier::Quick => "test",
+            Tier::System => "test-system",
+            Tier::Long => "test-long",
+        }
+    }
+}
+
+/// A selection of Rust tests.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Selection<'a> {
+    /// One test program.
+    Suite(&'a str),
+    /// Every test program that `make test` and `make test-system` do not name.
+    Remaining,
+    /// The tests of all programs that are marked `#[ignore = "LABEL: reason"]`.
+    Labelled(&'a str),
+}
+
+pub(crate) enum Step {
+    /// Rust tests, with shell words as arguments.
+    Rust(Selection<'static>, &'static str),
+    /// A name and a shell command. `$PROGRAMS` is the folder with the built programs.
+    Script(&'static str, &'static str),
+}
+
+pub(crate) struct Part {
+    pub(crate) tier: Tier,
+    pub(crate) name: &'static str,
+    pub(crate) about: &'static str,
+    /// Independent of each other, so they may run at the same time.
+    pub(crate) steps: &'static [Step],
+    /// Shell commands that precede each step.
+    pub(crate) setup: &'static str,
+    /// The cargo profile of the programs under test.
+    pub(crate) profile: &'static str,
+    /// Groups of `tests/install-packages.sh`.
+    pub(crate) packages: &'static [&'static str],
+    pub(crate) needs_root: bool,
+    /// Each step keeps all cores busy, or measures time.
+    pub(crate) alone: bool,
+    /// A shell command, and the reason for skipping the part if that fails.
+    pub(crate) requires: Option<(&'static str, &'static str)>,
+    /// A released commit to build. The steps find its program in `$LEASEHOLD_OLD_BIN`.
+    pub(crate) old_release: Option<&'static str>,
+}
+
+const QUICK: Part = Part {
+    tier: Tier::Quick,
+    name: "",
+    about: "",
+    steps: &[],
+    setup: "",
+    profile: "dev",
+    packages: &[],
+    needs_root: false,
+    alone: false,
+    requires: None,
+    old_release: None,
+};
+const SYSTEM: Part =
+    Part { tier: Tier::System, packages: &["peers", "monitoring"], needs_root: true, ..QUICK };
+const LONG: Part = Part { tier: Tier::Long, profile: "checked", alone: true, ..QUICK };
+const LONG_AS_ROOT: Part = Part { packages: SYSTEM.packages, needs_root: true, ..LONG };
+const UPGRADE: Part = Part {
+    steps: &[Rust(Suite("availability"), "'upgrade from'")],
+    profile: "dev",
+    ..LONG_AS_ROOT
+};
+
+/// Cluster tests wait most of the time.
+const TWO_PER_CORE: &str = "--test-threads ${RUST_TEST_THREADS:-$((2 * $(nproc)))}";
+const MEASURE: &str = "export LEASEHOLD_DEADLINES=1";
+const FULL_SIZE: &str = "export LEASEHOLD_LONG=1 LEASEHOLD_DEADLINES=1";
+
+const CLIENTS: &[Step] = &[
+    Script("direct", "tests/namespaces/direct.sh"),
+    Script("relayed", "tests/namespaces/suite.sh"),
+    Script("ipv6", "tests/namespaces/ipv6.sh"),
+    Script("moving", "tests/namespaces/moving.sh"),
+    Script("prefixes", "tests/namespaces/prefixes.sh"),
+    Script("setup6", "tests/namespaces/setup6.sh"),
+    Script("clusters", "tests/namespaces/clusters.sh"),
+    Script("moving6", "tests/namespaces/moving6.sh"),
+    Script("pair6", "tests/namespaces/pair6.sh"),
+    Script("downstream", "tests/namespaces/downstream.sh"),
+    Script("guard", "tests/namespaces/guard.sh"),
+];
+const FLOODS: &[Step] = &[
+    Script("relayed", "tests/namespaces/relayed.sh"),
+    Script("irregular", "tests/namespaces/irregular.sh"),
+    Script("full-socket", "tests/namespaces/full_socket.sh"),
+    Script("concentrator", "tests/namespaces/concentrator.sh"),
+];
+const IMPORTS: &[Step] = &[
+    Script("cases", "python3 -B tests/differential/cases.py"),
+    Script(
+        "generated",
+        "python3 -B tests/differential/run.py --count ${IMPORT_COUNT:-20} --seed ${IMPORT_SEED:-1}",
+    ),
+];
+
+/// Parts start in this order, so the longest of those that share the machine come first.
+pub(crate) const PARTS: &[Part] = &[
+    Part {
+        name: "released",
+        about: "stores, names and input files of earlier releases",
+        steps: &[Rust(Suite("released"), "")],
+        ..QUICK
+    },
+    Part {
+        name: "conformance",
+        about: "one server on loopback, by RFC section",
+        steps: &[Rust(Suite("conformance"), "")],
+        ..QUICK
+    },
+    Part {
+        name: "simulation",
+        about: "the availability rules and openraft, in virtual time",
+        steps: &[Rust(Suite("simulation"), ""), Rust(Suite("simulated"), "")],
+        ..QUICK
+    },
+    Part {
+        name: "unit",
+        about: "the tests of each crate and of the build scripts; generated pages and links",
+        steps: &[
+            Rust(Remaining, ""),
+            Script("doc", "storage/bin/cargo test --locked --workspace --doc"),
+            Script("install-toolchain", "tests/install-toolchain-test.sh"),
+            Script("with-rocksdb", "tests/with-rocksdb-test.sh"),
+        ],
+        ..QUICK
+    },
+    Part {
+        name: "cluster",
+        about: "clusters of real processes on loopback",
+        steps: &[Rust(Suite("cluster"), TWO_PER_CORE)],
+        alone: true,
+        ..QUICK
+    },
+    Part {
+        name: "packages",
+        about: "packages of the light build and the manual's commands, in containers and QEMU",
+        steps: &[Script("packages", "tests/packages/run.sh \"$PROGRAMS\" links")],
+        needs_root: false,
+        ..SYSTEM
+    },
+    Part {
+        name: "clients",
+        about: "real DHCP clients, relay agents and servers in network namespaces",
+        steps: CLIENTS,
+        ..SYSTEM
+    },
+    Part {
+        name: "peers",
+        about: "Rust tests that need root, Knot DNS, tshark or other programs",
+        steps: &[Rust(Labelled("test-system"), "")],
+        ..SYSTEM
+    },
+    Part {
+        name: "vrf",
+        about: "a server in a Linux VRF",
+        steps: &[Rust(Labelled("test-system/vrf"), "")],
+        requires: Some(("unshare --net ip link add a type vrf table 1", "this kernel has no VRFs")),
+        ..SYSTEM
+    },
+    Part {
+        name: "imports",
+        about: "imported configurations give the replies of dhcpd, Kea and dnsmasq",
+        steps: IMPORTS,
+        ..SYSTEM
+    },
+    Part {
+        name: "browser",
+        about: "the console in Chromium",
+        steps: &[Script(
+            "browser",
+            "/usr/bin/python3 -B tests/console/console.py \"$LEASEHOLD_BIN\"",
+        )],
+        packages: &["console"],
+        needs_root: false,
+        ..SYSTEM
+    },
+    Part {
+        name: "sso",
+        about: "single sign-on at a real OpenID Connect provider",
+        steps: &[Script("sso", "tests/single-sign-on/run.sh")],
+        packages: &["node"],
+        needs_root: false,
+        ..SYSTEM
+    },
+    Part {
+        name: "monitoring",
+        about: "the alert rules, in promtool",
+        steps: &[
+            Script("syntax", "promtool check rules ops/deploy/alerts.yml"),
+            Script("rules", "promtool test rules tests/monitoring/*_test.yml"),
+        ],
+        packages: &["monitoring"],
+        needs_root: false,
+        ..SYSTEM
+    },
+    Part {
+        name: "load",
+        about: "kills, maintenance and hostile senders under load, on loopback",
+        steps: &[
+            Rust(Labelled("test-system/load"), ""),
+            Rust(Suite("abuse"), ""),
+            Script("training", "\"$PROGRAMS/leasehold-training\" --clients 4000"),
+        ],
+        tier: Tier::System,
+        alone: true,
+        ..QUICK
+    },
+    Part {
+        name: "floods",
+        about: "bursts, full sockets, and 10,000 subscribers behind leasehold-relay",
+        steps: FLOODS,
+        alone: true,
+        ..SYSTEM
+    },
+    Part {
+        name: "availability",
+        about: "members are killed, hung and partitioned under load; a short soak test",
+        steps: &[Rust(Suite("availability"), "")],
+        alone: true,
+        ..SYSTEM
+    },
+    Part {
+        name: "simulate",
+        about: "ten times the simulation (SIMULATE_FIRST, SIMULATE_STEPS, SIMULATE_SEEDS)",
+        setup: "export SIMULATE_STEPS=${SIMULATE_STEPS:-40000000} \
+                SIMULATE_SEEDS=${SIMULATE_SEEDS:-1000} SIMULATE_STORY_SEEDS=2000",
+        steps: &[
+            Rust(Suite("simulation"), "--show-output"),
+            Rust(Suite("simulated"), "--show-output openraft_simulation"),
+        ],
+        ..LONG
+    },
+    Part {
+        name: "properties",
+        about: "the unit tests, with a new seed for property tests",
+        setup: "export PROPTEST_RNG_SEED=$SRANDOM; echo PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED",
+        steps: &[Rust(Remaining, "")],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
+        name: "mutations",
+        about: "breaks each rule, and checks that a test fails (MUTATIONS)",
+        steps: &[Script("mutations", "\"$PROGRAMS/leasehold-mutations\" ${MUTATIONS:-}")],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
+        name: "fuzz",
+        about: "every parser of untrusted input (FUZZ_SECONDS, FUZZ_TARGETS)",
+        steps: &[Script("fuzz", "tests/fuzz/run.sh ${FUZZ_SECONDS:-60} ${FUZZ_TARGETS:-}")],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
+        name: "endurance",
+        about: "the cluster and abuse suites at full size, with their time limits",
+        setup: FULL_SIZE,
+        steps: &[
+            Rust(Suite("cluster"), "--include-ignored --skip vrf:: --test-threads 1 --show-output"),
+            Rust(Suite("abuse"), "--show-output"),
+            Rust(Labelled("test-long/timing"), "--test-threads 1 --show-output"),
+        ],
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "sysctl",
+        about: "tests that change a kernel setting of the host for a moment",
+        steps: &[Rust(Labelled("test-long/sysctl"), "--test-threads 1")],
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "clients",
+        about: "the same part of test-system, with its time limits",
+        setup: MEASURE,
+        steps: CLIENTS,
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "floods",
+        about: "the same part of test-system, with its time limits",
+        setup: MEASURE,
+        steps: FLOODS,
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "availability",
+        about: "all fault scenarios with their time limits: 50 kills, long partitions, hung disks",
+        setup: FULL_SIZE,
+        steps: &[Rust(Suite("availability"), "")],
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "soak",
+        about: "an hour of random faults, upgrades and attacks (SOAK_SECONDS, SOAK_SEED)",
+        setup: "export LEASEHOLD_LONG=1 LEASEHOLD_DEADLINES=1 SOAK_SECONDS=${SOAK_SECONDS:-3600}",
+        steps: &[Rust(Suite("availability"), "soak")],
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "upgrade-0.1.0",
+        about: "rolling upgrades from 0.1.0, which it builds, under load and faults",
+        old_release: Some("fc4ce52"),
+        ..UPGRADE
+    },
+    Part {
+        name: "upgrade-0.2.0",
+        about: "the same from 0.2.0",
+        old_release: Some("879fb3d8"),
+        ..UPGRADE
+    },
+    Part {
+        name: "imports",
+        about: "2,100 generated configurations (IMPORT_COUNT, IMPORT_SEED)",
+        setup: "IMPORT_COUNT=${IMPORT_COUNT:-700}",
+        steps: IMPORTS,
+        profile: "dev",
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "packages",
+        about: "the optimized packages, in containers and with every check in QEMU (TRAINING)",
+        steps: &[Script(
+            "packages",
+            "ops/deploy/build.sh && tests/packages/run.sh \"$CARGO_TARGET_DIR/programs\"",
+        )],
+        profile: "dev",
+        packages: SYSTEM.packages,
+        ..LONG
+    },
+    Part {
+        name: "alerts",
+        about: "each alert is triggered by its fault, in a real Prometheus",
+        steps: &[Script("alerts", "tests/monitoring/alerts.sh")],
+        ..LONG_AS_ROOT
+    },
+    Part {
+        name: "console",
+        about: "all browser tests, and a site with a million leases (CONSOLE_PICTURES)",
+        steps: &[Script(
+            "console",
+            "tests/console/run.sh ${CONSOLE_PICTURES:+\"$CONSOLE_PICTURES\"}",
+        )],
+        ..LONG
+    },
+    Part {
+        name: "schemathesis",
+        about: "generated calls of the HTTP API (SCHEMATHESIS_OPTIONS)",
+        steps: &[Script("schemathesis", "tests/schemathesis/run.sh ${SCHEMATHESIS_OPTIONS:-}")],
+        profile: "dev",
+        ..LONG
+    },
+    Part {
+        name: "audit",
+        about: "known vulnerabilities of dependencies; needs github.com",
+        steps: &[Script("audit", "make audit")],
+        profile: "dev",
+        ..LONG
+    },
+];
+
+/// Returns the named parts of a tier, or all of them if there are no names.
+pub(crate) fn select(tier: Tier, names: &[String]) -> Result<Vec<&'static Part>> {
+    let parts = PARTS.iter().filter(|part| part.tier == tier);
+    let known: Vec<&str> = parts.clone().map(|part| part.name).collect();
+    for name in names {
+        let (tier, all) = (tier.name(), known.join(", "));
+        ensure!(
+            known.contains(&&**name),
+            "`make {tier}` has no part `{name}`. Its parts are: {all}"
+        );
+    }
+    Ok(parts
+        .filter(|part| names.is_empty() || names.iter().any(|name| name == part.name))
+        .collect())
+}
+
+impl Part {
+    fn selects(&self, wanted: Selection) -> bool {
+        self.steps.iter().any(|step| matches!(step, Rust(selection, _) if *selection == wanted))
+    }
+}
+
+/// True if `make test` or `make test-system` names this test program.
+pub(crate) fn gate_names(suite: &str) -> bool {
+    PARTS.iter().any(|part| part.tier != Tier::Long && part.selects(Suite(suite)))
+}
+
+/// True if a part runs the ignored tests with this label.
+pub(crate) fn is_label(label: &str) -> bool {
+    PARTS.iter().any(|part| part.selects(Labelled(label)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_scheduled_workflow_runs_every_long_part() {
+        let workflow = include_str!("../../.github/workflows/long.yml");
+        let listed = workflow.lines().filter_map(|line| line.strip_prefix("          - "));
+        let parts = select(Tier::Long, &[]).unwrap();
+        assert_eq!(Vec::from_iter(listed), Vec::from_iter(parts.iter().map(|part| part.name)));
+    }
+
+    #[test]
+    fn every_suite_with_namespaces_belongs_to_a_tier() {
+        let steps = PARTS.iter().flat_map(|part| part.steps);
+        for entry in std::fs::read_dir("namespaces").unwrap().flatten() {
+            let text = std::fs::read_to_string(entry.path()).unwrap_or_default();
+            let path = format!("tests/{}", entry.path().display());
+            let is_run = steps.clone().any(|step| matches!(step, Script(_, it) if *it == path));
+            assert_eq!(is_run, text.contains("SUITE="), "{path}");
+        }
+    }
+
+    #[test]
+    fn the_quick_tier_needs_neither_root_nor_packages() {
+        for part in select(Tier::Quick, &[]).unwrap() {
+            assert!(!part.needs_root && part.packages.is_empty(), "{}", part.name);
+        }
+    }
+
+    #[test]
+    fn a_part_of_another_tier_is_refused() {
+        assert!(select(Tier::Quick, &["soak".into()]).is_err());
+    }
+}
