@@ -17,6 +17,7 @@ mod examples;
 mod formation;
 mod history;
 mod hosts;
+mod incomplete_data;
 mod ipv6;
 mod ipv6_only;
 mod kill_loop;

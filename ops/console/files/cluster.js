@@ -39,6 +39,7 @@ function page({ cluster, verdict, events, pools6 = [] }) {
   if (!cluster.cluster) return [h("div", { class: "head" }, h("h1", {}, "No cluster yet")), problemList(problems)];
   const everyone = `${SMALL[servers.length] ?? servers.length} server${servers.length === 1 ? "" : "s"}${members.length > servers.length ? ` and ${members.length - servers.length === 1 ? "a witness" : count(members.length - servers.length, "witness", "witnesses")}` : ""}`;
   const me = members.find(member => member.id === cluster.member);
+  if (!me) return [h("div", { class: "head" }, h("h1", {}, verdict.headline)), problemList(problems)];
   const isAlone = me.mode === "isolated";
   const voters = members.filter(member => member.voter).length;
   const headline = isAlone ? `${me.name} is on its own` : lost.length ? `${list(lost.map(member => member.name))} ${lost.length > 1 ? "are" : "is"} lost, ${list(members.filter(member => member.contact).map(member => member.name))} go${members.length - lost.length > 1 ? "" : "es"} on` : `${everyone}${members.length > 1 ? `, ${members.length === 2 ? "both" : "all"} in contact` : ""}`;

@@ -5,12 +5,13 @@ use crate::questions::ServerQuestion;
 use crate::restore;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use replication_ledger::{
-    Binding, Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, LogTime,
-    MemberId, Outcome, Timestamp, VpnAddress,
+    Binding, Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, LedgerView,
+    LogTime, MemberId, Outcome, Timestamp, VpnAddress,
 };
 use replication_member::{MemberView, Mode, PartnerDownCase};
 use replication_raft::{
-    ClusterKey, ClusterStatus, HandedOver, ProductionMember, ProposeError, ReplicationError,
+    ClusterKey, ClusterStatus, HandedOver, Incomplete, ProductionMember, ProposeError,
+    ReplicationError,
 };
 use storage::{BackupOrigin, EventPage, HistoryFamily, HistoryKey, IndexKey, Journaled, encoding};
 use tokio::runtime::Handle;
@@ -191,6 +192,11 @@ impl RunningMember {
         index: u64,
     ) -> Result<Option<HostRevision>, ReplicationError> {
         Ok(self.member.ledger().store().host_revision_after(name, index)?)
+    }
+
+    /// Returns the reason if this member knows that its ledger lacks committed data.
+    pub(crate) fn incomplete(&self) -> Option<Incomplete> {
+        self.read(|view| self.member.incomplete(view.globals()))
     }
 
     /// Returns the mode of this member.

@@ -62,7 +62,7 @@ pub use error::{
     ClusterId, ErrorClass, HandshakeRefusal, Malformed, ProposeError, ReplicationError,
     TransportError,
 };
-pub use member_handle::{Answerer, MemberHandle, MemberOptions, MemberResources};
+pub use member_handle::{Answerer, Incomplete, MemberHandle, MemberOptions, MemberResources};
 pub use openraft::TokioRuntime;
 pub use peers::admin_certificate::AdminCertificate;
 pub use peers::credentials::CLUSTER_AUTHORITY;

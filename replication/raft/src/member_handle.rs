@@ -26,10 +26,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use storage::BackupKeys;
 
+mod completeness;
 mod membership;
 mod questions;
 mod start;
 
+pub use completeness::Incomplete;
 pub use questions::Answerer;
 pub(crate) use questions::Questions;
 pub use start::{MemberOptions, MemberResources};

@@ -1,8 +1,8 @@
 //! The traits through which the packet path and leasequery over TCP use this member.
 
 use replication_ledger::{
-    Command, LeasequerySecret, LedgerView, MemberId, Octets, PastUnreadable, PastView, Timestamp,
-    VpnAddress,
+    Command, Globals, LeasequerySecret, LedgerView, MemberId, Octets, PastUnreadable, PastView,
+    Timestamp, VpnAddress,
 };
 use replication_member::{
     GatedOutcome, MemberView, Mode, Observation, PastWithJournal, RepeatFacts,
@@ -57,6 +57,12 @@ pub trait LeaseBackend: Send + Sync + 'static {
     /// Decrypts the secrets of requestors. The ledger has them encrypted.
     fn decrypt(&self, secrets: &[LeasequerySecret]) -> Vec<LeasequerySecret>;
 
+    /// True if the ledger with these globals is known to lack leases. Leasequeries are then not
+    /// answered, because a requestor would disconnect the subscribers that are missing.
+    fn is_incomplete(&self, _globals: &Globals) -> bool {
+        false
+    }
+
     /// Returns the secret from which Reconfigure keys are made. Without one, clients get no key.
     fn reconfigure_secret(&self) -> Option<Octets> {
         None
@@ -110,6 +116,10 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
 
     fn is_unconfirmed(&self) -> bool {
         MemberHandle::is_unconfirmed(self)
+    }
+
+    fn is_incomplete(&self, globals: &Globals) -> bool {
+        self.incomplete(globals).is_some()
     }
 
     fn observe(&self, observation: Observation) {
@@ -175,6 +185,10 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 
     fn is_unconfirmed(&self) -> bool {
         self.as_ref().is_unconfirmed()
+    }
+
+    fn is_incomplete(&self, globals: &Globals) -> bool {
+        self.as_ref().is_incomplete(globals)
     }
 
     fn observe(&self, observation: Observation) {

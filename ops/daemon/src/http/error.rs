@@ -14,7 +14,7 @@ use ops_api::problem::{ProblemDocument, ProblemLine};
 use ops_api::tokens::Permission;
 use ops_config::InvalidFile;
 use replication_ledger::Refusal;
-use replication_raft::{ClusterStatus, ErrorClass, ProposeError, ReplicationError};
+use replication_raft::{ClusterStatus, ErrorClass, Incomplete, ProposeError, ReplicationError};
 use storage::encoding::TooNew;
 use thiserror::Error;
 
@@ -192,6 +192,16 @@ pub(crate) enum ApiError {
         /// The names of the members that are not known to read that version.
         waits_for: String,
     },
+    /// This member's ledger lacks committed data. Nothing was changed.
+    #[error(
+        "this member's data is incomplete: {}. Use another server, or try again when this one has \
+         caught up",
+        match .0 {
+            Incomplete::Rebuilding => "it is rebuilding a damaged database from the other members",
+            Incomplete::Joining => "it has just joined and is still copying the database",
+        }
+    )]
+    Incomplete(Incomplete),
     /// The member cannot rejoin now.
     #[error(transparent)]
     Rejoin(RejoinError),
@@ -257,6 +267,7 @@ impl ApiError {
             ApiError::NotInForce { .. } | ApiError::Propose(ProposeError::TooNew(_)) => {
                 (StatusCode::CONFLICT, "not-upgraded")
             }
+            ApiError::Incomplete(_) => (StatusCode::SERVICE_UNAVAILABLE, "data-incomplete"),
             ApiError::Propose(_) => (StatusCode::SERVICE_UNAVAILABLE, "not-committed"),
             ApiError::Replication(error) => match error.class() {
                 ErrorClass::Retry => (StatusCode::SERVICE_UNAVAILABLE, "try-again"),

@@ -10,6 +10,7 @@
 
 pub mod auth;
 mod body_limit;
+mod complete_data;
 mod connections;
 mod error;
 pub(crate) mod handlers;

@@ -42,7 +42,7 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (422, "InvalidConfiguration", "The configuration has the problems that are listed"),
     (428, "NoBase", "The header `If-Match` is missing"),
     (429, "TooManyConnections", "Too many connections of callers with tokens are open"),
-    (503, "NotCommitted", "There is no quorum, or the members are busy; try again"),
+    (503, "NotCommitted", "No quorum, busy members, or incomplete data on this member; try again"),
 ];
 
 /// The refusals of a change that needs a quorum.

@@ -7,9 +7,9 @@ use super::body_limit::limit_body;
 use super::error::ApiError;
 use super::routes::Route;
 use super::state::Api;
-use super::{handlers, old_names, openapi, port, safeguards};
+use super::{complete_data, handlers, old_names, openapi, port, safeguards};
 use axum::extract::{DefaultBodyLimit, Request};
-use axum::middleware::{from_fn_with_state, map_request};
+use axum::middleware::{from_fn_with_state, map_request, map_request_with_state};
 use axum::{Extension, Router};
 use ops_api::tokens::Permission;
 use std::sync::{Arc, Mutex};
@@ -33,6 +33,12 @@ pub(crate) fn router(api: Api) -> Router {
         let handler = match operation.has_query || operation.method == HttpMethod::Get {
             true => handler,
             false => handler.route_layer(map_request(safeguards::refuse)),
+        };
+        let handler = match complete_data::is_needed_by(&operation) {
+            true => {
+                handler.route_layer(map_request_with_state(api.clone(), complete_data::require))
+            }
+            false => handler,
         };
         let handler = handler.route_layer(from_fn_with_state(body_len_max, limit_body));
         let handler = match permission {

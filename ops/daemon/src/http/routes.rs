@@ -1,5 +1,6 @@
 //! The routes of the API as data. The router and the OpenAPI description are both made from them.
 
+use super::complete_data;
 use super::openapi::Operation;
 use super::router::BODY_LEN_MAX;
 use super::state::Api;
@@ -44,7 +45,9 @@ impl Operation {
             _ => routing::post(handler),
         };
         let body_len_max = BODY_LEN_MAX;
-        Route { operation: self, handler, permission: None, checks_label: false, body_len_max }
+        let operation =
+            if complete_data::is_needed_by(&self) { self.refuses(&[503]) } else { self };
+        Route { operation, handler, permission: None, checks_label: false, body_len_max }
     }
 }
 

@@ -35,6 +35,7 @@ mod cluster;
 mod config;
 mod history;
 mod hosts;
+mod joining;
 mod labels;
 mod leases;
 mod leases6;

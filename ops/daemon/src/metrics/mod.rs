@@ -184,7 +184,10 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges, members: &Mem
     members.show(&status);
     // The count is committed. So it is the same on every member, even after a restart.
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
-    pools.show(usage(backend), usage6(backend));
+    // Alerts use the highest free count of all members, so missing leases would hide a full pool.
+    if backend.incomplete().is_none() {
+        pools.show(usage(backend), usage6(backend));
+    }
 }
 
 /// Shows the verdict on the service.

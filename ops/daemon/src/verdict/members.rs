@@ -43,6 +43,16 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
              of another one, and `leasehold cluster join` here.",
         )];
     }
+    if cluster.members.is_empty() {
+        return vec![problem(
+            ProblemKind::Silent,
+            Critical,
+            "This member is waiting for a copy of the database".to_owned(),
+            "It serves no clients, and does not know the state of the other members.",
+            "Make sure that all other members are running and reachable. Run `leasehold status` on \
+             another server.",
+        )];
+    }
     let of_member = |member| {
         let found = [mode(member, evidence), contact(member, evidence), clock(member, evidence)];
         let all = found.into_iter().chain([drained(member)]).flatten();

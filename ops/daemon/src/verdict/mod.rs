@@ -35,6 +35,12 @@ impl Evidence {
         member.map_or_else(|| format!("member {id}"), |member| member.name.clone())
     }
 
+    /// True during a rebuild, and until a new member has received the list of members.
+    fn lacks_data(&self) -> bool {
+        let cluster = &self.cluster;
+        cluster.rebuilding || cluster.cluster.is_some() && cluster.members.is_empty()
+    }
+
     fn servers(&self) -> impl Iterator<Item = &Member> {
         self.cluster.members.iter().filter(|member| member.role == MemberRole::Server)
     }
@@ -63,6 +69,7 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
         .iter()
         .any(|it| it.kind == ProblemKind::MissingFamily && it.severity == Severity::Critical);
     let (all_served, headline) = match serving[..] {
+        [] if evidence.lacks_data() => (false, "This member's data is incomplete".to_owned()),
         _ if cluster.config_revision == 0 => (false, "Nobody is served yet".to_owned()),
         [] if evidence.servers().all(|server| server.contact) => (false, "Nobody is served".into()),
         [] => (false, "No server in contact serves clients".to_owned()),

@@ -120,10 +120,11 @@ pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
     let query = format!("{BACKUP_PATH}?keys={has_keys}&history={has_history}");
     let part = part_of(path);
     let written = BackupFile::write(&part, encryption, |mut file| api.copy(&query, &mut file));
-    let summary = written.and_then(|file| Ok(check_backup(&file)?)).inspect_err(|_| {
-        // An incomplete backup is useless. The error is reported anyway.
-        let _ = std::fs::remove_file(&part);
-    })?;
+    let summary =
+        written.and_then(|file| reject_empty(check_backup(&file)?)).inspect_err(|_| {
+            // An incomplete backup is useless. The error is reported anyway.
+            let _ = std::fs::remove_file(&part);
+        })?;
     std::fs::rename(&part, path)
         .with_context(|| format!("cannot rename {} to {}", part.display(), path.display()))?;
     println!("{}: {}", path.display(), describe(&summary));
@@ -138,6 +139,18 @@ pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
         }
     );
     Ok(())
+}
+
+/// Release 0.2.0 writes a well-formed but empty backup while a member waits for its data.
+fn reject_empty(summary: BackupSummary) -> Result<BackupSummary> {
+    if summary.index == 0 {
+        bail!(
+            "the backup is empty: member {} had no copy of the database at the time. Use a backup \
+             from another server",
+            summary.origin.member
+        );
+    }
+    Ok(summary)
 }
 
 fn new_password(arguments: &BackupArguments) -> Result<String> {
@@ -211,6 +224,7 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let summary =
         check_backup(&backup).with_context(|| format!("{shown} cannot be used as a backup"))?;
     println!("{shown}: {}", describe(&summary));
+    let summary = reject_empty(summary)?;
     let writer = MemberId(summary.origin.member);
     let Some(mut config) = new_member(arguments, writer)? else { return Ok(()) };
     restore::check_target(&config)?;

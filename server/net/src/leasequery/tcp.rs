@@ -172,6 +172,7 @@ pub(crate) struct ConnectionSlot<A: LeasequeryBackend> {
 /// The reasons for which a new connection is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ConnectionRefusal {
+    DataIncomplete,
     NotPermitted,
     ConnectionsMax,
     ConnectionsPerRequestorMax,
@@ -180,6 +181,7 @@ enum ConnectionRefusal {
 impl ConnectionRefusal {
     fn as_str(self) -> &'static str {
         match self {
+            ConnectionRefusal::DataIncomplete => "data_incomplete",
             ConnectionRefusal::NotPermitted => "not_permitted",
             ConnectionRefusal::ConnectionsMax => "connections_max",
             ConnectionRefusal::ConnectionsPerRequestorMax => "connections_per_requestor_max",
@@ -216,6 +218,9 @@ impl<A: LeasequeryBackend> LeasequeryServer<A> {
     // [D-54] [B-52] The system has accepted the connection already. Beyond the limits it is closed
     // immediately. [Y-18] Both families share the limits.
     fn admit(self: &Arc<Self>, requestor: IpAddr) -> Result<ConnectionSlot<A>, ConnectionRefusal> {
+        if self.backend.with_view(|view| self.backend.is_incomplete(view.globals())) {
+            return Err(ConnectionRefusal::DataIncomplete);
+        }
         let (permitted, all_max, own_max) = self.backend.with_view(|view| {
             let settings = &view.globals().settings.leasequery;
             let permitted = settings.permits_source(requestor);

@@ -12,7 +12,7 @@ use crate::packets::sockets::ReplyRoute;
 use crate::targets;
 use crate::v6::routes::ReceivedOn;
 use crate::v6::{Dhcp6, dhcpd_line};
-use replication_ledger::{LeasequeryKind, Octets, Prefix6};
+use replication_ledger::{LeasequeryKind, LedgerView, Octets, Prefix6};
 use replication_member::Observation;
 use server_rules::leasequery::v6::answer_datagram;
 use server_rules::v6::{
@@ -162,6 +162,9 @@ impl<P: LeaseBackend> Batch<'_, P> {
         context: &DecisionContext<'_, P::View<'_>>,
     ) -> Result<(), DropReason> {
         self.admit(parsed)?;
+        if self.service.backend.is_incomplete(context.view.globals()) {
+            return Err(DropReason::QueryDataIncomplete);
+        }
         let (packet, source, outbox) =
             (parsed.packet, parsed.arrival.source, &mut self.output.outbox);
         let start = outbox.octets.len();

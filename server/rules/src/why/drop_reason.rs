@@ -444,6 +444,10 @@ table! {
     /// A leasequery has a dialect that is switched off.
     QueryDialect => "query_dialect",
         "The dialect of the leasequery is switched off. Add it to `leasequery.dialects`.";
+    /// This member knows that its ledger lacks leases.
+    QueryDataIncomplete => "query_data_incomplete",
+        "The member is rebuilding a damaged database or has just joined. It answers leasequeries \
+         when it has caught up. Until then, query another server.";
     /// One requestor sent too many leasequeries, and others wait.
     QueryFlood => "query_flood",
         "The requestor sends so many leasequeries that others would have to wait. It gets a part \
