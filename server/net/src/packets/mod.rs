@@ -4,6 +4,7 @@ pub(crate) mod direct_link;
 pub(crate) mod family;
 pub(crate) mod limit_events;
 mod link_watch;
+pub(crate) mod local_address;
 pub(crate) mod observations;
 mod offload_watch;
 pub(crate) mod origin;

@@ -1,9 +1,9 @@
 //! The datagrams of a batch: those that were received, and the replies that wait to be sent.
 
 use crate::packets::family::Family;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::sockets::ReplyRoute;
 use server_link::EthernetAddress;
-use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -11,8 +11,8 @@ use std::time::Duration;
 pub(crate) struct Datagram<'b, F: Family> {
     pub(crate) octets: &'b [u8],
     pub(crate) source: F::Address,
-    /// The IPv4 address to which it was sent, if its socket has all addresses.
-    pub(crate) local: Option<Ipv4Addr>,
+    /// The address to which it was sent, if its socket has all addresses.
+    pub(crate) local: Option<LocalAddress>,
     /// The sender of its frame, on a direct link.
     pub(crate) hardware: Option<EthernetAddress>,
     /// How often it was processed before. That happens after each probe, and after a refusal.
@@ -35,6 +35,8 @@ pub(crate) struct OutgoingReply<F: Family, T> {
     /// Its position in [`Outbox::octets`].
     pub(crate) octets: Range<usize>,
     pub(crate) to: T,
+    /// The source address, if a wildcard socket must use a specific one.
+    pub(crate) from: Option<LocalAddress>,
     pub(crate) message_type: F::MessageType,
     /// The time between the oldest request of the outbox and the request for this reply.
     pub(crate) received_later: Duration,
@@ -90,11 +92,12 @@ impl<F: Family> Outbox<F> {
     ) {
         let (octets, received_later) = (start..self.octets.len(), self.received_later);
         match route {
-            ReplyRoute::Ip(to) => {
-                self.replies.push(OutgoingReply { octets, to, message_type, received_later })
+            ReplyRoute::Ip(to, from) => {
+                self.replies.push(OutgoingReply { octets, to, from, message_type, received_later })
             }
             ReplyRoute::Frame(link, to) => {
-                self.frames.push((link, OutgoingReply { octets, to, message_type, received_later }))
+                let reply = OutgoingReply { octets, to, from: None, message_type, received_later };
+                self.frames.push((link, reply))
             }
         }
     }

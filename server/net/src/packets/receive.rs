@@ -8,6 +8,7 @@ use crate::limits::{
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
 use crate::packets::limit_events::LimitEvents;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::observations::Observations;
 use crate::packets::outbox::{Datagram, Outbox};
 use crate::packets::overload::Overload;
@@ -21,7 +22,6 @@ use replication_ledger::Command;
 use replication_member::Observation;
 use server_link::EthernetAddress;
 use server_rules::DropReason;
-use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -38,8 +38,8 @@ pub(crate) struct ReceivedDatagram<F: Family> {
     /// The position of the datagram in the buffer.
     pub(crate) octets: Range<usize>,
     pub(crate) source: F::Address,
-    /// The IPv4 address to which it was sent, if its socket has all addresses.
-    pub(crate) local: Option<Ipv4Addr>,
+    /// The address to which it was sent, if its socket has all addresses.
+    pub(crate) local: Option<LocalAddress>,
     /// The sender of its frame, on a direct link.
     pub(crate) hardware: Option<EthernetAddress>,
 }

@@ -9,6 +9,7 @@ use crate::health::RefusedReply;
 use crate::limits::BATCH_LEN_MAX;
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
+use crate::packets::local_address::{LocalAddress, PacketInfo};
 use crate::packets::outbox::{Outbox, OutgoingReply};
 use crate::packets::send_buffer::SendBuffer;
 use crate::packets::sockets::ReplyRoute;
@@ -49,9 +50,9 @@ pub(crate) fn send<F: Family>(
         }
     }
     if replies.len() >= JOINED_MIN {
-        replies.sort_by_key(|reply| (reply.to, reply.octets.len()));
+        replies.sort_by_key(|reply| (reply.from, reply.to, reply.octets.len()));
         let is_equal = |one: &&Reply<F>, other: &&Reply<F>| {
-            (one.to, one.octets.len()) == (other.to, other.octets.len())
+            (one.from, one.to, one.octets.len()) == (other.from, other.to, other.octets.len())
         };
         let mut others = Vec::new();
         for equal in replies.chunk_by(is_equal) {
@@ -75,9 +76,11 @@ fn send_joined<F: Family>(socket: &UdpSocket, outbox: &Outbox<F>, replies: &[&Re
     let slices: Vec<IoSlice<'_>> =
         replies.iter().map(|reply| IoSlice::new(&outbox.octets[reply.octets.clone()])).collect();
     let Ok(reply_len) = u16::try_from(replies[0].octets.len()) else { return false };
-    let divided = [ControlMessage::UdpGsoSegments(&reply_len)];
+    let source = replies[0].from.map(LocalAddress::packet_info);
+    let mut control = vec![ControlMessage::UdpGsoSegments(&reply_len)];
+    control.extend(source.as_ref().map(PacketInfo::message));
     let to = F::Sockaddr::from(replies[0].to);
-    sendmsg(socket.as_raw_fd(), &slices, &divided, MsgFlags::MSG_DONTWAIT, Some(&to)).is_ok()
+    sendmsg(socket.as_raw_fd(), &slices, &control, MsgFlags::MSG_DONTWAIT, Some(&to)).is_ok()
 }
 
 fn send_each<F: Family>(
@@ -88,16 +91,29 @@ fn send_each<F: Family>(
     counters: &mut ThreadCounters<F>,
     unsent: Option<&mut Outbox<F>>,
 ) {
-    while !left.is_empty() {
-        let part = &left[..left.len().min(BATCH_LEN_MAX)];
+    let mut is_retry = false;
+    while let Some(first) = left.first() {
+        // All datagrams of one call share its control message.
+        let (from, len_max) =
+            if std::mem::take(&mut is_retry) { (None, 1) } else { (first.from, BATCH_LEN_MAX) };
+        let len = left.iter().take(len_max).take_while(|reply| reply.from == first.from).count();
+        let part = &left[..len];
         let slices: Vec<[IoSlice<'_>; 1]> =
             part.iter().map(|reply| [IoSlice::new(&outbox.octets[reply.octets.clone()])]).collect();
         let addresses: Vec<Option<F::Sockaddr>> =
             part.iter().map(|reply| Some(F::Sockaddr::from(reply.to))).collect();
-        let none: [ControlMessage<'_>; 0] = [];
-        let mut headers = MultiHeaders::preallocate(part.len(), None);
+        let source = from.map(LocalAddress::packet_info);
+        let control = source.as_ref().map(PacketInfo::message);
+        let mut headers = MultiHeaders::preallocate(len, source.as_ref().map(PacketInfo::buffer));
         let flags = if unsent.is_some() { MsgFlags::MSG_DONTWAIT } else { MsgFlags::empty() };
-        match sendmmsg(socket.as_raw_fd(), &mut headers, &slices, addresses, none, flags) {
+        match sendmmsg(
+            socket.as_raw_fd(),
+            &mut headers,
+            &slices,
+            addresses,
+            control.as_slice(),
+            flags,
+        ) {
             Ok(results) => {
                 let sent = results.count();
                 count_sent(&part[..sent], received_at, counters);
@@ -105,6 +121,8 @@ fn send_each<F: Family>(
             }
             Err(Errno::EINTR) => {}
             Err(Errno::EAGAIN) if unsent.is_some() => break,
+            // The address may have been removed since the request. Let the kernel select one.
+            Err(_) if from.is_some() => is_retry = true,
             Err(error) => {
                 tracing::debug!(
                     target: targets::SEND,
@@ -119,7 +137,8 @@ fn send_each<F: Family>(
         }
     }
     if let Some(unsent) = unsent {
-        left.iter().for_each(|reply| unsent.copy(outbox, reply, ReplyRoute::Ip(reply.to)));
+        left.iter()
+            .for_each(|reply| unsent.copy(outbox, reply, ReplyRoute::Ip(reply.to, reply.from)));
     }
 }
 
@@ -140,6 +159,28 @@ mod tests {
     use std::time::Duration;
 
     #[test]
+    fn each_reply_of_a_batch_has_its_own_source_address() {
+        let agent = UdpSocket::bind("127.0.0.1:0").expect("loopback");
+        agent.set_read_timeout(Some(Duration::from_secs(60))).expect("a timeout");
+        let Ok(std::net::SocketAddr::V4(to)) = agent.local_addr() else { panic!() };
+        let mut outbox = Outbox::<crate::v4::Dhcp4>::default();
+        // The replies from 127.0.0.2 are joined. The kernel refuses 224.0.0.1 and selects 127.0.0.1.
+        let hosts = [2, 3, 2, 1, 2, 4, 2, 3, 1];
+        for host in hosts {
+            let from = LocalAddress::V4([if host == 1 { 224 } else { 127 }, 0, 0, host].into());
+            outbox.put(ReplyRoute::Ip(to, Some(from)), None, |out| out.push(host));
+        }
+        let socket = UdpSocket::bind("0.0.0.0:0").expect("a port");
+        let sender = (&socket, &SendBuffer::default());
+        send(sender, &outbox, true, Instant::now(), &mut ThreadCounters::default(), None);
+        for _ in hosts {
+            let mut host = [0];
+            let (_, source) = agent.recv_from(&mut host).expect("each reply arrives");
+            assert_eq!(source.ip(), std::net::Ipv4Addr::new(127, 0, 0, host[0]));
+        }
+    }
+
+    #[test]
     fn joined_replies_arrive_one_by_one() {
         let relay_agent = || {
             let socket = UdpSocket::bind("127.0.0.1:0").expect("loopback");
@@ -155,7 +196,9 @@ mod tests {
         let mut expected = [Vec::new(), Vec::new()];
         for number in 0..70u8 {
             for (to, len, _) in groups.into_iter().filter(|(.., count)| number < *count) {
-                outbox.put(ReplyRoute::Ip(agents[to].1), None, |out| out.extend(vec![number; len]));
+                outbox.put(ReplyRoute::Ip(agents[to].1, None), None, |out| {
+                    out.extend(vec![number; len])
+                });
                 expected[to].push((len, number));
             }
         }

@@ -6,6 +6,7 @@ use crate::limits::PROMISES_IN_FLIGHT_MAX;
 use crate::packets::rate::Rates;
 use crate::recent::RecentClientTable;
 use crate::v4::prober::Prober;
+use crate::v6::relay_targets::RelayTargets;
 use crate::v6::second_decision::SecondDecisions;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use replication_ledger::{Command, LedgerView, Settings, Timestamp, VpnAddress, VpnRange};
@@ -65,6 +66,7 @@ pub struct Service<P> {
     pub(crate) rates6: Rates,
     pub(crate) recent6: Arc<RecentClientTable<V6>>,
     pub(crate) second_decisions: SecondDecisions,
+    pub(crate) relay_targets: RelayTargets,
     pub(crate) health: Arc<SocketHealth>,
     pub(crate) dhcpd_log: Option<LineSink>,
 }
@@ -91,6 +93,7 @@ impl<P: LeaseBackend> Service<P> {
             rates6: Rates::default(),
             recent6: Arc::default(),
             second_decisions: SecondDecisions::default(),
+            relay_targets: RelayTargets::default(),
             health: Arc::default(),
             dhcpd_log: None,
         }

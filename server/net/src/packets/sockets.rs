@@ -4,6 +4,7 @@ use crate::error::ListenError;
 use crate::metrics::ThreadCounters;
 use crate::packets::direct_link::DirectLink;
 use crate::packets::family::Family;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::{Outbox, Recipient};
 use crate::packets::receive::{Buffer, ReceivedDatagram};
 use crate::packets::udp::{DatagramHeaders, UdpEndpoint};
@@ -36,8 +37,8 @@ pub(crate) enum SocketId {
 /// The way by which a reply is sent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ReplyRoute<F: Family> {
-    /// By a UDP socket. The kernel chooses the route.
-    Ip(F::Address),
+    /// By a UDP socket. The kernel chooses the route, and the source address if none is given.
+    Ip(F::Address, Option<LocalAddress>),
     /// As a frame on the direct link with this position.
     Frame(usize, Recipient<F>),
 }

@@ -4,13 +4,14 @@ use crate::error::ListenError;
 use crate::limits::{BATCH_LEN_MAX, SOCKET_BUFFER_LEN, STOP_CHECK_EVERY};
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Outbox;
 use crate::packets::receive::{Buffer, ReceivedDatagram};
 use crate::packets::send::send;
 use crate::packets::send_buffer::SendBuffer;
 use crate::targets;
 use nix::errno::Errno;
-use nix::libc::{INADDR_BROADCAST, in_pktinfo};
+use nix::libc::{INADDR_BROADCAST, in6_pktinfo};
 use nix::sys::socket::{
     ControlMessageOwned, MsgFlags, MultiHeaders, getsockname, recvmmsg, setsockopt, sockopt,
 };
@@ -60,6 +61,7 @@ impl<F: Family> UdpEndpoint<F> {
             socket.set_broadcast(true)?;
         } else {
             socket.set_only_v6(true)?;
+            setsockopt(&socket, sockopt::Ipv6RecvPacketInfo, &address.ip().is_unspecified())?;
             // A multicast is for the packet socket of its link. Before Linux 4.20 this fails, and
             // the second copy of a client's message is dropped like a unicast.
             let _ = socket.set_multicast_all_v6(false);
@@ -78,8 +80,9 @@ impl<F: Family> UdpEndpoint<F> {
 
     /// Makes the headers for a batch.
     pub(crate) fn headers(&self) -> DatagramHeaders<F> {
-        let has_all = self.local.into().ip() == Ipv4Addr::UNSPECIFIED;
-        let control = has_all.then(|| nix::cmsg_space!(in_pktinfo));
+        let has_all = self.local.into().ip().is_unspecified();
+        // This is also large enough for `in_pktinfo`.
+        let control = has_all.then(|| nix::cmsg_space!(in6_pktinfo));
         MultiHeaders::preallocate(BATCH_LEN_MAX, control)
     }
 
@@ -118,16 +121,15 @@ impl<F: Family> UdpEndpoint<F> {
             if message.flags.contains(MsgFlags::MSG_TRUNC) {
                 counters.dropped(DropReason::Undecodable(DecodeReason::TooLong));
             } else if let Some(source) = message.address.map(F::Address::from) {
-                let info =
-                    message.cmsgs().into_iter().flatten().find_map(|control| match control {
-                        ControlMessageOwned::Ipv4PacketInfo(info) => Some(info),
-                        _ => None,
-                    });
+                // The packet info is the only control message that the socket requests.
+                let control = message.cmsgs().into_iter().flatten().next();
                 // A broadcast is for the packet socket of its link, if that link is served.
-                if info.is_some_and(|info| info.ipi_addr.s_addr == INADDR_BROADCAST) {
+                if let Some(ControlMessageOwned::Ipv4PacketInfo(info)) = &control
+                    && info.ipi_addr.s_addr == INADDR_BROADCAST
+                {
                     continue;
                 }
-                let local = info.map(|info| u32::from_be(info.ipi_spec_dst.s_addr).into());
+                let local = control.as_ref().and_then(LocalAddress::of);
                 let octets = 0..message.bytes;
                 received.push(ReceivedDatagram { buffer, octets, source, local, hardware: None });
             }

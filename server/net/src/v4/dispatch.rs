@@ -6,6 +6,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::PROBES_PER_MESSAGE_MAX;
 use crate::metrics::{ThreadCounters, count_probe};
+use crate::packets::local_address::LocalAddress;
 use crate::packets::origin::Purpose;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::BatchOutput;
@@ -51,7 +52,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 Ok(message) => message,
                 Err(_) if let Some(query) = PairQuery::decode(datagram.octets) => {
                     if let Some(answer) = answer_partner(query, context) {
-                        let to = ReplyRoute::Ip(datagram.source);
+                        let to = ReplyRoute::Ip(datagram.source, datagram.local);
                         output.outbox.put(to, None, |buffer| answer.encode(buffer));
                     }
                     continue;
@@ -235,7 +236,7 @@ fn process<P: LeaseBackend>(
             Some(Repeated::FromMemory(ack, permit)) => {
                 let (message_type, yiaddr) = (ack.message_type(), ack.yiaddr());
                 let to = to(message_type, yiaddr, ack.is_always_broadcast());
-                let route = sockets.route(received_on.socket_id, to)?;
+                let route = sockets.route(received_on.socket_id, to, datagram.local)?;
                 output.outbox.put(route, message_type, |buffer| {
                     count_omitted(message, ack.encode(permit, buffer), counters);
                 });
@@ -276,7 +277,7 @@ fn process<P: LeaseBackend>(
         Intent::Reply(plan) => {
             let message_type = plan.message_type();
             let to = to(message_type, plan.yiaddr(), plan.is_always_broadcast());
-            let route = sockets.route(received_on.socket_id, to)?;
+            let route = sockets.route(received_on.socket_id, to, datagram.local)?;
             output.outbox.put(route, message_type, |buffer| encode(&plan, buffer, counters));
             service.log(line(message_type, plan.yiaddr()).flatten());
             Ok(MessageResult::from_plan(&plan))
@@ -291,7 +292,8 @@ fn process<P: LeaseBackend>(
                 plan.finding.as_str(),
             );
             let to = answer_address(message, datagram.source, received_on.ports);
-            output.outbox.put(ReplyRoute::Ip(to), Some(plan.message_type()), |buffer| {
+            let route = ReplyRoute::Ip(to, datagram.local);
+            output.outbox.put(route, Some(plan.message_type()), |buffer| {
                 count_omitted(message, leasequery::encode(&plan, buffer), counters);
             });
             Ok(MessageResult::Unrecorded)
@@ -305,6 +307,7 @@ fn process<P: LeaseBackend>(
             output.pending.outcomes.push(PendingOutcome::Ack {
                 pending,
                 ack: held,
+                from: datagram.local,
                 ack_to: to(ack.message_type(), ack.yiaddr(), ack.is_always_broadcast()),
                 nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED, false),
             });
@@ -338,7 +341,8 @@ fn arrival<V: LedgerView>(
         let addresses = addresses.iter().map(|link| link.address);
         address_of_link(message, addresses, context).unwrap_or(Ipv4Addr::UNSPECIFIED)
     });
-    let local = link.or(datagram.local).unwrap_or(*received_on.local.ip());
+    let local =
+        link.or(datagram.local.and_then(LocalAddress::ipv4)).unwrap_or(*received_on.local.ip());
     Arrival { source, source_port, local, link }
 }
 

@@ -1,6 +1,7 @@
 //! Turns the outcomes of a batch's commands into DHCPACKs and DHCPNAKs.
 
 use crate::backend::LeaseBackend;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Outbox;
 use crate::packets::service::Service;
 use crate::packets::sockets::Sockets;
@@ -44,7 +45,13 @@ impl Pending {
 /// The reply that waits for one command.
 pub(crate) enum PendingOutcome {
     /// A DHCPACK. `ack` is its position in [`Pending::acks`].
-    Ack { pending: PendingReply, ack: HeldAck, ack_to: ReplyAddress, nak_to: ReplyAddress },
+    Ack {
+        pending: PendingReply,
+        ack: HeldAck,
+        ack_to: ReplyAddress,
+        nak_to: ReplyAddress,
+        from: Option<LocalAddress>,
+    },
     /// There is no reply.
     Record { declined: Option<VpnAddress> },
 }
@@ -109,8 +116,10 @@ fn add_reply<E>(
     outbox: &mut Outbox<Dhcp4>,
     offers: &mut Offers,
 ) -> Result<CommandResult, DropReason> {
-    let (pending, ack, ack_to, nak_to) = match pending_outcome {
-        PendingOutcome::Ack { pending, ack, ack_to, nak_to } => (pending, ack, ack_to, nak_to),
+    let (pending, ack, ack_to, nak_to, from) = match pending_outcome {
+        PendingOutcome::Ack { pending, ack, ack_to, nak_to, from } => {
+            (pending, ack, ack_to, nak_to, from)
+        }
         PendingOutcome::Record { declined } => return report(*declined, &outcome.outcome),
     };
     // Now the ledger shows who has the address, so the offer is not needed.
@@ -128,7 +137,7 @@ fn add_reply<E>(
         }
         Answer::Drop(reason) => return Err(reason),
     };
-    outbox.post(start, sockets.route(batch.socket_id, *to)?, message_type);
+    outbox.post(start, sockets.route(batch.socket_id, *to, *from)?, message_type);
     Ok(result)
 }
 

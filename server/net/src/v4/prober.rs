@@ -10,6 +10,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{PROBE_TICK, PROBES_IN_FLIGHT_MAX, REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::metrics::{ThreadCounters, count_probe};
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::{BatchOutput, Dispatcher, serve_batch};
 use crate::packets::service::with_context;
@@ -76,6 +77,7 @@ pub(crate) struct PendingProbe {
 pub(crate) struct DeferredMessage {
     octets: Box<[u8]>,
     source: SocketAddrV4,
+    local: Option<LocalAddress>,
     socket_id: SocketId,
     received_at: Instant,
     /// The number of probes for this message.
@@ -115,6 +117,7 @@ impl Prober {
         let message = DeferredMessage {
             octets: datagram.octets.into(),
             source: datagram.source,
+            local: datagram.local,
             socket_id,
             received_at: Instant::now(),
             probes: datagram.passes + 1,
@@ -295,9 +298,9 @@ impl<P: LeaseBackend> SecondDispatch<'_, P> {
             };
             service.backend.propose_many(standing, commands, Box::new(done));
         }
-        let DeferredMessage { octets, source, socket_id, received_at, probes } = message;
+        let DeferredMessage { octets, source, local, socket_id, received_at, probes } = message;
         let datagram =
-            Datagram { octets, source: *source, local: None, hardware: None, passes: *probes };
+            Datagram { octets, source: *source, local: *local, hardware: None, passes: *probes };
         serve_batch(
             self.dispatcher,
             *socket_id,

@@ -1,6 +1,7 @@
 //! The socket on which a DHCPv4 message has arrived, and the one by which its reply leaves.
 
 use crate::packets::direct_link::DirectLink;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Recipient;
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::v4::Dhcp4;
@@ -54,6 +55,7 @@ impl Sockets<Dhcp4> {
         &self,
         socket_id: SocketId,
         to: ReplyAddress,
+        from: Option<LocalAddress>,
     ) -> Result<ReplyRoute<Dhcp4>, DropReason> {
         let frame = |link, to, hardware| Ok(ReplyRoute::Frame(link, Recipient { to, hardware }));
         match (to, socket_id) {
@@ -62,7 +64,7 @@ impl Sockets<Dhcp4> {
                 frame(link, to, Some(hardware))
             }
             (ReplyAddress::Hardware(..), SocketId::Udp(_)) => Err(DropReason::NoPath),
-            (ReplyAddress::Unicast(to), _) => Ok(ReplyRoute::Ip(to)),
+            (ReplyAddress::Unicast(to), _) => Ok(ReplyRoute::Ip(to, from)),
             (ReplyAddress::Broadcast { port, near }, _) => {
                 let to = SocketAddrV4::new(Ipv4Addr::BROADCAST, port);
                 let link = match socket_id {
@@ -71,7 +73,7 @@ impl Sockets<Dhcp4> {
                     // address.
                     SocketId::Udp(_) => self.links.iter().position(|link| link.has_beside(near)),
                 };
-                link.map_or(Ok(ReplyRoute::Ip(to)), |link| frame(link, to, None))
+                link.map_or(Ok(ReplyRoute::Ip(to, None)), |link| frame(link, to, None))
             }
         }
     }

@@ -396,7 +396,7 @@ fn a_reply_that_finds_a_full_socket_during_the_stop_is_sent() {
     let at = |port| SocketAddrV4::new(Ipv4Addr::LOCALHOST, port);
     let sockets = Sockets::<Dhcp4>::bind(&[at(0)], None, Vec::new()).expect("a free port");
     let mut outbox = Outbox::default();
-    let to = ReplyRoute::Ip(at(relay.local_addr().expect("bound").port()));
+    let to = ReplyRoute::Ip(at(relay.local_addr().expect("bound").port()), None);
     outbox.put(to, Some(MessageType::Ack), |buffer| buffer.push(7));
     let (overflow, waiting) = channel();
     service.add_pending(1);

@@ -5,6 +5,7 @@
 
 use crate::backend::LeaseBackend;
 use crate::metrics::ThreadCounters;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::BatchOutput;
 use crate::packets::service::{Service, repeat_facts, with_context};
@@ -55,7 +56,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 (PairQuery::decode(datagram.octets), received_on)
             {
                 if let Some(answer) = answer_partner(query, context) {
-                    let to = ReplyRoute::Ip(datagram.source);
+                    let to = ReplyRoute::Ip(datagram.source, datagram.local);
                     batch.output.outbox.put(to, "pair_answer", |buffer| answer.encode(buffer));
                 }
                 continue;
@@ -98,7 +99,7 @@ impl<P: LeaseBackend> Batch<'_, P> {
             return;
         }
         let intent = match datagram.passes {
-            0 => self.decide_new(&parsed, context).unwrap_or_else(Intent::Drop),
+            0 => self.decide_new(&parsed, datagram.local, context).unwrap_or_else(Intent::Drop),
             _ => decide(&parsed, context, self.offers),
         };
         if parsed.packet.layers.outermost().is_some() && !matches!(intent, Intent::Drop(_)) {
@@ -184,11 +185,17 @@ impl<P: LeaseBackend> Batch<'_, P> {
     fn decide_new<'m>(
         &mut self,
         parsed: &'m ParsedMessage<'m>,
+        local: Option<LocalAddress>,
         context: &DecisionContext<'m, P::View<'_>>,
     ) -> Result<Intent<'m>, DropReason> {
         self.admit(parsed)?;
         let (message_type, output) = (parsed.packet.message.message_type, &mut *self.output);
         check_relay(parsed, context)?;
+        if let Some(local) = local
+            && !parsed.packet.layers.is_empty()
+        {
+            self.service.relay_targets.set(parsed.arrival.source, local);
+        }
         if context.is_unconfirmed {
             output.observe(self.service, sign_in(parsed, context).map(Observation::Sign));
         }

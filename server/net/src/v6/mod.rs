@@ -6,6 +6,7 @@ mod family;
 pub(crate) mod member_watch;
 mod outcomes;
 pub(crate) mod reconfigure;
+pub(crate) mod relay_targets;
 mod routes;
 pub(crate) mod second_decision;
 #[cfg(test)]

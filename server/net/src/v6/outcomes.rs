@@ -2,6 +2,7 @@
 
 use crate::backend::LeaseBackend;
 use crate::metrics::{ThreadCounters, count_duid_change};
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::service::Service;
 use crate::packets::sockets::ReplyRoute;
@@ -34,6 +35,7 @@ struct PendingMessage {
     /// Its position in [`Pending::requests`]. `None` if this is its second decision.
     request: Option<Range<usize>>,
     source: SocketAddrV6,
+    local: Option<LocalAddress>,
     hardware: Option<EthernetAddress>,
 }
 
@@ -47,7 +49,7 @@ impl Pending {
         recent: Option<ClientMessage<V6>>,
         lines: Vec<String>,
     ) {
-        let Datagram { octets, source, hardware, passes, .. } = *datagram;
+        let Datagram { octets, source, local, hardware, passes } = *datagram;
         let request = (passes == 0).then(|| {
             self.requests.extend_from_slice(octets);
             self.requests.len() - octets.len()..self.requests.len()
@@ -60,6 +62,7 @@ impl Pending {
             lines,
             request,
             source,
+            local,
             hardware,
         });
     }
@@ -90,10 +93,10 @@ pub(crate) fn add_replies<P: LeaseBackend>(
                 Ok(reply.summary())
             }
             Answer::DecideAgain(reason) => {
-                let PendingMessage { source, hardware, .. } = *message;
+                let PendingMessage { source, local, hardware, .. } = *message;
                 let refused = message.request.take().map(|position| {
                     let octets = requests[position].into();
-                    RefusedMessage { octets, source, hardware, socket_id, received_at }
+                    RefusedMessage { octets, source, local, hardware, socket_id, received_at }
                 });
                 if refused.is_some_and(|refused| service.second_decisions.add(refused)) {
                     continue;

@@ -6,7 +6,7 @@ use crate::metrics::ThreadCounters;
 use crate::packets::outbox::{Datagram, Outbox};
 use crate::packets::receive::Dispatcher;
 use crate::packets::service::with_context;
-use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
+use crate::packets::sockets::{ReplyRoute, SocketId};
 use crate::v6::Dhcp6;
 use replication_ledger::LeaseKey;
 use server_rules::v6::{NoReconfigure, Reconfigure};
@@ -28,7 +28,7 @@ impl Reconfigurer {
             let dispatcher = dispatcher.upgrade().ok_or(NoReconfigure::NoPath)?;
             let (_, started) = with_context(&dispatcher.service, |context, offers| {
                 let message = Reconfigure::new(key, context)?;
-                route(&dispatcher.sockets, &message, 0).ok_or(NoReconfigure::NoPath)?;
+                route(&dispatcher, &message, 0).ok_or(NoReconfigure::NoPath)?;
                 offers.reconfigures.start(key, context)
             });
             started
@@ -70,7 +70,7 @@ pub(crate) fn run<P: LeaseBackend>(dispatcher: &Dispatcher<P, Dhcp6>, stop: &Ato
             offers.reconfigures.due(RECONFIGURES_PER_ROUND, context)
         });
         for (message, attempt) in due {
-            let Some((socket_id, route)) = route(sockets, &message, attempt) else { continue };
+            let Some((socket_id, route)) = route(dispatcher, &message, attempt) else { continue };
             outbox.put(route, MessageType::RECONFIGURE.as_str(), |buffer| {
                 buffer.extend(&message.octets)
             });
@@ -82,8 +82,8 @@ pub(crate) fn run<P: LeaseBackend>(dispatcher: &Dispatcher<P, Dhcp6>, stop: &Ato
 }
 
 /// Returns the way that a reply to the client's last message would take.
-fn route(
-    sockets: &Sockets<Dhcp6>,
+fn route<P: LeaseBackend>(
+    Dispatcher { service, sockets, .. }: &Dispatcher<P, Dhcp6>,
     message: &Reconfigure,
     attempt: u32,
 ) -> Option<(SocketId, ReplyRoute<Dhcp6>)> {
@@ -100,6 +100,7 @@ fn route(
         SocketId::Udp((attempt as usize).checked_rem(sockets.udp.len())?)
     };
     let hardware = hardware.octets().try_into().ok().filter(|_| is_direct);
-    let last = Datagram { octets, source: *sender, local: None, hardware, passes: 0 };
+    let local = service.relay_targets.get(*sender.ip());
+    let last = Datagram { octets, source: *sender, local, hardware, passes: 0 };
     Some((socket_id, sockets.received_on(socket_id).route(&last, &packet)))
 }

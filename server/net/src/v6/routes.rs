@@ -63,7 +63,7 @@ impl ReceivedOn {
             (Some(_), ReceivedOn::Link(..)) => to.set_port(PORT_SERVER),
         }
         match self {
-            ReceivedOn::Udp(_) => ReplyRoute::Ip(to),
+            ReceivedOn::Udp(_) => ReplyRoute::Ip(to, datagram.local),
             // [V-34]
             ReceivedOn::Link(link, _) => {
                 ReplyRoute::Frame(*link, Recipient { to, hardware: datagram.hardware })
@@ -87,7 +87,7 @@ mod tests {
             let datagram =
                 Datagram { octets, source, local: None, hardware: Some([2; 6]), passes: 0 };
             match received_on.route(&datagram, &Packet::decode(octets).expect("a message")) {
-                ReplyRoute::Ip(to) => (to.to_string(), None),
+                ReplyRoute::Ip(to, _) => (to.to_string(), None),
                 ReplyRoute::Frame(link, it) => (it.to.to_string(), Some(link).zip(it.hardware)),
             }
         };

@@ -7,6 +7,7 @@
 use crate::backend::LeaseBackend;
 use crate::limits::{BATCH_LEN_MAX, SECOND_DECISIONS_MAX, STOP_CHECK_EVERY};
 use crate::metrics::ThreadCounters;
+use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::{BatchOutput, Dispatcher, serve_batch};
 use crate::packets::sockets::SocketId;
@@ -22,6 +23,7 @@ use std::time::Instant;
 pub(crate) struct RefusedMessage {
     pub(crate) octets: Box<[u8]>,
     pub(crate) source: SocketAddrV6,
+    pub(crate) local: Option<LocalAddress>,
     pub(crate) hardware: Option<EthernetAddress>,
     pub(crate) socket_id: SocketId,
     pub(crate) received_at: Instant,
@@ -60,12 +62,14 @@ pub(crate) fn run<P: LeaseBackend>(dispatcher: &Arc<Dispatcher<P, Dhcp6>>, stop:
         let by_socket = messages.chunk_by(|one, next| one.socket_id == next.socket_id);
         for batch in by_socket.flat_map(|messages| messages.chunks(BATCH_LEN_MAX)) {
             let datagrams =
-                batch.iter().map(|RefusedMessage { octets, source, hardware, .. }| Datagram {
-                    octets,
-                    source: *source,
-                    local: None,
-                    hardware: *hardware,
-                    passes: 1,
+                batch.iter().map(|RefusedMessage { octets, source, local, hardware, .. }| {
+                    Datagram {
+                        octets,
+                        source: *source,
+                        local: *local,
+                        hardware: *hardware,
+                        passes: 1,
+                    }
                 });
             let RefusedMessage { socket_id, received_at, .. } = batch[0];
             serve_batch(dispatcher, socket_id, datagrams, received_at, &mut output, &mut counters);
