@@ -41,6 +41,7 @@ mod proxy;
 mod reconciliation;
 mod reconciliation6;
 mod rejoin;
+mod relay_descriptors;
 mod reply_source;
 mod restart_alone;
 mod resume;

@@ -151,7 +151,10 @@ fn read(file: &Path) -> Result<ConcentratorSettings> {
 
 /// Uses one thread, because waking a second one takes longer than handling a message.
 fn runtime() -> Result<tokio::runtime::Runtime> {
-    Ok(tokio::runtime::Builder::new_current_thread().enable_all().build()?)
+    /// Limits the threads that close packet sockets when many interfaces go down together.
+    const BLOCKING_THREADS_MAX: usize = 64;
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    Ok(builder.max_blocking_threads(BLOCKING_THREADS_MAX).enable_all().build()?)
 }
 
 fn ask(running: &Running, command: Command) -> Result<()> {

@@ -1,8 +1,9 @@
 //! The sockets on the clients' links.
 
 use crate::agent::ClientAddress;
+use crate::program::access_socket::AccessSocket;
 use crate::settings::InterfaceIndex;
-use server_link::{PacketSocket, frame};
+use server_link::frame;
 use server_wire::{BOOTP_PORT_CLIENT, BOOTP_PORT_SERVER};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::{Arc, RwLock};
@@ -16,7 +17,7 @@ pub(crate) struct AccessSockets<A = Ipv4Addr> {
 /// The socket of an interface that is up.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenSocket<A = Ipv4Addr> {
-    pub(crate) socket: Arc<PacketSocket>,
+    pub(crate) socket: Arc<AccessSocket>,
     /// The source address of replies.
     pub(crate) gateway: A,
 }
@@ -43,6 +44,11 @@ impl<A: Clone> AccessSockets<A> {
     /// Sets the socket of an interface, or closes it.
     pub(crate) fn set(&self, interface: InterfaceIndex, socket: Option<OpenSocket<A>>) {
         if let Ok(mut place) = self.open[usize::from(interface.0)].write() {
+            if let Some(old) = &*place
+                && !socket.as_ref().is_some_and(|new| Arc::ptr_eq(&new.socket, &old.socket))
+            {
+                old.socket.retire();
+            }
             *place = socket;
         }
     }
@@ -57,7 +63,7 @@ impl AccessSockets {
         let destination = SocketAddrV4::new(to.ip, BOOTP_PORT_CLIENT);
         let mut packet = Vec::with_capacity(octets.len() + 28);
         let is_written = frame::write(&mut packet, from, destination, octets);
-        if let Some(Err(error)) = is_written.then(|| open.socket.send(&packet, to.hardware, true)) {
+        if let Some(Err(error)) = is_written.then(|| open.socket.send(&packet, to.hardware)) {
             tracing::debug!(event = "reply_not_sent", client = %to.ip, %error);
         }
     }

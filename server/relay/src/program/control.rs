@@ -10,6 +10,7 @@ use crate::program::device::{Device, mac_text};
 use crate::program::metrics::counters;
 use crate::program::server_health::ServerHealth;
 use crate::program::state_dir::{hex, octets_of};
+use crate::program::tasks::pause_after_failed_accept;
 use crate::program::v6;
 use crate::recovery::Recovery;
 use crate::refusals::PacketRefusals;
@@ -138,9 +139,12 @@ impl Command {
 /// Answers commands until the program ends.
 pub(crate) async fn serve(device: Rc<RefCell<Device>>, listener: UnixListener) {
     loop {
-        let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-            continue;
+        let stream = match listener.accept().await {
+            Ok((stream, _)) => stream,
+            Err(error) => {
+                pause_after_failed_accept("control", error).await;
+                continue;
+            }
         };
         let device = Rc::clone(&device);
         tokio::task::spawn_local(async move {

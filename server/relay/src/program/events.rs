@@ -74,8 +74,19 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "interface_refused",
-        "The system refuses a packet socket on this interface, so its clients are not served. Run \
-         the program as root or with CAP_NET_RAW.",
+        "The system refuses a packet socket on this interface, so its clients are not served. The \
+         usual causes are a missing CAP_NET_RAW and the limit on open files (`LimitNOFILE=`). The \
+         concentrator retries every 5 seconds.",
+    ),
+    (
+        "interface_receive_failed",
+        "The packet socket of this interface failed. Its clients are not served until the socket \
+         is reopened, within 5 seconds.",
+    ),
+    (
+        "connection_not_accepted",
+        "The control socket or the metrics port cannot accept connections, so commands or scrapes \
+         time out. If the error is about open files, raise `LimitNOFILE=`.",
     ),
     ("server_silent", "A DHCP server gets messages and has answered none for 10 seconds."),
     (

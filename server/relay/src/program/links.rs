@@ -2,13 +2,15 @@
 
 use crate::agent::LinkAddresses;
 use crate::event::ConcentratorEvent;
+use crate::program::access_socket::AccessSocket;
 use crate::program::access_sockets::OpenSocket;
 use crate::program::device::Device;
 use crate::program::tasks::{Relay, receive};
 use crate::program::v6;
 use crate::settings::{AttachedNetwork, ConcentratorSettings, InterfaceIndex};
+use nix::errno::Errno;
 use server_guard::{GuardError, Vlan};
-use server_link::{Interface, PacketSocket, Wanted, frame, interfaces};
+use server_link::{Interface, Wanted, frame, interfaces};
 use server_wire::{BOOTP_PORT_CLIENT, Message, MessageType};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -16,10 +18,6 @@ use std::io;
 use std::net::Ipv4Addr;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// The receive buffer in bytes. It is enough for the messages of many clients that start together.
-const SOCKET_BUFFER_LEN: usize = 8 << 20;
 
 /// Compares the interfaces of the system with those that are open, and opens, closes or changes
 /// them.
@@ -127,22 +125,32 @@ pub(crate) fn open_or_close<A: Copy + Eq>(
         }
         return SocketChange::None;
     }
-    let wait = Duration::ZERO;
-    match PacketSocket::open(state.index, wanted, SOCKET_BUFFER_LEN, wait) {
+    match AccessSocket::open(state.index, wanted) {
         Ok(socket) => {
             let socket = Arc::new(socket);
             let open = OpenSocket { socket: Arc::clone(&socket), gateway };
             sockets.set(interface, Some(open));
-            tokio::task::spawn_local(receive(Rc::clone(device), interface, socket));
+            tokio::task::spawn_local(receive(
+                Rc::clone(device),
+                (interface, name.to_owned()),
+                socket,
+            ));
             SocketChange::Opened(gateway)
         }
         Err(error) => {
             sockets.set(interface, None);
+            let advice = match error.raw_os_error().map(Errno::from_raw) {
+                Some(Errno::EPERM | Errno::EACCES) => {
+                    "run this program as root or with CAP_NET_RAW"
+                }
+                Some(Errno::EMFILE) => "raise the limit on open files (LimitNOFILE=)",
+                _ => "retrying within 5 s",
+            };
             tracing::error!(
                 event = "interface_refused",
                 interface = name,
                 %error,
-                "no client there is served: run this program as root or with CAP_NET_RAW"
+                "no client there is served: {advice}"
             );
             SocketChange::None
         }

@@ -3,6 +3,7 @@
 use crate::drop_reason::RelayDropReason;
 use crate::program::device::Device;
 use crate::program::kernel::Job;
+use crate::program::tasks::pause_after_failed_accept;
 use crate::program::v6;
 use crate::subscribers::SubscriberState;
 use metrics::{counter, describe_counter, describe_gauge, gauge};
@@ -11,6 +12,7 @@ use server_guard::GuardCounters;
 use std::cell::RefCell;
 use std::net::SocketAddr;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -128,17 +130,20 @@ pub(crate) async fn serve(
             return;
         }
     };
-    let places = Rc::new(Semaphore::new(CONNECTIONS_MAX));
+    let places = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
-        let place = Rc::clone(&places);
-        // The process may have no free descriptor for a moment.
-        let Ok((stream, _)) = listener.accept().await else {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-            continue;
+        // Further connections wait in the backlog, where they use none of our descriptors.
+        let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
+        let stream = match listener.accept().await {
+            Ok((stream, _)) => stream,
+            Err(error) => {
+                pause_after_failed_accept("metrics", error).await;
+                continue;
+            }
         };
         let (device, handle) = (Rc::clone(&device), handle.clone());
         tokio::task::spawn_local(async move {
-            let Ok(_place) = place.acquire().await else { return };
+            let _place = place;
             let _ = timeout(CALLER_TIMEOUT, answer(&device, &handle, stream)).await;
         });
     }

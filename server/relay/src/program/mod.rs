@@ -1,9 +1,11 @@
 //! The program `leasehold-relay`: files, sockets and the kernel's tables.
 
+mod access_socket;
 mod access_sockets;
 pub(crate) mod clock;
 pub mod config;
 pub mod control;
+mod descriptors;
 mod device;
 pub mod events;
 mod kernel;

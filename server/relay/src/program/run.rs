@@ -12,7 +12,7 @@ use crate::program::removal::{TABLE, remove_routes, remove_tables_but};
 use crate::program::server_socket::ServerSocket;
 use crate::program::state_dir::{StateDir, table_of};
 use crate::program::tasks::{Relay, receive_from_servers, wake_in_time};
-use crate::program::{control, leasequery, links, metrics, secret, v6};
+use crate::program::{control, descriptors, leasequery, links, metrics, secret, v6};
 use crate::settings::{ConcentratorSettings, GuardMode};
 use crate::subscribers::{Subscriber, SubscriberAddress, SubscriberState, VpnIndex};
 use crate::vpns::Vpns;
@@ -34,7 +34,7 @@ use std::thread;
 use std::time::Duration;
 use tokio::net::UnixListener;
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use tokio::sync::mpsc::{Receiver, UnboundedSender, channel, unbounded_channel};
 use tokio::task::{LocalSet, spawn_local};
 use tokio::time::interval;
 
@@ -47,8 +47,6 @@ const THREAD_WAIT: Duration = Duration::from_millis(900);
 
 /// A message of a thread to the program.
 pub(crate) enum ThreadNotice {
-    /// An interface may have changed.
-    Links,
     /// The kernel reports packets.
     Packets(Vec<PacketReport>),
     /// The kernel's table is not complete.
@@ -66,6 +64,7 @@ pub async fn run(settings: ConcentratorSettings) -> Result<()> {
 }
 
 async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
+    descriptors::reserve(&settings)?;
     let authenticator =
         settings.leasequery.secret.as_ref().map(secret::authenticator).transpose()?;
     let state_dir = StateDir::open(&settings.state_dir)?;
@@ -122,7 +121,7 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     device.borrow_mut().load_kernel();
     let leases6 = ipv6.as_ref().map(|device| device.borrow().concentrator.leases.len());
     tracing::info!(event = "concentrator_started", subscribers = found_len, leases6, "relaying");
-    watch_links(&notify);
+    let mut link_changes = watch_links();
     let listener = control_socket(&state_dir)?;
     spawn_local(control::serve(Rc::clone(&device), listener));
     // Now `leasehold-relay status` works. Without systemd, this has no effect.
@@ -163,6 +162,10 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
                 check(links::update(&device));
                 device.borrow_mut().check_servers();
                 ipv6.iter().for_each(|device| device.borrow_mut().check_servers());
+            }
+            Some(()) = link_changes.recv() => {
+                check(links::update(&device));
+                tokio::task::yield_now().await;
             }
             Some(notice) = notices.recv() => take_notice(&device, notice),
         }
@@ -285,7 +288,6 @@ pub(crate) fn kernel_interfaces(
 
 fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
     match notice {
-        ThreadNotice::Links => check(links::update(device)),
         ThreadNotice::Packets(reports) => {
             let mut device = device.borrow_mut();
             let settings = Arc::clone(&device.settings);
@@ -366,16 +368,18 @@ pub(crate) fn watch_kernel<A: Copy + Ord>(
     }
 }
 
-fn watch_links(notify: &UnboundedSender<ThreadNotice>) {
-    let sender = notify.clone();
+/// Each update reads all interfaces, so a burst of changes is coalesced into one notice.
+fn watch_links() -> Receiver<()> {
+    let (sender, receiver) = channel(1);
     match InterfaceChanges::open(THREAD_WAIT) {
         Ok(changes) => {
             spawn_thread("links", move || {
-                !changes.wait() || sender.send(ThreadNotice::Links).is_ok()
+                !changes.wait() || sender.try_send(()).is_ok() || !sender.is_closed()
             });
         }
         Err(error) => tracing::warn!(event = "interfaces_unknown", %error),
     }
+    receiver
 }
 
 /// Calls `step` in a thread of its own until it returns false.

@@ -1,20 +1,18 @@
 //! The tasks that wait for sockets and timers, and call the device of one address family.
 
 use crate::boot_time::BootTime;
+use crate::program::access_socket::AccessSocket;
 use crate::program::access_sockets::AccessSockets;
 use crate::program::clock::boot_time;
 use crate::program::server_socket::{ReceiveBuffers, ServerSocket};
 use crate::settings::InterfaceIndex;
-use nix::errno::Errno;
-use server_link::{EthernetAddress, PacketSocket};
+use server_link::EthernetAddress;
 use std::cell::RefCell;
 use std::io;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::Interest;
-use tokio::net::UdpSocket;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
@@ -40,65 +38,58 @@ pub(crate) trait Relay: 'static {
     fn wake(&mut self);
 }
 
-/// Receives from one socket until it fails because the interface went down, or until another socket
-/// replaces it.
+/// Receives from one socket until it is retired or fails.
 pub(crate) async fn receive(
     device: Rc<RefCell<impl Relay>>,
-    interface: InterfaceIndex,
-    socket: Arc<PacketSocket>,
+    (interface, name): (InterfaceIndex, String),
+    socket: Arc<AccessSocket>,
 ) {
-    // tokio can wait for this socket only as a UDP socket.
-    let readable = socket.descriptor().and_then(|fd| UdpSocket::from_std(fd.into()));
-    let Ok(readable) = readable else { return };
     let mut buffer = vec![0; PACKET_LEN_MAX];
-    loop {
-        if readable.readable().await.is_err() {
-            return;
+    let receiving = async {
+        while socket.readable().await? {
+            let received =
+                receive_batch(&mut *device.borrow_mut(), interface, &socket, &mut buffer);
+            device.borrow_mut().carry_out();
+            received?;
+            tokio::task::yield_now().await;
         }
-        if !receive_batch(&mut *device.borrow_mut(), interface, &socket, &readable, &mut buffer) {
-            return;
-        }
-        tokio::task::yield_now().await;
+        io::Result::Ok(())
+    };
+    if let Err(error) = receiving.await {
+        tracing::error!(event = "interface_receive_failed", interface = name, %error);
+        device.borrow().sockets().set(interface, None);
     }
 }
 
-/// Handles one batch of received packets. Returns false if the socket is closed.
+/// Handles one batch of received packets.
 fn receive_batch(
     device: &mut impl Relay,
     interface: InterfaceIndex,
-    socket: &Arc<PacketSocket>,
-    readable: &UdpSocket,
+    socket: &AccessSocket,
     buffer: &mut [u8],
-) -> bool {
-    let open = device.sockets().get(interface);
-    if !open.is_some_and(|open| Arc::ptr_eq(&open.socket, socket)) {
-        return false;
-    }
-    let mut is_open = true;
+) -> io::Result<()> {
     for _ in 0..BATCH_LEN {
-        match socket.receive_from(buffer) {
+        match socket.receive(buffer) {
             Ok((len, sender)) => {
                 if let Some(packet) = buffer.get(..len) {
                     device.take_packet(interface, sender, packet);
                 }
             }
-            Err(Errno::EAGAIN) => {
-                // This error makes tokio wait again.
-                let empty = || Err::<(), _>(io::ErrorKind::WouldBlock.into());
-                let _ = readable.try_io(Interest::READABLE, empty);
-                break;
-            }
-            Err(Errno::EINTR) => {}
-            // The interface is down. It gets a new socket when it is up again.
-            Err(_) => {
-                device.sockets().set(interface, None);
-                is_open = false;
-                break;
-            }
+            Err(error) => match error.kind() {
+                // `links::update` reports an interface that went down, and retires its socket.
+                io::ErrorKind::WouldBlock | io::ErrorKind::NetworkDown => break,
+                io::ErrorKind::Interrupted => {}
+                _ => return Err(error),
+            },
         }
     }
-    device.carry_out();
-    is_open
+    Ok(())
+}
+
+/// Reports a failed `accept`, and pauses because the next one would fail at once.
+pub(crate) async fn pause_after_failed_accept(listener: &str, error: io::Error) {
+    tracing::warn!(event = "connection_not_accepted", listener, %error);
+    sleep(Duration::from_secs(1)).await;
 }
 
 pub(crate) async fn receive_from_servers(

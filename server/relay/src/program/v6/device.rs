@@ -231,7 +231,7 @@ impl Device6 {
                 self.kernel_fault = None;
                 tracing::info!(event = "guard_works_again", "the kernel has the table for IPv6");
             }
-            ThreadNotice::Kernel(KernelNotice::Loaded) | ThreadNotice::Links => {}
+            ThreadNotice::Kernel(KernelNotice::Loaded) => {}
         }
     }
 }

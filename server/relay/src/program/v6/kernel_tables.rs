@@ -83,7 +83,7 @@ impl Tables for Tables6 {
         let is_sent = hardware.is_some()
             && (to.port() == PORT_CLIENT || to.ip().is_unicast_link_local())
             && frame6::write(&mut packet, from, to, &octets)
-            && open.socket.send(&packet, hardware, true).is_ok();
+            && open.socket.send(&packet, hardware).is_ok();
         if !is_sent && let Ok(index) = if_nametoindex(&self.settings.interface(interface).name[..])
         {
             to.set_scope_id(index);
