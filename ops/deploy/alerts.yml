@@ -27,6 +27,21 @@ groups:
 
   - name: leasehold
     rules:
+      - alert: LeaseholdNoServerServing
+        # This must not depend on a running member. The range covers targets that service discovery has removed.
+        expr: |
+          group by (cluster) (max_over_time(up{job="leasehold"}[1h]))
+            unless on (cluster) (
+              leasehold_mode{mode!="silent"} == 1
+                unless on (cluster, instance) leasehold_member_info{role="witness"})
+            or absent(up{job=~"leasehold|leasehold-relay"})
+              unless on () max_over_time(up{job="leasehold"}[1h])
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "No DHCP server is serving clients, or Prometheus cannot reach any that is"
+          action: "Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets."
+          page: docs/operate/monitoring.md#leaseholdnoserverserving
       - alert: LeaseholdMemberDown
         expr: up{job="leasehold"} == 0
         for: 1m

@@ -267,7 +267,11 @@ stage_no_quorum() {
   end server1
   fires "two of three members are killed" LeaseholdIsolated LeaseholdIsolatedServiceEnds \
     LeaseholdMemberDown LeaseholdNoQuorum
-  fires "its time without a majority is over" LeaseholdMemberDown LeaseholdNoQuorum LeaseholdSilent
+  fires "its time without a majority is over" LeaseholdMemberDown LeaseholdNoQuorum LeaseholdSilent \
+    LeaseholdNoServerServing
+  end server2
+  fires "all members are killed" LeaseholdMemberDown LeaseholdNoServerServing
+  start server2
   start server1
   start witness
   within $LIMIT serves server1 readyz

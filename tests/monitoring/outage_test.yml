@@ -1,0 +1,54 @@
+# A total outage raises a critical alert, although no member is left to report it.
+rule_files: [../../ops/deploy/alerts.yml]
+evaluation_interval: 15s
+
+tests:
+  - name: each cluster without a serving server is reported
+    interval: 15s
+    input_series:
+      - { series: 'up{job="leasehold", cluster="down", instance="a"}', values: 1 0x30 }
+      - { series: 'up{job="leasehold", cluster="down", instance="b"}', values: 1 0x30 }
+      - { series: 'leasehold_mode{job="leasehold", cluster="down", instance="a", mode="quorum"}', values: 1 stale }
+      - { series: 'up{job="leasehold", cluster="removed", instance="a"}', values: 1 stale }
+      - { series: 'leasehold_mode{job="leasehold", cluster="removed", instance="a", mode="quorum"}', values: 1 stale }
+      - { series: 'up{job="leasehold", cluster="silent", instance="a"}', values: 1x30 }
+      - { series: 'leasehold_mode{job="leasehold", cluster="silent", instance="a", mode="silent"}', values: 1x30 }
+      - { series: 'leasehold_mode{job="leasehold", cluster="silent", instance="a", mode="quorum"}', values: 0x30 }
+      - { series: 'up{job="leasehold", cluster="witness", instance="a"}', values: 1x30 }
+      - { series: 'leasehold_mode{job="leasehold", cluster="witness", instance="a", mode="quorum"}', values: 1x30 }
+      - { series: 'leasehold_member_info{job="leasehold", cluster="witness", instance="a", role="witness"}', values: 1x30 }
+      - { series: 'up{job="leasehold", cluster="failover", instance="a"}', values: 1x30 }
+      - { series: 'up{job="leasehold", cluster="failover", instance="b"}', values: 0x30 }
+      - { series: 'leasehold_mode{job="leasehold", cluster="failover", instance="a", mode="isolated"}', values: 1x30 }
+      - { series: 'up{job="leasehold", cluster="restart", instance="a"}', values: 1x7 0 1x20 }
+      - { series: 'leasehold_mode{job="leasehold", cluster="restart", instance="a", mode="sole"}', values: 1x7 stale 1x20 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: LeaseholdNoServerServing
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: down }
+            exp_annotations: &annotations
+              summary: No DHCP server is serving clients, or Prometheus cannot reach any that is
+              action: Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets.
+              page: docs/operate/monitoring.md#leaseholdnoserverserving
+          - { exp_labels: { severity: critical, cluster: removed }, exp_annotations: *annotations }
+          - { exp_labels: { severity: critical, cluster: silent }, exp_annotations: *annotations }
+          - { exp_labels: { severity: critical, cluster: witness }, exp_annotations: *annotations }
+
+  - name: the alert lasts while there is no target at all
+    interval: 15s
+    input_series:
+      - { series: 'up{job="leasehold", instance="a"}', values: 1 0x10 stale }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: LeaseholdNoServerServing
+        exp_alerts: &unlabelled
+          - { exp_labels: { severity: critical }, exp_annotations: *annotations }
+      - { eval_time: 70m, alertname: LeaseholdNoServerServing, exp_alerts: *unlabelled }
+
+  - name: a site that runs only concentrators is not reported
+    interval: 15s
+    input_series:
+      - { series: 'up{job="leasehold-relay", instance="r"}', values: 1x30 }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: LeaseholdNoServerServing, exp_alerts: [] }
