@@ -6,6 +6,7 @@
 //!
 //! All calls block. The caller passes the time and the random values, and keeps the sessions.
 
+mod email;
 mod person;
 mod provider;
 mod transport;

@@ -1,12 +1,13 @@
 //! Reads the name and the groups of a person from the claims of a provider.
 
+use crate::email::{self, EMAIL};
 use ops_config::OidcConfig;
 use serde_json::Value;
 
 /// The longest name in characters. It is in a cookie, in the log and in every revision.
 const NAME_LEN_MAX: usize = 100;
 /// The claims that may have the name, the best one first.
-const NAME_CLAIMS: [&str; 2] = ["preferred_username", "email"];
+const NAME_CLAIMS: [&str; 2] = ["preferred_username", EMAIL];
 
 /// A person whom the provider has authenticated.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,6 +18,8 @@ pub struct Person {
     pub subject: String,
     /// The groups, as the provider writes them.
     pub groups: Vec<String>,
+    /// True if the email address selects the role, and the provider sent no `email_verified`.
+    pub lacks_email_verification: bool,
 }
 
 impl Person {
@@ -27,8 +30,13 @@ impl Person {
             Some(Value::Array(groups)) => groups.iter().collect(),
             one => Vec::from_iter(one),
         };
+        let is_verified = email::is_verified(claims);
+        // With an unverified address, anyone could pose as its owner in the audit log.
+        let name =
+            name(claims, config).filter(|(key, _)| *key != EMAIL || is_verified != Some(false));
         Person {
-            name: name(claims, config).map_or_else(|| subject.clone(), printable),
+            lacks_email_verification: config.groups_claim == EMAIL && is_verified.is_none(),
+            name: name.map_or_else(|| subject.clone(), |(_, name)| printable(name)),
             groups: groups.into_iter().filter_map(Value::as_str).map(str::to_owned).collect(),
             subject,
         }
@@ -40,8 +48,11 @@ impl Person {
     }
 }
 
-fn name<'c>(claims: &'c [Value], config: &OidcConfig) -> Option<&'c str> {
-    let text = |key: &str| find(claims, key)?.as_str().filter(|name| !name.trim().is_empty());
+/// Returns the claim that has the name, and its value.
+fn name<'c>(claims: &'c [Value], config: &'c OidcConfig) -> Option<(&'c str, &'c str)> {
+    let text = |key: &'c str| {
+        Some((key, find(claims, key)?.as_str().filter(|name| !name.trim().is_empty())?))
+    };
     match &config.name_claim {
         Some(key) => text(key),
         None => NAME_CLAIMS.into_iter().find_map(text),

@@ -1,5 +1,6 @@
 //! The two steps of a sign-in (OpenID Connect Core section 3.1).
 
+use crate::email::{self, EMAIL};
 use crate::person::Person;
 use crate::transport::Transport;
 use openidconnect::core::{
@@ -11,7 +12,7 @@ use openidconnect::{
     AdditionalClaims, AuthType, AuthorizationCode, ClientId, ClientSecret, CsrfToken,
     EndpointMaybeSet, EndpointNotSet, EndpointSet, IdToken, IdTokenClaims, IssuerUrl, Nonce,
     OAuth2TokenResponse, PkceCodeChallenge, PkceCodeVerifier, RedirectUrl, RequestTokenError,
-    Scope, TokenResponse, UserInfoClaims,
+    Scope, TokenResponse, UserInfoClaims, UserInfoError,
 };
 use ops_config::{OidcConfig, is_protected_url};
 use serde::{Deserialize, Serialize};
@@ -41,6 +42,12 @@ pub enum SignInError {
     /// The ID token is not for this sign-in.
     #[error("the provider's ID token is not valid: {0}")]
     Invalid(String),
+    /// The email address selects the role, but may belong to someone else.
+    #[error(
+        "the provider has not verified the email address of {0}, so it grants no role. Verify the \
+         address at the provider, then sign in again"
+    )]
+    UnverifiedEmail(String),
 }
 
 /// The random values of one sign-in. Each has 43 to 128 letters or digits.
@@ -154,7 +161,8 @@ impl Provider {
     /// Exchanges the code that the browser has brought back. The caller has compared the state.
     ///
     /// # Errors
-    /// The provider cannot be used, refuses the code, or sends an invalid ID token.
+    /// The provider cannot be used, refuses the code, sends an invalid ID token, or has not
+    /// verified the email address that selects the role.
     pub fn finish(
         &self,
         attempt: &Attempt,
@@ -177,14 +185,27 @@ impl Provider {
         let mut claims = vec![serde_json::to_value(&verified).map_err(unusable)?];
         // Many providers keep the ID token short, and have the other claims at this endpoint.
         let subject = Some(verified.subject().clone());
-        if !Person::is_complete(&claims, &self.config)
+        let is_complete = Person::is_complete(&claims, &self.config);
+        let email_selects_role = self.config.groups_claim == EMAIL;
+        if (!is_complete || email_selects_role && email::is_verified(&claims).is_none())
             && let Ok(request) = client.user_info(tokens.access_token().clone(), subject)
         {
-            let more: UserInfoClaims<OtherClaims, CoreGenderClaim> =
-                request.request(&discovery.transport).map_err(unusable)?;
-            claims.push(serde_json::to_value(more).map_err(unusable)?);
+            let more: Result<UserInfoClaims<OtherClaims, CoreGenderClaim>, _> =
+                request.request(&discovery.transport);
+            match more {
+                Ok(more) => claims.push(serde_json::to_value(more).map_err(unusable)?),
+                // Some providers deny UserInfo to a client, so the claim is absent. Any other
+                // failure could hide `email_verified: false`.
+                Err(UserInfoError::Response(status, ..))
+                    if is_complete && matches!(status.as_u16(), 401 | 403) => {}
+                Err(error) => return Err(unusable(error)),
+            }
         }
-        Ok(Person::of(&claims, &self.config))
+        let person = Person::of(&claims, &self.config);
+        if email_selects_role && email::is_verified(&claims) == Some(false) {
+            return Err(SignInError::UnverifiedEmail(person.name));
+        }
+        Ok(person)
     }
 
     /// Checks signature, issuer, audience, expiry and nonce of the ID token.

@@ -28,6 +28,8 @@ pub const SIGNED_IN: &str = "signed_in";
 pub const SIGN_IN_FAILED: &str = "sign_in_failed";
 /// The provider knows a person, but no group of this person has a role.
 pub const SIGN_IN_WITHOUT_ROLE: &str = "sign_in_without_role";
+/// An email address selected a role, and the provider did not say whether it is verified.
+pub const EMAIL_VERIFICATION_UNKNOWN: &str = "email_verification_unknown";
 /// Tokens and certificates were read again.
 pub const RELOADED: &str = "reloaded";
 /// Tokens or certificates could not be read again.
@@ -113,6 +115,12 @@ pub const EVENTS: &[(&str, &str)] = &[
         SIGN_IN_WITHOUT_ROLE,
         "The provider has authenticated `name`, but none of this person's `groups` is in \
          `admin.oidc.group`. If the list is empty, check `groups_claim` and `scopes`.",
+    ),
+    (
+        EMAIL_VERIFICATION_UNKNOWN,
+        "`name` was granted a role by email address, but the provider sent no `email_verified` \
+         claim. Make sure that users cannot choose their own address, or set `groups_claim` to \
+         another claim.",
     ),
     (
         RELOADED,

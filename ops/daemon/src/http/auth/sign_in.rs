@@ -131,7 +131,7 @@ async fn begin(
 ) -> Result<SignedIn, ApiError> {
     // A cookie is not enough. Otherwise a stolen one could be renewed for ever.
     let caller = api.callers.admit(&headers, Permission::Read)?;
-    Ok(sign_in(&api, &connection, caller))
+    Ok(sign_in(&api, &connection, &headers, caller))
 }
 
 /// Makes a link with which a browser gets the cookie for the token of this call.
@@ -149,16 +149,22 @@ async fn make_link(
 async fn open_link(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
+    headers: HeaderMap,
     Body(link): Body<OpenedLink>,
 ) -> Result<SignedIn, ApiError> {
     let caller = api.callers.take_link(&link.secret, now().seconds());
-    Ok(sign_in(&api, &connection, caller.ok_or(ApiError::Unauthorized)?))
+    Ok(sign_in(&api, &connection, &headers, caller.ok_or(ApiError::Unauthorized)?))
 }
 
-fn sign_in(api: &Api, connection: &CallerConnection, caller: Caller) -> SignedIn {
+fn sign_in(
+    api: &Api,
+    connection: &CallerConnection,
+    headers: &HeaderMap,
+    caller: Caller,
+) -> SignedIn {
     let until = now().seconds() + LIFETIME_SECONDS;
     let value = api.callers.seal_session(&caller, until);
-    let cookie = cookie(api, connection, COOKIE, &value, LIFETIME_SECONDS);
+    let cookie = cookie(api, connection, headers, COOKIE, &value, LIFETIME_SECONDS);
     (cookie, Json(reader(api, Some((caller, until)))))
 }
 
@@ -166,21 +172,40 @@ fn sign_in(api: &Api, connection: &CallerConnection, caller: Caller) -> SignedIn
 async fn end(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
+    headers: HeaderMap,
 ) -> (StatusCode, [(HeaderName, String); 1]) {
-    (StatusCode::NO_CONTENT, cookie(&api, &connection, COOKIE, "", 0))
+    (StatusCode::NO_CONTENT, cookie(&api, &connection, &headers, COOKIE, "", 0))
+}
+
+/// True if the browser reaches a plain HTTP port through a proxy that terminates TLS. A caller who
+/// forges these headers affects only their own cookie.
+fn is_behind_tls_proxy(api: &Api, headers: &HeaderMap) -> bool {
+    let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
+    // `Origin` comes first, so that an SSH tunnel to the same port still works.
+    let origin = text("origin").filter(|origin| *origin != "null");
+    let is_https = |url: &str| url.get(..5).is_some_and(|it| it.eq_ignore_ascii_case("https"));
+    let redirect_uri = api.callers.single_sign_on.as_ref().map(|it| it.redirect_uri());
+    match origin {
+        Some(origin) => is_https(origin),
+        None => text("x-forwarded-proto").into_iter().chain(redirect_uri).any(is_https),
+    }
 }
 
 /// Returns the header that sets a cookie. `name` begins with [`COOKIE`].
 pub(super) fn cookie(
     api: &Api,
     connection: &CallerConnection,
+    headers: &HeaderMap,
     name: &str,
     value: &str,
     seconds: u64,
 ) -> [(HeaderName, String); 1] {
     let member = api.backend.status().me;
-    // Browsers refuse `Secure` from a port without TLS. Such a port is only on loopback.
-    let (prefix, secure) = if connection.uses_tls { (HOST_PREFIX, "; Secure") } else { ("", "") };
+    // The name does not depend on the request, so signing out always deletes the right cookie.
+    let prefix = if connection.uses_tls { HOST_PREFIX } else { "" };
+    // Browsers refuse `Secure` over plain HTTP.
+    let is_secure = connection.uses_tls || is_behind_tls_proxy(api, headers);
+    let secure = if is_secure { "; Secure" } else { "" };
     let rules = "Path=/; HttpOnly; SameSite=Strict";
     let text = format!("{prefix}{name}{member}={value}; Max-Age={seconds}; {rules}{secure}");
     [(header::SET_COOKIE, text)]

@@ -165,7 +165,8 @@ async fn begin(
         cookies::seal(&sso.key(&api.callers), ATTEMPT, &attempt, now().seconds() + ATTEMPT_SECONDS);
     let url = sso.call(connection.address, move |it, files, now| it.begin(&attempt, files, now));
     let url = url.await?;
-    let cookie = sign_in::cookie(&api, &connection, ATTEMPT_COOKIE, &value, ATTEMPT_SECONDS);
+    let cookie =
+        sign_in::cookie(&api, &connection, &headers, ATTEMPT_COOKIE, &value, ATTEMPT_SECONDS);
     Ok((cookie, Json(ProviderPage { url })))
 }
 
@@ -191,12 +192,13 @@ async fn finish(
     let (now, seconds) = (now().seconds(), u64::from(sso.provider.config().session_seconds));
     let value = cookies::seal(&key, SESSION, &session, now + seconds);
     let user = sign_in::reader(&api, sso.open_session(&api.callers, &value, now));
-    Ok((sign_in::cookie(&api, &connection, sign_in::COOKIE, &value, seconds), Json(user)))
+    Ok((sign_in::cookie(&api, &connection, &headers, sign_in::COOKIE, &value, seconds), Json(user)))
 }
 
 /// Chooses the group that gives a person a role, and writes the result to the audit log.
 fn session_of(sso: &SingleSignOn, person: Person, caller: SocketAddr) -> Result<Session, ApiError> {
-    let (Person { name, subject, groups }, config) = (person, sso.provider.config());
+    let Person { name, subject, groups, lacks_email_verification } = person;
+    let config = sso.provider.config();
     let Some(group) = groups::strongest(&config.groups, &groups) else {
         let groups = format!("{:?}", &groups[..groups.len().min(LOGGED_GROUPS_MAX)]);
         tracing::warn!(
@@ -210,6 +212,11 @@ fn session_of(sso: &SingleSignOn, person: Person, caller: SocketAddr) -> Result<
             ),
         });
     };
+    if lacks_email_verification {
+        tracing::warn!(
+            target: targets::API, event = events::EMAIL_VERIFICATION_UNKNOWN, %caller, name, subject
+        );
+    }
     let role = ops_api::tokens::Permission::from(group.role);
     tracing::info!(
         target: targets::API, event = events::SIGNED_IN, %caller, name, subject, group = group.name,
