@@ -59,7 +59,7 @@ const POOL: &str = "10.16.1.0-10.16.48.255";
 /// The first number of the clients that check invariant 7.
 const ODD_CLIENTS: u32 = 0x0200_0000;
 /// The version of this release. The next releases are this one, pretending.
-const VERSION: u64 = 7;
+const VERSION: u64 = 8;
 
 /// The lengths that the prefix pool delegates in turn.
 const LENGTHS: [u8; 3] = [56, 60, 58];

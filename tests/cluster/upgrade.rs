@@ -10,8 +10,8 @@ use tests::wait;
 use crate::formation::refused;
 use crate::maintenance::{Load, away_and_back, join};
 
-/// The version of the release before, and that of this one.
-const VERSIONS: [u64; 2] = [6, 7];
+/// The oldest format that supports a rolling upgrade, and the format of this release.
+const VERSIONS: [u64; 2] = [6, 8];
 
 /// Sets the release that a member runs from its next start on.
 fn runs(cluster: &mut Cluster, place: usize, release: u64) {
@@ -82,7 +82,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     cluster.members[1].stop()?;
     ensure!(cluster.members[1].start().is_err(), "it cannot read its own disk");
     let words = cluster.members[1].last_words();
-    let said = "has layout 10, and the newest that this program opens is 9";
+    let said = "has layout 11, and the newest that this program opens is 9";
     ensure!(words.contains(said), "{said:?} is not in {words}");
     cluster.members[1].kill()?;
     runs(&mut cluster, 1, new);

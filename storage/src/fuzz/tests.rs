@@ -174,14 +174,17 @@ fn seeds_are_in_the_present_formats() {
     let record = |kind: u8, octets: Vec<u8>| [vec![kind], octets].concat();
     let configure = Command::Configure { replaces_revision: 1, settings: Box::new(clients()) };
     let first = encoding::encode_batch(IN_FORCE, &cluster()).expect("encodes");
-    let tagged_globals = replication_ledger::Globals { version: NEWEST, ..globals() };
+    // Released formats never change, so these seeds stay valid when a new format is opened.
+    let tagged = Version(7);
+    let tagged_globals = replication_ledger::Globals { version: tagged, ..globals() };
     super::seeds::are_current(&[
         ("log_entry/about_an_address", entry(about_an_address())),
         ("log_entry/about_hosts", entry(about_hosts())),
         ("log_entry/about_members", entry(about_members())),
         ("log_entry/configure", entry(vec![configure.clone()])),
-        ("log_entry/tagged", entry_in(NEWEST, [vec![configure], about_hosts()].concat())),
-        ("log_entry/about_tokens", entry_in(NEWEST, about_tokens())),
+        ("log_entry/tagged", entry_in(tagged, [vec![configure], about_hosts()].concat())),
+        ("log_entry/about_tokens", entry_in(tagged, about_tokens())),
+        ("log_entry/newest", entry_in(NEWEST, [about_hosts(), about_tokens()].concat())),
         ("log_entry/refused_long_name", long_name()),
         ("log_entry/refused_reversed_range", reversed_range()),
         ("log_entry/refused_endless_expression", endless_expression()),
