@@ -2,7 +2,7 @@
 
 use crate::powershell::{AddressState, WindowsClient};
 use crate::records::{Record, RowReader};
-use crate::times::{SECONDS_MAX, TimeError};
+use crate::times::{TimeError, has_subsecond_unit};
 use ops_api::leases::LeaseRecord;
 use ops_config::value;
 use std::net::Ipv4Addr;
@@ -113,9 +113,9 @@ pub(crate) fn text(value: Option<&impl ToString>) -> String {
     value.map(ToString::to_string).unwrap_or_default()
 }
 
-/// Returns the mistake of a time that is too large for seconds since 1970.
+/// Returns the mistake of a time that is not in seconds since 1970.
 pub(crate) fn wrong_unit(seconds: Option<u64>) -> Option<String> {
-    let seconds = seconds.filter(|seconds| *seconds >= SECONDS_MAX)?;
+    let seconds = seconds.filter(|seconds| has_subsecond_unit(*seconds))?;
     Some(format!("`{seconds}` {}", TimeError::Milliseconds))
 }
 

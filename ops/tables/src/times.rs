@@ -4,9 +4,10 @@ use jiff::Timestamp;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
 use std::fmt;
+use std::ops::Range;
 
-/// No lease ends this late, in the year 5138. So it is a number of milliseconds.
-pub(crate) const SECONDS_MAX: u64 = 100_000_000_000;
+/// The years 2001 to 2106, in seconds since 1970.
+const PLAUSIBLE_SECONDS: Range<u64> = 1_000_000_000..1 << 32;
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
@@ -25,7 +26,7 @@ pub struct Times {
 pub enum TimeError {
     /// It has no known form.
     Unknown,
-    /// It is too large for seconds.
+    /// It is in milliseconds or a smaller unit.
     Milliseconds,
     /// Day and month could be exchanged.
     Ambiguous,
@@ -35,7 +36,9 @@ impl fmt::Display for TimeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             TimeError::Unknown => "is no time; write seconds since 1970, or 2036-12-25T08:00:00Z",
-            TimeError::Milliseconds => "looks like milliseconds; write seconds since 1970",
+            TimeError::Milliseconds => {
+                "looks like milliseconds or a smaller unit; write seconds since 1970"
+            }
             TimeError::Ambiguous => {
                 "may begin with the day or with the month; write the year first, as in 2036-12-25"
             }
@@ -54,13 +57,16 @@ impl Times {
         self.has_day_first != self.has_month_first
     }
 
-    /// Returns a moment in seconds since 1970.
+    /// Returns a moment in seconds since 1970, at most the end of the year 9999.
     ///
     /// # Errors
     /// It is none, or has two meanings.
     pub fn seconds(&mut self, text: &str) -> Result<u64, TimeError> {
         if let Ok(seconds) = text.parse::<u64>() {
-            return if seconds < SECONDS_MAX { Ok(seconds) } else { Err(TimeError::Milliseconds) };
+            if has_subsecond_unit(seconds) {
+                return Err(TimeError::Milliseconds);
+            }
+            return Ok(seconds.min(Timestamp::MAX.as_second().unsigned_abs()));
         }
         let moment = match text.parse::<Timestamp>() {
             Ok(moment) => moment,
@@ -74,7 +80,8 @@ impl Times {
 
     /// Reads a date with an optional time of day. `text` is in lower case.
     fn written(&mut self, text: &str) -> Result<Timestamp, TimeError> {
-        let utc = ["utc", "gmt", "z"].into_iter().find_map(|name| text.strip_suffix(name));
+        let utc =
+            ["utc", "gmt", "z", " +0000"].into_iter().find_map(|name| text.strip_suffix(name));
         let zone = if utc.is_some() { TimeZone::UTC } else { self.zone.clone() };
         let text = utc.unwrap_or(text).trim_end();
         let civil = match text.parse::<DateTime>() {
@@ -85,7 +92,11 @@ impl Times {
             }
         };
         // In the hour that is repeated, a lease must not end too early.
-        zone.to_ambiguous_timestamp(civil).later().map_err(|_| TimeError::Unknown)
+        match zone.to_ambiguous_timestamp(civil).later() {
+            // 9999-12-31 is a common way to write "never", but `Timestamp` ends one day earlier.
+            Err(_) if civil.year() == Date::MAX.year() => Ok(Timestamp::MAX),
+            moment => moment.map_err(|_| TimeError::Unknown),
+        }
     }
 
     fn date(&mut self, text: &str) -> Result<Date, TimeError> {
@@ -122,6 +133,14 @@ impl Times {
     }
 }
 
+/// True if a number is a plausible time in milliseconds, microseconds or nanoseconds. Other large
+/// numbers, such as 253402300799 and `i64::MAX`, are common ways to write "never".
+pub(crate) fn has_subsecond_unit(number: u64) -> bool {
+    [1_000, 1_000_000, 1_000_000_000]
+        .iter()
+        .any(|unit| PLAUSIBLE_SECONDS.contains(&(number / unit)))
+}
+
 /// Returns the text of the date, and the time of day that follows it: `8:00`, `08:00:00`, `8:00 pm`.
 fn split_time(text: &str) -> Option<(&str, Time)> {
     let Some(colon) = text.find(':') else { return Some((text, Time::midnight())) };
@@ -139,6 +158,31 @@ fn split_time(text: &str) -> Option<(&str, Time)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn far_future_times_are_accepted_and_subsecond_units_are_refused() {
+        let mut times = Times::new(TimeZone::fixed(jiff::tz::offset(-8)));
+        for text in [
+            "253402300799",
+            "253402300799999",
+            "999999999999",
+            "9999999999999",
+            "9007199254740991",
+            "9223372036854775807",
+            "18446744073709551615",
+            "9999-12-31",
+            "9999-12-31T23:59:59Z",
+            "9999-12-31T23:59:59.9999999+01:00",
+            "12/31/9999 11:59:59 PM",
+            "31.12.9999",
+            "Fri, 31 Dec 9999 23:59:59 +0000",
+        ] {
+            assert_eq!(times.seconds(text), Ok(253_402_207_200), "{text}");
+        }
+        for text in ["1798185600000", "1798185600000000", "1798185600000000000"] {
+            assert_eq!(times.seconds(text), Err(TimeError::Milliseconds), "{text}");
+        }
+    }
 
     #[test]
     fn the_usual_spellings_are_read() {
