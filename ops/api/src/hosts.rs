@@ -36,6 +36,9 @@ pub struct HostPage {
 pub struct HostFile {
     /// The hosts in the order of the file.
     pub items: Vec<HostEntry>,
+    /// Ambiguous cells of an imported file, with their line numbers; absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The result of a change of hosts.
@@ -49,6 +52,9 @@ pub struct HostOutcome {
     /// The same for IPv6 addresses and prefixes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied6: Vec<OccupiedLease6>,
+    /// Ambiguous cells of an imported file, with their line numbers; absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A reserved IPv6 address or prefix that overlaps a lease which a client may still use.

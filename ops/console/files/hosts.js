@@ -194,15 +194,18 @@ function changes(name, items, canChange) {
 
 export async function bulk(view) {
   view.title("Import hosts");
-  let entries = [], problem = "";
+  let entries = [], warnings = [], problem = "";
   const read = async event => {
     const file = event.target.files[0];
     done();
     try {
-      entries = file ? (await call("POST", "v1/host-file", { text: file, type: "text/csv" })).items : [];
+      const reply = file ? await call("POST", "v1/host-file", { text: file, type: "text/csv" }) : { items: [] };
+      entries = reply.items;
+      warnings = reply.warnings ?? [];
       problem = "";
     } catch (error) {
       entries = [];
+      warnings = [];
       problem = error.message.replaceAll("`", "'");
     }
     draw();
@@ -218,6 +221,7 @@ export async function bulk(view) {
     h("form", { class: "form", onsubmit: send },
       field("File", { name: "file", type: "file", accept: ".csv,.tsv,.txt,.jsonl,.json", required: true, onchange: read }),
       problem && h("div", { class: "bad", role: "alert" }, problem.split("\n").map(line => h("p", {}, line))),
+      warnings.length > 0 && h("div", { class: "warn", role: "alert" }, warnings.map(line => h("p", {}, line.replaceAll("`", "'")))),
       h("label", {}, h("input", { type: "checkbox", name: "replace" }), " Replace hosts that exist already"),
       h("p", {}, h("button", { class: "primary", disabled: !entries.length || problem !== "" }, entries.length ? `Import ${count(entries.length, "host")}` : "Import"))),
     entries.length > 0 && listOf({ label: "Hosts of the file", heading: "Hosts of the file", size: 10, columns: HOSTS.map((column, at) => at ? column : { ...column, cell: undefined }), file: HOST_FILE }, entries));

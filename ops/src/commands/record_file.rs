@@ -5,7 +5,7 @@ use anyhow::{Context, Result, anyhow, ensure};
 use clap::{Args, ValueEnum};
 use jiff::tz::TimeZone;
 use ops_api::hosts::CHANGES_LEN_MAX;
-use ops_tables::{Record, TableWriter, Times};
+use ops_tables::{CircuitIdSpaces, Record, TableWriter, Times};
 use serde::Serialize;
 use std::fs::File;
 use std::io::{self, Cursor, Read, Seek, Write};
@@ -35,8 +35,9 @@ impl InputFile {
     pub(crate) fn records<T: Record + Send + 'static>(
         &self,
         what: &'static str,
+        spaces: CircuitIdSpaces,
     ) -> Result<impl Iterator<Item = Result<(u64, T)>>> {
-        self.records_of(self.open()?, what)
+        self.records_of(self.open()?, what, spaces)
     }
 
     /// Like [`InputFile::records`], for a caller that has looked into the file.
@@ -44,17 +45,20 @@ impl InputFile {
         &self,
         mut file: Box<dyn Rereadable>,
         what: &'static str,
+        spaces: CircuitIdSpaces,
     ) -> Result<impl Iterator<Item = Result<(u64, T)>>> {
         let path = self.file.display().to_string();
         let len = file.seek(io::SeekFrom::End(0))?;
         file.rewind()?;
         let counted = CountedReader::new(&mut file, CommandProgress::bytes("checking", Some(len)));
-        let checked = ops_tables::check::<T>(counted, Times::new(TimeZone::system()));
+        let checked = ops_tables::check::<T>(counted, Times::new(TimeZone::system()), spaces);
         let checked = checked.map_err(|problems| {
             let lines = problems.to_string().replace('\n', &format!("\n{path}: "));
             anyhow!("{path}: {lines}\nnothing was imported; correct the file and import it again")
         })?;
-        checked.warnings.iter().for_each(|warning| eprintln!("warning: {path}: {warning}"));
+        for warning in [checked.warnings.lines(), checked.advisories.lines()].concat() {
+            eprintln!("warning: {path}: {warning}");
+        }
         ensure!(!self.strict || checked.warnings.is_empty(), "--strict: nothing was imported");
         file.rewind()?;
         let counted = CountedReader::new(file, CommandProgress::bytes(what, Some(len)));

@@ -46,7 +46,8 @@ fn is_usable(import: &Import) -> bool {
 
 /// Checks that the leases of a file are the same after they were written as JSON lines.
 pub(super) fn lease_file6(octets: &[u8]) -> bool {
-    let read = |file: &[u8]| read_all::<LeaseRecord6>(file, Times::new(TimeZone::UTC), 100).ok();
+    let read =
+        |file: &[u8]| Some(read_all::<LeaseRecord6>(file, Times::new(TimeZone::UTC), 100).ok()?.0);
     let (true, Some(records)) = (has_ipv6_leases(octets), read(octets)) else { return false };
     for record in records {
         let line = serde_json::to_vec(&record).expect("our own types can be written");

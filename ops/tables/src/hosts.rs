@@ -1,5 +1,6 @@
 //! Hosts as rows.
 
+use crate::circuit_ids;
 use crate::leases6::duid_cell;
 use crate::powershell::WindowsClient;
 use crate::records::{Record, RowReader};
@@ -101,7 +102,7 @@ impl Record for HostEntry {
             subnet: row.text("subnet"),
             mac: addresses(row, "mac"),
             client_id: addresses(row, "client-id"),
-            circuit_id: circuits(row),
+            circuit_id: circuit_ids::read(row),
             remote_id: list(row, "remote-id"),
             subscriber_id: list(row, "subscriber-id"),
             relay_id: list(row, "relay-id"),
@@ -208,7 +209,7 @@ fn joined(values: &[String]) -> String {
 }
 
 /// Returns the values of a cell: a JSON array, or words.
-fn values(cell: &str) -> Vec<String> {
+pub(crate) fn values(cell: &str) -> Vec<String> {
     let array = cell.starts_with('[').then(|| serde_json::from_str(cell).ok()).flatten();
     array.unwrap_or_else(|| cell.split_whitespace().map(str::to_owned).collect())
 }
@@ -221,37 +222,6 @@ fn list(row: &RowReader<'_>, column: &'static str) -> Vec<String> {
 fn addresses(row: &RowReader<'_>, column: &'static str) -> Vec<String> {
     let words = row.all(column).flat_map(|cell| cell.split([',', ';']));
     words.flat_map(str::split_whitespace).map(str::to_owned).collect()
-}
-
-/// Returns the circuit-ids. Spaces separate them in our exports, but many switches write one with
-/// spaces.
-fn circuits(row: &mut RowReader<'_>) -> Vec<String> {
-    let is_export = HostEntry::COLUMNS[..18].iter().all(|column| row.has_column(column));
-    let shape = |word: &String| match word.starts_with("0x") {
-        true => "0x".to_owned(),
-        false => word.replace(|c: char| c.is_ascii_digit(), ""),
-    };
-    let mut circuits = Vec::new();
-    for cell in row.all("circuit-id") {
-        let words = values(cell);
-        let are_alike = words.windows(2).all(|pair| shape(&pair[0]) == shape(&pair[1]));
-        let has_hexadecimal = words.iter().any(|word| word.starts_with("0x"));
-        let has_port =
-            words.iter().skip(1).any(|word| word.starts_with(|c: char| c.is_ascii_digit()));
-        if is_export || cell.starts_with("[\"") || are_alike || has_hexadecimal {
-            circuits.extend(words);
-            continue;
-        }
-        if !has_port {
-            let (one, several) = (serde_json::json!([cell]), serde_json::json!(words));
-            row.fail(
-                "circuit-id",
-                &format!("`{cell}` may be one or several; write {one} or {several}"),
-            );
-        }
-        circuits.push(cell.to_owned());
-    }
-    circuits
 }
 
 /// Reads a boolean, also as spreadsheets write it in some languages.

@@ -112,7 +112,7 @@ mod tests {
 
     fn read(file: &str) -> Result<Vec<LeaseRecord6>, String> {
         let times = Times::new(jiff::tz::TimeZone::UTC);
-        read_all(file.as_bytes(), times, 10).map_err(|problems| problems.to_string())
+        read_all(file.as_bytes(), times, 10).map(|read| read.0).map_err(|it| it.to_string())
     }
 
     #[test]

@@ -5,11 +5,12 @@
 //! decides, and not its name.
 //!
 //! A file is read twice. [`check`] finds all wrong lines before anything is imported. Then
-//! [`records`] returns the rows one by one, so a file of any length needs little memory. What has
-//! two meanings is a problem, and is never guessed.
+//! [`records`] returns the rows one by one, so a file of any length needs little memory. An
+//! ambiguous value is refused or reported, and is never guessed silently.
 //!
 //! [`TableWriter`] writes all CSV, so that no cell is a formula.
 
+mod circuit_ids;
 mod formula;
 mod hosts;
 mod leases;
@@ -25,6 +26,7 @@ mod text;
 mod times;
 mod writer;
 
+pub use circuit_ids::CircuitIdSpaces;
 pub use hosts::IPV4_HOST_COLUMNS_LEN;
 pub use leases6::has_ipv6_leases;
 pub use problems::{Problem, Problems};

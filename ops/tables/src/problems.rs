@@ -53,6 +53,12 @@ impl Problems {
         self.listed.sort_by_key(|problem| problem.line);
     }
 
+    /// Returns one message for each listed problem, then the number of unlisted ones.
+    pub fn lines(&self) -> Vec<String> {
+        let unlisted = (self.unlisted_len > 0).then(|| format!("and {} more", self.unlisted_len));
+        self.listed.iter().map(Problem::to_string).chain(unlisted).collect()
+    }
+
     /// True if there is none.
     pub fn is_empty(&self) -> bool {
         self.listed.is_empty()
@@ -67,12 +73,7 @@ impl From<Problem> for Problems {
 
 impl fmt::Display for Problems {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lines: Vec<String> = self.listed.iter().map(Problem::to_string).collect();
-        f.write_str(&lines.join("\n"))?;
-        match self.unlisted_len {
-            0 => Ok(()),
-            count => write!(f, "\nand {count} more"),
-        }
+        f.write_str(&self.lines().join("\n"))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Reads a whole file of hosts or leases, in either form.
 
+use crate::circuit_ids::CircuitIdSpaces;
 use crate::limits::ROW_LEN_MAX;
 use crate::powershell;
 use crate::problems::{Problem, Problems};
@@ -44,7 +45,10 @@ pub struct RowReader<'r> {
     columns: &'r [&'static str],
     pub(crate) is_powershell: bool,
     pub(crate) times: &'r mut Times,
+    pub(crate) circuit_id_spaces: CircuitIdSpaces,
     pub(crate) problems: Vec<Problem>,
+    warnings: &'r mut Problems,
+    advisories: &'r mut Problems,
 }
 
 impl<'r> RowReader<'r> {
@@ -82,22 +86,39 @@ impl<'r> RowReader<'r> {
     pub(crate) fn fail(&mut self, column: &str, cause: &str) {
         self.problems.push(Problem::new(self.row.line, format!("{column}: {cause}")));
     }
+
+    /// Adds to [`Checked::warnings`].
+    pub(crate) fn warn(&mut self, column: &str, cause: &str) {
+        self.warnings.add(Problem::new(self.row.line, format!("{column}: {cause}")));
+    }
+
+    /// Adds to [`Checked::advisories`].
+    pub(crate) fn advise(&mut self, column: &str, cause: &str) {
+        self.advisories.add(Problem::new(self.row.line, format!("{column}: {cause}")));
+    }
 }
 
 /// A file without mistakes.
 #[derive(Clone, Debug)]
 pub struct Checked {
     /// What may not be meant, or is left out.
-    pub warnings: Vec<Problem>,
+    pub warnings: Problems,
+    /// Warnings that must not fail an import, because an earlier release accepted the same input.
+    pub advisories: Problems,
     times: Times,
+    circuit_id_spaces: CircuitIdSpaces,
 }
 
 /// Reads a file for its mistakes.
 ///
 /// # Errors
 /// All of them.
-pub fn check<T: Record>(file: impl Read, times: Times) -> Result<Checked, Problems> {
-    let mut reader = Reader::<T>::open(file, times)?;
+pub fn check<T: Record>(
+    file: impl Read,
+    times: Times,
+    circuit_id_spaces: CircuitIdSpaces,
+) -> Result<Checked, Problems> {
+    let mut reader = Reader::<T>::open(file, times, circuit_id_spaces)?;
     let (mut problems, mut dates) = (Problems::default(), Problems::default());
     while let Some((line, record, mut found)) = reader.next() {
         let mistakes = record.iter().flat_map(T::mistakes);
@@ -109,8 +130,12 @@ pub fn check<T: Record>(file: impl Read, times: Times) -> Result<Checked, Proble
     if !reader.times.has_order() {
         problems.append(dates);
     }
-    let Reader { warnings, times, .. } = reader;
-    if problems.is_empty() { Ok(Checked { warnings, times }) } else { Err(problems) }
+    let Reader { warnings, advisories, times, .. } = reader;
+    if problems.is_empty() {
+        Ok(Checked { warnings, advisories, times, circuit_id_spaces })
+    } else {
+        Err(problems)
+    }
 }
 
 /// Returns the records of a file that was checked, each with its line.
@@ -121,7 +146,7 @@ pub fn records<'f, T: Record, R: Read + 'f>(
     file: R,
     checked: &Checked,
 ) -> Result<impl Iterator<Item = Result<(u64, T), Problems>> + use<'f, T, R>, Problems> {
-    let mut reader = Reader::<T>::open(file, checked.times.clone())?;
+    let mut reader = Reader::<T>::open(file, checked.times.clone(), checked.circuit_id_spaces)?;
     let rows = std::iter::from_fn(move || reader.next());
     Ok(rows.filter_map(|(line, record, problems)| match problems.into_iter().next() {
         Some(problem) => Some(Err(problem.into())),
@@ -129,16 +154,21 @@ pub fn records<'f, T: Record, R: Read + 'f>(
     }))
 }
 
-/// Returns the first `len_max` records of a file in memory.
+/// Returns the first `len_max` records of a file in memory, and its advisories.
 ///
 /// # Errors
 /// All mistakes of the file. Warnings count as mistakes.
-pub fn read_all<T: Record>(file: &[u8], times: Times, len_max: usize) -> Result<Vec<T>, Problems> {
-    let checked = check::<T>(file, times)?;
-    if let Some(warning) = checked.warnings.first() {
-        return Err(warning.clone().into());
+pub fn read_all<T: Record>(
+    file: &[u8],
+    times: Times,
+    len_max: usize,
+) -> Result<(Vec<T>, Problems), Problems> {
+    let checked = check::<T>(file, times, CircuitIdSpaces::Guess)?;
+    if !checked.warnings.is_empty() {
+        return Err(checked.warnings);
     }
-    records(file, &checked)?.take(len_max).map(|read| read.map(|(_, record)| record)).collect()
+    let records = records(file, &checked)?.take(len_max).map(|read| read.map(|(_, record)| record));
+    Ok((records.collect::<Result<_, _>>()?, checked.advisories))
 }
 
 /// Returns the keys of the first JSON object of a file, or those of its heading. Empty if they cannot
@@ -170,12 +200,18 @@ enum Form<'f> {
 struct Reader<'f, T> {
     form: Form<'f>,
     times: Times,
-    warnings: Vec<Problem>,
+    circuit_id_spaces: CircuitIdSpaces,
+    warnings: Problems,
+    advisories: Problems,
     record: std::marker::PhantomData<T>,
 }
 
 impl<'f, T: Record> Reader<'f, T> {
-    fn open(file: impl Read + 'f, times: Times) -> Result<Reader<'f, T>, Problems> {
+    fn open(
+        file: impl Read + 'f,
+        times: Times,
+        circuit_id_spaces: CircuitIdSpaces,
+    ) -> Result<Reader<'f, T>, Problems> {
         let unreadable = |error: std::io::Error| Problem::new(1, error.to_string());
         let (mut file, mut start) = (decoded(file).map_err(unreadable)?, Vec::new());
         file.by_ref().take(START_LEN).read_to_end(&mut start).map_err(unreadable)?;
@@ -183,7 +219,7 @@ impl<'f, T: Record> Reader<'f, T> {
         let is_list = first == Some(b'[') && start.contains(&b'{');
         let ending = if start.contains(&b'\r') && !start.contains(&b'\n') { b'\r' } else { b'\n' };
         let file = Cursor::new(start).chain(file);
-        let mut warnings = Vec::new();
+        let (mut warnings, advisories) = (Problems::default(), Problems::default());
         let form = match first {
             _ if is_list => {
                 let cause =
@@ -197,7 +233,14 @@ impl<'f, T: Record> Reader<'f, T> {
                 Form::Table { table: Box::new(table), columns, is_powershell }
             }
         };
-        Ok(Reader { form, times, warnings, record: std::marker::PhantomData })
+        Ok(Reader {
+            form,
+            times,
+            circuit_id_spaces,
+            warnings,
+            advisories,
+            record: std::marker::PhantomData,
+        })
     }
 
     /// Returns the next line, its record as far as it can be read, and its problems.
@@ -209,8 +252,16 @@ impl<'f, T: Record> Reader<'f, T> {
                 Ok(row) => {
                     let (is_powershell, times) = (*is_powershell, &mut self.times);
                     let problems = Vec::new();
-                    let mut reader =
-                        RowReader { row: &row, columns, is_powershell, times, problems };
+                    let mut reader = RowReader {
+                        row: &row,
+                        columns,
+                        is_powershell,
+                        times,
+                        circuit_id_spaces: self.circuit_id_spaces,
+                        problems,
+                        warnings: &mut self.warnings,
+                        advisories: &mut self.advisories,
+                    };
                     let record = T::from_row(&mut reader);
                     Some((row.line, record, reader.problems))
                 }
@@ -256,7 +307,7 @@ fn is_known<T: Record>(key: &str) -> bool {
 /// Returns our name for each column, and whether PowerShell has written the table.
 fn columns<T: Record>(
     table: &Table<'_>,
-    warnings: &mut Vec<Problem>,
+    warnings: &mut Problems,
 ) -> Result<(Vec<&'static str>, bool), Problems> {
     let keys: Vec<String> = table.heading.iter().map(|name| Table::key(name)).collect();
     let is_powershell = powershell::is_heading(&keys);
@@ -276,8 +327,10 @@ fn columns<T: Record>(
             let cause = format!("unknown column {names}; the columns are {known}");
             return Err(Problem::new(table.line, cause).into());
         }
-        warnings.push(Problem::new(table.line, format!("the column {names} is left out")));
+        warnings.add(Problem::new(table.line, format!("the column {names} is left out")));
     }
-    warnings.extend(T::warning(&columns).map(|cause| Problem::new(table.line, cause)));
+    if let Some(cause) = T::warning(&columns) {
+        warnings.add(Problem::new(table.line, cause));
+    }
     Ok((columns, is_powershell))
 }

@@ -1,5 +1,5 @@
 use crate::limits::ROW_LEN_MAX;
-use crate::{Record, TableWriter, Times, check, read_all};
+use crate::{CircuitIdSpaces, Record, TableWriter, Times, check, read_all};
 use jiff::tz::TimeZone;
 use ops_api::leases::LeaseRecord;
 use ops_config::HostEntry;
@@ -9,7 +9,9 @@ use serde_json::{Value, json};
 const MAC: &str = "00:00:5e:00:53:01";
 
 fn read<T: Record>(file: impl AsRef<[u8]>) -> Result<Vec<T>, String> {
-    read_all(file.as_ref(), Times::new(TimeZone::UTC), usize::MAX).map_err(|it| it.to_string())
+    read_all(file.as_ref(), Times::new(TimeZone::UTC), usize::MAX)
+        .map(|(records, _)| records)
+        .map_err(|it| it.to_string())
 }
 
 fn host(file: impl AsRef<[u8]>) -> Value {
@@ -123,7 +125,7 @@ fn all_wrong_lines_are_named_with_column_and_cause() {
     hosts("name,color\n", &["line 1: unknown column `color`; the columns are name, vpn"]);
     hosts("mac,note\nMAC,\"open\nMAC,b\n", &["line 2: a `\"` is never closed"]);
     hosts("mac,note,note\nMAC,a,b", &["line 2: note: two columns have `a` and `b`"]);
-    hosts("name,circuit-id\na,north hall", &["line 2: circuit-id: `north hall` may be one"]);
+    hosts("name,circuit-id\na,north hall", &["line 2: circuit-id: `north hall` is ambiguous"]);
     hosts("mac,options\nMAC,1", &["line 2: options: expected a JSON object"]);
     hosts("{\"mac\":\"MAC\"}\n\n{\"nam\":1}\n{", &["line 3: unknown field `nam`", "line 4: EOF"]);
     hosts("[\n{}\n]", &["line 1: this is a JSON array"]);
@@ -166,7 +168,7 @@ proptest! {
         rest in prop_oneof![any::<Vec<u8>>(), "[0-9apmdec:/.,;\" \né-]{0,30}".prop_map(String::into_bytes)],
     ) {
         let file = [start.as_bytes(), &rest].concat();
-        let _ = check::<HostEntry>(&file[..], Times::new(TimeZone::UTC));
-        let _ = check::<LeaseRecord>(&file[..], Times::new(TimeZone::UTC));
+        let _ = check::<HostEntry>(&file[..], Times::new(TimeZone::UTC), CircuitIdSpaces::Guess);
+        let _ = check::<LeaseRecord>(&file[..], Times::new(TimeZone::UTC), CircuitIdSpaces::Guess);
     }
 }

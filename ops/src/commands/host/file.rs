@@ -5,10 +5,10 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::commands::record_file::{FileFormat, InputFile, OutputFile};
 use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, ensure};
-use clap::Args;
+use clap::{Args, ValueEnum};
 use ops_api::hosts::{CHANGES_LEN_MAX, HOSTS_PATH, HostOutcome, HostPage};
 use ops_config::HostEntry;
-use ops_tables::{IPV4_HOST_COLUMNS_LEN, Record};
+use ops_tables::{CircuitIdSpaces, IPV4_HOST_COLUMNS_LEN, Record};
 use std::io::{self, BufWriter};
 
 #[derive(Debug, Args)]
@@ -18,8 +18,20 @@ pub(crate) struct ImportArguments {
     /// Replace hosts that exist and differ
     #[arg(long)]
     replace: bool,
+    /// What spaces in a circuit-id cell mean. Default: decide for each cell, and warn if it is
+    /// ambiguous
+    #[arg(long, value_enum, value_name = "MODE")]
+    circuit_id_spaces: Option<Spaces>,
     #[command(flatten)]
     target: AdminTarget,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Spaces {
+    /// Spaces separate circuit-ids.
+    Split,
+    /// Each cell is one circuit-id.
+    Keep,
 }
 
 #[derive(Debug, Args)]
@@ -33,7 +45,12 @@ pub(crate) struct ExportArguments {
 
 pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
     let path = arguments.input.file.display();
-    let entries = arguments.input.records("importing hosts")?;
+    let spaces = match arguments.circuit_id_spaces {
+        None => CircuitIdSpaces::Guess,
+        Some(Spaces::Split) => CircuitIdSpaces::Split,
+        Some(Spaces::Keep) => CircuitIdSpaces::Keep,
+    };
+    let entries = arguments.input.records("importing hosts", spaces)?;
     let api = AdminClient::new(&arguments.target)?;
     let target = format!("{HOSTS_PATH}?replace={}", arguments.replace);
     let (mut read, mut changed) = (0u64, 0u64);

@@ -11,7 +11,7 @@ use ops_api::lease_file6::{LeaseImport6, LeaseRecord6};
 use ops_api::leases::{LEASES_PATH, Lease, LeaseImport, LeaseRecord, LeaseState};
 use ops_api::leases6::{Assignment6, LEASES6_PATH, Lease6};
 use ops_api::subnets::{Pool, SUBNETS_PATH, SubnetPage};
-use ops_tables::Record;
+use ops_tables::{CircuitIdSpaces, Record};
 use serde::de::DeserializeOwned;
 use std::fmt::Display;
 use std::io::{self, BufWriter};
@@ -82,7 +82,8 @@ fn import_parts<T: Record + Send>(
     post: impl Fn(&AdminClient, &[T]) -> Result<(u64, Vec<String>)>,
 ) -> Result<()> {
     let path = arguments.input.file.display();
-    let records = arguments.input.records_of(file, "importing leases")?;
+    let records =
+        arguments.input.records_of(file, "importing leases", CircuitIdSpaces::default())?;
     let api = AdminClient::new(&arguments.target)?;
     let (mut waiting, mut first_line, mut read) = (Vec::new(), 1, 0);
     let (mut imported, mut left_out) = (0, Vec::new());

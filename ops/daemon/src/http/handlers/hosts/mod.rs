@@ -74,7 +74,9 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::post(HOST_FILE_PATH, "Returns the hosts of a file, and changes nothing")
             .body_records::<HostEntry>()
             .returns::<HostFile>()
-            .route(Operate, async |Records(items): Records<HostEntry>| Json(HostFile { items }))
+            .route(Operate, async |file: Records<HostEntry>| {
+                Json(HostFile { items: file.records, warnings: file.warnings })
+            })
             .with_body_len_max(CHANGES_BODY_LEN_MAX),
         Operation::get(HOST_PATH, "Shows a host")
             .returns::<HostEntry>()
@@ -149,7 +151,7 @@ async fn post(
     Extension(caller): Extension<CallerName>,
     Extension(Caller { label, .. }): Extension<Caller>,
     query: Result<Query<PostQuery>, QueryRejection>,
-    Records(entries): Records<HostEntry>,
+    Records { records: entries, warnings }: Records<HostEntry>,
 ) -> Result<Json<HostOutcome>, ApiError> {
     let Query(query) = query.map_err(|error| bad_request(error.body_text()))?;
     let count = entries.len();
@@ -161,7 +163,7 @@ async fn post(
     tracing::info!(
         target: targets::API_HOSTS, event = events::ADMIN_CHANGE, caller = caller.0, what, count
     );
-    Ok(outcome)
+    Ok(Json(HostOutcome { warnings, ..outcome.0 }))
 }
 
 async fn remove(
@@ -310,7 +312,7 @@ async fn commit_changes(
             let occupied6 = occupied::leases6(api, &asked);
             let hosts = asked.into_iter().filter_map(|change| Some(*change.host?));
             blocked::end_leases(api, hosts.filter(|host| host.is_blocked).collect()).await?;
-            Ok(Json(HostOutcome { changed: count, occupied, occupied6 }))
+            Ok(Json(HostOutcome { changed: count, occupied, occupied6, warnings: Vec::new() }))
         }
         // Changes of hosts have no other outcome.
         Outcome::Bound { .. } | Outcome::Merged(_) => Ok(Json(HostOutcome::default())),

@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn post(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
-    Records(records): Records<LeaseRecord>,
+    Records { records, .. }: Records<LeaseRecord>,
 ) -> Result<Json<LeaseImport>, ApiError> {
     let bad_request = |reason| ApiError::BadRequest { reason };
     check_len(records.len())?;

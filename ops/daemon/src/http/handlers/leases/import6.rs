@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 async fn post(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
-    Records(records): Records<LeaseRecord6>,
+    Records { records, .. }: Records<LeaseRecord6>,
 ) -> Result<Json<LeaseImport6>, ApiError> {
     check_len(records.len())?;
     let (now, mut leases) = (api.now(), Vec::new());
