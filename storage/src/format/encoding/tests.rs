@@ -218,7 +218,7 @@ fn damaged_bytes_are_refused_and_never_panic() {
     let mut batch = batch();
     let settings = Box::new(settings_tests::clients());
     batch.proposals[0].commands.push(Command::Configure { replaces_revision: 1, settings });
-    for version in [V6, V7] {
+    for version in [V6, V7, NEWEST] {
         damage(&encode_batch(version, &batch).expect("encodes"));
     }
 }
@@ -233,7 +233,7 @@ fn damage(whole: &[u8]) {
     let mut other_version = whole.to_vec();
     other_version[0] = 1;
     let refused = decode_batch(&other_version).map_err(|error| error.to_string());
-    let said = "batch of commands is written in version 1, and this program reads versions 6 to 7: run the release that wrote it, or a later one";
+    let said = "batch of commands is written in version 1, and this program reads versions 6 to 8: run the release that wrote it, or a later one";
     assert_eq!(refused, Err(said.into()));
     for position in 0..whole.len() {
         for bit in 0..8 {
