@@ -6,6 +6,10 @@ use crate::times::{TimeError, has_subsecond_unit};
 use ops_api::leases::LeaseRecord;
 use ops_config::value;
 use std::net::Ipv4Addr;
+use std::ops::RangeInclusive;
+
+/// The serial numbers that spreadsheets use for dates in the years 2000 to 9999.
+const SPREADSHEET_DATES: RangeInclusive<u64> = 36_526..=2_958_465;
 
 impl Record for LeaseRecord {
     const COLUMNS: &'static [&'static str] = &[
@@ -135,6 +139,10 @@ pub(crate) fn moment(row: &mut RowReader<'_>, column: &'static str) -> Option<u6
     let text = row.one(column)?;
     if ["never", "infinite", "forever"].iter().any(|word| text.eq_ignore_ascii_case(word)) {
         return None;
+    }
+    if text.parse().is_ok_and(|number: u64| SPREADSHEET_DATES.contains(&number)) {
+        let advice = "if it is a spreadsheet date, format the column as a date and save it again";
+        row.advise(column, &format!("`{text}` is read as a time in 1970; {advice}"));
     }
     let read = row.times.seconds(text);
     if let Err(error) = read {

@@ -146,6 +146,14 @@ fn all_wrong_lines_are_named_with_column_and_cause() {
     leases("ip,mac\n192.0.2.7,MAC", &["line 1: there is no column `expires`"]);
 }
 
+#[test]
+fn a_spreadsheet_serial_date_is_reported() {
+    let file = format!("ip,mac,expires\n192.0.2.7,{MAC},2958465");
+    let read = read_all::<LeaseRecord>(file.as_bytes(), Times::new(TimeZone::UTC), 1);
+    let message = read.expect("a valid file").1.to_string();
+    assert!(message.starts_with("line 2: expires: `2958465` is read as a time in 1970"));
+}
+
 proptest! {
     #[test]
     fn an_export_is_read_back(text in "[=a'\" ,;\t\n\r@é-]{1,8}", circuit in "[a-c/0 =]{1,6}") {
