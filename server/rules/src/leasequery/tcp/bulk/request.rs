@@ -87,7 +87,8 @@ impl TimeWindow {
     // [B-19] Both limits belong to the window.
     fn contains(&self, time: Timestamp) -> bool {
         let seconds = time.seconds();
-        self.start.is_none_or(|start| u64::from(start) <= seconds)
+        // Replies round ages down, so a requestor may know this time as the next whole second.
+        self.start.is_none_or(|start| u64::from(start) <= time.0.div_ceil(1000))
             && self.end.is_none_or(|end| seconds <= u64::from(end))
     }
 }
@@ -148,5 +149,21 @@ impl Keys {
         }
         let set = header.htype != 0 || header.chaddr_field != [0; 16];
         Keys { found, broken_hardware: header.hlen == 0 && set, relay }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_window_contains_the_time_that_a_reply_has_reported() {
+        let change = Timestamp(10_500);
+        let only = |second| TimeWindow { start: Some(second), end: Some(second) };
+        for base_time in [10, 11, 60] {
+            let age = Timestamp::from_seconds(base_time.into()).seconds_since(change);
+            assert!(only(base_time - age).contains(change), "base time {base_time}");
+        }
+        assert!(!only(9).contains(change) && !only(12).contains(change));
     }
 }
