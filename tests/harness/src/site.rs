@@ -5,10 +5,11 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Instant;
 
 use anyhow::{Context, Result, anyhow, ensure};
 
-use crate::client::{Client, Relay};
+use crate::client::{Client, RETRY, Relay};
 use crate::cluster::Cluster;
 use crate::packet::{Packet, kind, option};
 use crate::requestor::{Key, RELAY_ID, REMOTE_ID, query, sub_option};
@@ -218,20 +219,25 @@ impl Site {
 
     /// Releases a lease, and waits until the server has recorded that.
     pub fn release(&self, relay: &Relay, client: &Client, address: Ipv4Addr) -> Result<()> {
-        relay.send(&client.release(address, self.server_id()))?;
-        self.until_told(relay, address, kind::LEASEUNASSIGNED)
+        self.end_lease(relay, &client.release(address, self.server_id()), address)
     }
 
     /// Declines a lease, and waits until the server has recorded that.
     pub fn decline(&self, relay: &Relay, client: &Client, address: Ipv4Addr) -> Result<()> {
-        relay.send(&client.decline(address, self.server_id()))?;
-        self.until_told(relay, address, kind::LEASEUNASSIGNED)
+        self.end_lease(relay, &client.decline(address, self.server_id()), address)
     }
 
-    fn until_told(&self, relay: &Relay, address: Ipv4Addr, message_type: u8) -> Result<()> {
+    /// The message has no reply, and a retransmitted DHCPREQUEST may overtake it. So it is sent
+    /// until the lease has ended.
+    fn end_lease(&self, relay: &Relay, message: &Packet, address: Ipv4Addr) -> Result<()> {
+        let mut sent: Option<Instant> = None;
         wait::until("end of a lease", TIMEOUT, || {
+            if sent.is_none_or(|sent| sent.elapsed() > RETRY) {
+                relay.send(message).ok()?;
+                sent = Some(Instant::now());
+            }
             let reply = relay.exchange(&query(&Key::Ip(address)), TIMEOUT).ok()?;
-            (reply.kind() == message_type).then_some(())
+            (reply.kind() == kind::LEASEUNASSIGNED).then_some(())
         })
     }
 
