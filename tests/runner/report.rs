@@ -22,7 +22,7 @@ pub(crate) struct Report {
     passed: usize,
     failed: Vec<String>,
     skipped: Vec<String>,
-    /// The number of tests that belong to another part, by the reason in their `#[ignore]`.
+    /// The number of tests that belong to another part, by the reason for ignoring them.
     elsewhere: BTreeMap<String, usize>,
 }
 

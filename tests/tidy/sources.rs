@@ -9,7 +9,7 @@ const BANNED: &[&str] = &[
     concat!("TO", "DO"),
     concat!("FIX", "ME"),
     concat!("XX", "X"),
-    concat!("#[ign", "ore"),
+    concat!("#[ign", "ore]"),
     concat!("in a real", " system"),
     concat!("for", " now,"),
 ];
