@@ -114,7 +114,8 @@ pub async fn serve(
         entropy: Arc::new(SystemClock),
         has_threads: true,
     };
-    let cluster = MemberHandle::start(options(&config), resources).await.map_err(peer_port)?;
+    let cluster =
+        MemberHandle::start_production(options(&config), resources).await.map_err(peer_port)?;
     let running = RunningMember::new(cluster, renewal.clone());
     let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
     let records = Arc::new(ConsoleRecords::new(replies));

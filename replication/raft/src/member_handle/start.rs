@@ -27,6 +27,7 @@ use crate::proposals::sending::Sending;
 use crate::published::{Publication, Published};
 use crate::recovery::new_epoch;
 use crate::repair::guard::Completeness;
+use crate::{DiskLedger, ProductionMember};
 use openraft::{AsyncRuntime, Raft};
 use parking_lot::{Mutex, RwLock};
 use replication_ledger::{LedgerView, MemberId, Role, merged_sequence};
@@ -35,6 +36,7 @@ use replication_member::{
 };
 use std::collections::VecDeque;
 use std::net::Ipv4Addr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use storage::{LogStore, encoding};
@@ -71,6 +73,18 @@ pub struct MemberResources<S> {
     pub entropy: Arc<dyn Entropy>,
     /// False in a simulation, where everything runs on one thread.
     pub has_threads: bool,
+}
+
+impl ProductionMember {
+    /// [`MemberHandle::start`] without type parameters. Because the future is boxed, openraft is
+    /// compiled once, with this crate's optimization level, and not again for each caller.
+    #[inline(never)]
+    pub fn start_production(
+        options: MemberOptions,
+        resources: MemberResources<DiskLedger>,
+    ) -> Pin<Box<dyn Future<Output = Result<Self, ReplicationError>>>> {
+        Box::pin(Self::start(options, resources))
+    }
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {

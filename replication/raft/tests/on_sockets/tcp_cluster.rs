@@ -126,7 +126,7 @@ async fn start_result(id: u64, listen: &str) -> Result<(), ReplicationError> {
         entropy: Arc::new(replication_raft::SystemClock),
         has_threads: true,
     };
-    ProductionMember::start(options(id, Role::Server, listen), resources).await.map(drop)
+    ProductionMember::start_production(options(id, Role::Server, listen), resources).await.map(drop)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

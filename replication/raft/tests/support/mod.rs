@@ -56,7 +56,7 @@ pub async fn start_on_disk(id: u64, role: Role, listen: &str, data_dir: &Path) -
         entropy: Arc::new(SystemClock),
         has_threads: true,
     };
-    MemberHandle::<TokioRuntime, DiskLedger>::start(options(id, role, listen), resources)
+    MemberHandle::<TokioRuntime, DiskLedger>::start_production(options(id, role, listen), resources)
         .await
         .expect("starts")
 }

@@ -89,7 +89,8 @@ impl TestMember {
             has_threads: true,
         };
         let running = runtime.block_on(async {
-            let member = MemberHandle::start(options, resources).await.expect("it starts");
+            let member =
+                MemberHandle::start_production(options, resources).await.expect("it starts");
             RunningMember::new(member, renewal)
         });
         let recent = Arc::new(RecentClientTable::new(64));
