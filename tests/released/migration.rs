@@ -15,7 +15,7 @@ use serde_json::Value;
 use tests::member::MemberProcess;
 use tests::wait;
 
-use crate::store::{PEER_PORT, SECRET, Store, client, text};
+use crate::store::{SECRET, Store, client, text};
 
 pub(crate) fn unpack() -> Result<Store> {
     Store::unpack("store-9961a72.tar.gz")
@@ -172,7 +172,7 @@ fn wrong_paths_and_running_members_are_refused() -> Result<()> {
     refused(&both, &["2/data still runs"])?;
     drop(lock);
     // The directory may be a copy, and its member may run on another machine.
-    let peer_port = TcpListener::bind(("127.0.1.2", PEER_PORT))?;
+    let peer_port = TcpListener::bind(("127.0.1.2", store.peer_port))?;
     refused(&both, &["member 2 still answers"])?;
     drop(peer_port);
 

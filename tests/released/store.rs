@@ -6,10 +6,9 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddrV4, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
@@ -17,15 +16,14 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use tests::client::{Client, Relay};
 use tests::member::{ListenAddresses, MemberProcess, Role, free_tcp_port, next_port};
-use tests::packet::kind;
+use tests::packet::{Packet, kind};
 use tests::wait;
 
-use crate::record;
+use crate::launcher::{self, STORED_PEER_PORT};
+use crate::{format7, record};
 
 /// The relay agent that the stored configuration names.
 const RELAY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 3);
-/// The stored membership has this port, so the test cannot choose one.
-pub(crate) const PEER_PORT: u16 = 6747;
 /// The secret for leasequeries in the stored configuration.
 pub(crate) const SECRET: &str = "only-for-this-test";
 const LEASE_FIELDS: [&str; 6] =
@@ -45,28 +43,29 @@ pub(crate) struct Expected {
     pub(crate) kept: BTreeMap<String, Value>,
     /// The secret of a token of member 1, if the release had tokens.
     token: Option<String>,
+    #[serde(rename = "format 7")]
+    pub(crate) format7: Option<format7::Expected>,
 }
 
-/// One store is in use at a time: their members have the same addresses, and a restore refuses to
-/// begin while one of those answers.
-static PEER_ADDRESSES: Mutex<()> = Mutex::new(());
-
 pub(crate) struct Store {
-    _addresses: MutexGuard<'static, ()>,
     folder: TempDir,
     pub(crate) expected: Expected,
     dhcp_port: u16,
+    /// The port that the members use in place of [`STORED_PEER_PORT`].
+    pub(crate) peer_port: u16,
+    launcher: PathBuf,
 }
 
 impl Store {
     pub(crate) fn unpack(name: &str) -> Result<Store> {
-        let _addresses = PEER_ADDRESSES.lock().unwrap_or_else(PoisonError::into_inner);
         let folder = TempDir::new()?;
         let mut tar = Command::new("tar");
         tar.args(["--extract", "--no-same-owner", "--file"]).arg(record(name));
         ensure!(tar.current_dir(&folder).status()?.success(), "cannot unpack {name}");
         let expected = serde_json::from_slice(&fs::read(folder.path().join("expected.json"))?)?;
-        Ok(Store { _addresses, folder, expected, dhcp_port: next_port() })
+        let (dhcp_port, peer_port) = (free_port()?, free_port()?);
+        let launcher = launcher::create(folder.path(), peer_port)?;
+        Ok(Store { folder, expected, dhcp_port, peer_port, launcher })
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
@@ -80,18 +79,36 @@ impl Store {
         let stored = fs::read_to_string(folder.join("member.toml"));
         let listen = ListenAddresses {
             dhcp: SocketAddrV4::new(address, self.dhcp_port),
-            peer: SocketAddrV4::new(address, PEER_PORT),
+            peer: SocketAddrV4::new(address, STORED_PEER_PORT),
             admin: free_tcp_port(address)?,
             leasequery: free_tcp_port(address)?,
         };
-        let member = MemberProcess::new(folder, id.into(), Role::Server, listen)?;
+        let mut member = MemberProcess::new(folder, id.into(), Role::Server, listen)?;
+        member.install(&self.launcher);
+        if self.expected.format7.is_some() {
+            member.serve_ipv6()?;
+        }
         if let Ok(stored) = stored {
+            let dhcp6 = member.dhcp6.map(|it| it.to_string()).unwrap_or_default();
             let config = stored
+                .replace(&format!("[2001:db8:ff::{id}]:547"), &dhcp6)
                 .replace("\"data\"", &format!("\"{}\"", member.data_dir().display()))
                 .replace(":67\"", &format!(":{}\"", self.dhcp_port))
                 .replace(&format!("127.0.0.1:678{id}"), &listen.admin.to_string());
             fs::write(member.config_path(), config)?;
         }
+        Ok(member)
+    }
+
+    /// Restores an encrypted backup to a new member, starts it, and compares its contents.
+    pub(crate) fn restored(&self, backup: &str, flags: &[&str]) -> Result<MemberProcess> {
+        let mut member = self.member(4)?;
+        let [backup, password, config] =
+            [self.path(backup), self.path("password"), member.config_path()].map(|it| text(&it));
+        let restore = ["cluster", "restore", &backup, "--yes", "--password-file", &password];
+        member.succeed(&[&restore[..], &["--config", &config], flags].concat())?;
+        member.start()?;
+        wait::success(|| self.compare(&member))?;
         Ok(member)
     }
 
@@ -124,7 +141,8 @@ impl Store {
 
         let mut relay = self.relay(&members[0])?;
         for ((number, address), member) in clients.iter().zip(members.iter().cycle()) {
-            let renewal = client(*number).request_extension(*address);
+            // With a high `secs`, a server answers its partner's clients without a retransmission.
+            let renewal = Packet { secs: 10, ..client(*number).request_extension(*address) };
             let reply = relay.toward(member.addresses.dhcp).exchange(&renewal, wait::TIMEOUT)?;
             ensure!((reply.kind(), reply.yiaddr) == (kind::ACK, *address), "{address} is lost");
         }
@@ -137,12 +155,23 @@ impl Store {
     }
 }
 
-fn rows(member: &MemberProcess, arguments: &[&str]) -> Result<Vec<Value>> {
+/// Returns a port that is free for TCP and UDP on the addresses of all members and the relay agent.
+fn free_port() -> Result<u16> {
+    let is_free = |port: &u16| {
+        let mut addresses = (1..=4).map(|id| Ipv4Addr::new(127, 0, 1, id)).chain([RELAY]);
+        addresses.all(|ip| {
+            TcpListener::bind((ip, *port)).is_ok() && UdpSocket::bind((ip, *port)).is_ok()
+        })
+    };
+    std::iter::repeat_with(next_port).take(1000).find(is_free).context("no free port")
+}
+
+pub(crate) fn rows(member: &MemberProcess, arguments: &[&str]) -> Result<Vec<Value>> {
     let text = member.succeed(&[arguments, &["--output", "json"]].concat())?;
     serde_json::from_str(&text).with_context(|| arguments.join(" "))
 }
 
-fn leases(member: &MemberProcess) -> Result<BTreeMap<String, Value>> {
+pub(crate) fn leases(member: &MemberProcess) -> Result<BTreeMap<String, Value>> {
     let lease = |row: &Value| {
         let fields = LEASE_FIELDS.iter().map(|field| row[field].clone()).collect();
         Ok((row["ip"].as_str().context("no address")?.to_owned(), fields))
@@ -172,7 +201,7 @@ fn kept(member: &MemberProcess, name: &str, released: &[String]) -> Result<Value
 }
 
 /// True if `new` has all that `old` has. A later release may show more fields.
-fn covers(new: &Value, old: &Value) -> bool {
+pub(crate) fn covers(new: &Value, old: &Value) -> bool {
     match (new, old) {
         (_, Value::Null) => true,
         (Value::Object(_), Value::Object(old)) => {
@@ -211,12 +240,5 @@ fn the_pair_of_fc4ce52_serves_all_its_clients() -> Result<()> {
 #[test]
 fn the_backup_of_fc4ce52_is_restored_whole() -> Result<()> {
     let store = Store::unpack("store-fc4ce52.tar.gz")?;
-    let mut member = store.member(4)?;
-    let [backup, password, config] =
-        [store.path("backup"), store.path("password"), member.config_path()]
-            .map(|path| text(&path));
-    let restore = ["cluster", "restore", &backup, "--yes", "--password-file", &password];
-    member.succeed(&[&restore[..], &["--config", &config]].concat())?;
-    member.start()?;
-    wait::success(|| store.compare(&member))
+    store.restored("backup", &[]).map(drop)
 }

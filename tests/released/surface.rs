@@ -1,7 +1,9 @@
-//! No command, flag, route, parameter, field, metric, event or key of a release is gone.
+//! No name of a release is gone: commands, flags, environment variables, routes, parameters, fields,
+//! metrics, labels, reasons, events, configuration keys, options and alerts.
 //!
-//! Commands and flags come from `--help`. The other names come from the reference pages, which
-//! other tests compare with the code. Old names are in neither, so they are tried on the program.
+//! Commands, flags and variables come from `--help`. The other names come from the reference pages,
+//! which other tests compare with the code, and from `ops/deploy`. Old names are in none of these,
+//! so they are tried on the program.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -21,9 +23,12 @@ use crate::{record, upgrade_page};
 type Names = BTreeSet<String>;
 
 #[test]
-fn no_name_of_fc4ce52_is_gone() -> Result<()> {
+fn no_name_of_fc4ce52_or_879fb3d_is_gone() -> Result<()> {
     let today = names()?;
-    let released = fs::read_to_string(record("surface-fc4ce52.txt"))?;
+    let files =
+        ["surface-fc4ce52.txt", "alerts-fc4ce52.txt", "surface-879fb3d.txt", "alerts-879fb3d.txt"];
+    let released: String =
+        files.map(record).iter().map(fs::read_to_string).collect::<Result<_, _>>()?;
     let gone: Vec<&str> = released.lines().filter(|name| !today.contains(*name)).collect();
     ensure!(gone.is_empty(), "programs that use these would break:\n{}", gone.join("\n"));
     Ok(())
@@ -35,7 +40,8 @@ fn no_name_of_9961a72_is_gone_unless_the_upgrade_page_says_so() -> Result<()> {
     let removed: Vec<_> =
         upgrade_page::rows("Removed")?.into_iter().flat_map(|row| row.old).collect();
     let released = fs::read_to_string(record("surface-9961a72.txt"))?
-        + &fs::read_to_string(record("events-9961a72.txt"))?;
+        + &fs::read_to_string(record("events-9961a72.txt"))?
+        + &fs::read_to_string(record("alerts-9961a72.txt"))?;
     let cluster = Cluster::start(1, false)?;
     let mut gone = Vec::new();
     for line in released.lines().filter(|line| !today.contains(*line)) {
@@ -82,13 +88,63 @@ fn names() -> Result<Names> {
     let words = metrics.split(|sign: char| !sign.is_ascii_alphanumeric() && sign != '_');
     let metrics = words.filter(|word| word.starts_with("leasehold_"));
     names.extend(metrics.map(|name| format!("metric {name}")));
-    for (kind, file) in [("event", "events.md"), ("key", "configuration.md")] {
+    for (kind, file) in [
+        ("event", "events.md"),
+        ("key", "configuration.md"),
+        ("reason", "reasons.md"),
+        ("lease-event", "../operate/events.md"),
+    ] {
         let text = page(file)?;
         let cells = text.lines().filter_map(|line| line.strip_prefix("| ")?.split('|').next());
-        let quoted = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+        let quoted = cells.flat_map(backquoted);
         names.extend(quoted.map(|name| format!("{kind} {name}")));
     }
+    add_labels(&mut names, &page("metrics.md")?);
+    add_options(&mut names, &page("options.md")?);
+    let deploy = tests::pages::root().join("ops/deploy");
+    add_relay_keys(&mut names, &fs::read_to_string(deploy.join("relay.toml"))?);
+    let rules = fs::read_to_string(deploy.join("alerts.yml"))?;
+    let alerts = rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: "));
+    names.extend(alerts.map(|name| format!("alert {name}")));
     Ok(names)
+}
+
+fn table_rows(page: &str) -> impl Iterator<Item = Vec<&str>> {
+    page.lines()
+        .filter_map(|line| Some(line.strip_prefix('|')?.split('|').map(str::trim).collect()))
+}
+
+fn backquoted(cell: &str) -> impl Iterator<Item = &str> {
+    cell.split('`').skip(1).step_by(2)
+}
+
+fn add_labels(names: &mut Names, page: &str) {
+    for row in table_rows(page) {
+        let [metric, _, labels, ..] = row[..] else { continue };
+        let metric = metric.trim_matches('`');
+        names.extend(backquoted(labels).map(|label| format!("label {metric} {label}")));
+    }
+}
+
+fn add_options(names: &mut Names, page: &str) {
+    for (kind, section) in ["option", "option6"].into_iter().zip(page.split("\n## DHCPv6")) {
+        for row in table_rows(section) {
+            let [code, name, ..] = row[..] else { continue };
+            names.extend(backquoted(name).map(|name| format!("{kind} {code} {name}")));
+        }
+    }
+}
+
+/// Adds the keys of the sample relay.toml, including those that are commented out.
+fn add_relay_keys(names: &mut Names, sample: &str) {
+    let mut section = "";
+    for line in sample.lines().map(|line| line.trim_start_matches("# ")) {
+        if line.starts_with('[') {
+            section = line.trim_start_matches('[').split(']').next().unwrap_or_default();
+        } else if let Some((key, _)) = line.split_once(" = ") {
+            names.insert(format!("relay-key {section} {key}"));
+        }
+    }
 }
 
 fn page(name: &str) -> Result<String> {
@@ -103,6 +159,8 @@ fn add_commands(names: &mut Names, program: &Path, words: &[&str]) -> Result<()>
     let (help, command) = (String::from_utf8(output.stdout)?, words.join(" "));
     ensure!(output.status.success(), "`{command} --help` fails");
     names.insert(format!("command {command}"));
+    let variables = help.split("[env:").skip(1).filter_map(|rest| rest.split(['=', ']']).next());
+    names.extend(variables.map(|name| format!("variable {}", name.trim())));
     // Descriptions are indented further than the names that they explain.
     for line in help.lines().filter(|line| line.starts_with("  ") && !line.starts_with("       ")) {
         let mut flags = line.split_whitespace().take_while(|word| word.starts_with('-'));
