@@ -1,4 +1,4 @@
-//! A rolling upgrade with two real programs: that of fc4ce52, and this one.
+//! A rolling upgrade with two real programs: a released one (0.1.0 or 0.2.0), and this one.
 //!
 //! A cluster of the old release is upgraded member by member under load. One server is set back
 //! twice: once after a drain, and once after it was killed with promises in its journal. In the end
@@ -10,27 +10,65 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
-use tests::cluster::{has_its_share, seen, status};
+use tests::cluster::{NETWORK6, has_its_share, seen, status};
 use tests::load::{AckKind, AckTail, read_acks};
 use tests::member::{MemberProcess, Role, binary};
 use tests::netns::Namespace;
 use tests::wait::{self, TIMEOUT};
 
 use crate::fault::Fault;
+use crate::routers::Routers;
 use crate::stage::{NETWORK, Shape, Stage};
 
 const RATE: f64 = 300.0;
-/// The release and the format of fc4ce52, and those of this program.
-const OLD: (&str, u64) = ("0.1.0", 6);
-const NEW: (&str, u64) = (env!("CARGO_PKG_VERSION"), 7);
+/// The release and the format of this program.
+const NEW: (&str, u64) = (env!("CARGO_PKG_VERSION"), 8);
+const PREFIX_LENGTH: u8 = 56;
+const ROUTER_SEED: u64 = 1;
 /// The server that is upgraded first, and set back.
 const PIONEER: u64 = 2;
 /// The server that is upgraded last.
 const LAST: u64 = 1;
 
+/// The release from which the cluster is upgraded.
+struct Release {
+    version: &'static str,
+    format: u64,
+    /// Its error message for a data directory in the newest format.
+    refusal: &'static str,
+}
+
+impl Release {
+    fn of(program: &Path) -> Result<Release> {
+        let output = std::process::Command::new(program).arg("--version").output();
+        let output = output.with_context(|| format!("cannot run {}", program.display()))?;
+        let (version, format, refusal) = match String::from_utf8(output.stdout)?.trim() {
+            "leasehold 0.1.0" => ("0.1.0", 6, "has format [0, 0, 0, 11], this program needs 9"),
+            "leasehold 0.2.0" => {
+                ("0.2.0", 7, "has layout 11, and the newest that this program opens is 10")
+            }
+            other => bail!("{} is not a known release: `{other}`", program.display()),
+        };
+        Ok(Release { version, format, refusal })
+    }
+
+    fn has_ipv6(&self) -> bool {
+        self.format >= 7
+    }
+
+    fn has_cluster_tokens(&self) -> bool {
+        self.format >= 7
+    }
+
+    fn network(&self) -> String {
+        [NETWORK, if self.has_ipv6() { NETWORK6 } else { "" }].concat()
+    }
+}
+
 /// The stage, and what operators have made on it.
 struct Upgrade {
     stage: Stage,
+    from: Release,
     /// The number of the newest change: it has added the host `host-N`.
     changes: u32,
     /// Secrets of tokens, each with the member at which it was made.
@@ -49,14 +87,19 @@ struct Stored {
 
 pub(crate) fn play(shape: Shape, old: &Path) -> Result<()> {
     let new = binary()?;
-    let stage = Stage::set_with(old, shape, NETWORK, Fault::Kill)?;
-    let mut upgrade = Upgrade { stage, changes: 0, tokens: Vec::new() };
+    let from = Release::of(old)?;
+    let stage = Stage::set_with(old, shape, &from.network(), Fault::Kill)?;
+    let mut upgrade = Upgrade { stage, from, changes: 0, tokens: Vec::new() };
     upgrade.run(old, &new).with_context(|| upgrade.stage.cluster.last_words())
 }
 
 impl Upgrade {
     fn run(&mut self, old: &Path, new: &Path) -> Result<()> {
         has_its_share(self.member(LAST), PIONEER)?;
+        if self.from.has_ipv6() {
+            let (clients, servers) = (self.stage.lab.clients(), self.stage.cluster.servers6());
+            self.stage.routers = Some(Routers::start(clients, servers, PREFIX_LENGTH, ROUTER_SEED));
+        }
         self.stage.open(RATE)?;
         self.change(LAST)?;
         let before = self.stored(LAST, &self.released_addresses()?)?;
@@ -65,10 +108,12 @@ impl Upgrade {
 
         // With `drain` a client may have to repeat a message, but none waits for a failover.
         self.roll(PIONEER, new).context("the first upgrade")?;
-        self.shows(PIONEER, &[(PIONEER, NEW.0), (LAST, OLD.0)])?;
+        self.shows(PIONEER, &[(PIONEER, NEW.0), (LAST, self.from.version)])?;
         self.member(LAST).succeed(&["cluster", "transfer", "--to", "2"])?;
         self.change(PIONEER)?;
-        self.needs_the_new_format_too_early()?;
+        if !self.from.has_cluster_tokens() {
+            self.needs_the_new_format_too_early()?;
+        }
         self.backup_is_read_by(old)?;
         self.roll(PIONEER, old).context("the way back")?;
         self.change(PIONEER)?;
@@ -80,7 +125,7 @@ impl Upgrade {
         if self.stage.shape == Shape::PairWithWitness {
             self.roll(3, new).context("the witness")?;
         }
-        self.in_force(OLD.1)?;
+        self.in_force(self.from.format)?;
         self.roll(LAST, new).context("the last upgrade")?;
         wait::success(|| self.in_force(NEW.1))?;
         let all: Vec<_> = self.ids().map(|id| (id, NEW.0)).collect();
@@ -89,6 +134,10 @@ impl Upgrade {
         self.split_and_kill(LAST, new).context("the new format")?;
         self.is_refused(old, new)?;
 
+        if let Some(routers) = &self.stage.routers {
+            let replies = routers.check(&self.stage.cluster.members)?;
+            println!("      {replies} DHCPv6 replies, no lease lost");
+        }
         let verdict = self.stage.close(&[])?;
         verdict.clients_content()?;
         let (exchanges, longest) = (verdict.summary.done, verdict.summary.worst_wait_ms);
@@ -160,7 +209,7 @@ impl Upgrade {
         let file = self.stage.cluster.folder().join("changed.toml").display().to_string();
         std::fs::write(
             &file,
-            format!("{NETWORK}[options]\ndomain-name = \"v{number}.example\"\n"),
+            format!("{}[options]\ndomain-name = \"v{number}.example\"\n", self.from.network()),
         )?;
         let apply = ["config", "apply", "--replaces", "any", "--yes", &file];
         wait::success(|| member.succeed(&apply).map(drop))?;
@@ -222,11 +271,12 @@ impl Upgrade {
 
     /// The old program does not start any more, and does no harm by trying.
     fn is_refused(&mut self, old: &Path, new: &Path) -> Result<()> {
+        let expected = self.from.refusal;
         let member = self.member_mut(PIONEER);
         member.kill()?;
         member.install(old);
         let refusal = member.start().err().context("the old program has started")?.to_string();
-        ensure!(refusal.contains("has format [0, 0, 0, 10], this program needs 9"), "{refusal}");
+        ensure!(refusal.contains(expected), "{refusal}");
         member.kill()?;
         member.install(new);
         member.start()?;
@@ -312,7 +362,9 @@ impl Upgrade {
     }
 
     fn adopts_tokens(&self) -> Result<()> {
-        self.member(LAST).succeed(&["token", "adopt"])?;
+        if !self.from.has_cluster_tokens() {
+            self.member(LAST).succeed(&["token", "adopt"])?;
+        }
         for member in &self.stage.cluster.members {
             for (_, secret) in &self.tokens {
                 ensure!(member.accepts(secret)?, "{} refuses an adopted token", member.name);
