@@ -169,7 +169,7 @@ pub const THROTTLE_SLICE: Duration = Duration::from_millis(5);
 /// After an entry was applied, clients count as served for this time.
 pub const THROTTLE_BUSY_FOR: Duration = Duration::from_millis(20);
 
-/// Messages that one packet thread keeps while `leasehold why` reads the table of recent clients,
+/// Messages that are queued while `leasehold why` reads the table of recent clients,
 /// at most. Further ones are missing there.
 pub const RECENT_MESSAGES_MAX: usize = 1024;
 

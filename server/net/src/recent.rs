@@ -1,8 +1,8 @@
 //! The table of recent clients, for `leasehold why`. Packet threads add messages, and the admin API
 //! reads them.
 //!
-//! A packet thread never waits for the table. If it is in use after a batch, the messages are added
-//! after a later one.
+//! A packet thread never waits for the table. If it is in use after a batch, the messages are queued
+//! for the next thread that uses it.
 
 use crate::limits::RECENT_MESSAGES_MAX;
 use crate::relay_sources::RelaySources;
@@ -10,17 +10,34 @@ use parking_lot::Mutex;
 use server_rules::limits::RECENT_CLIENTS;
 use server_rules::{ClientMessage, ClientSearch, Family, RecentClient, RecentClients, V4};
 use std::hash::RandomState;
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Instant;
 
 /// The last messages of the clients of this member, with their replies.
 #[derive(Debug)]
 pub struct RecentClientTable<F: Family = V4> {
-    clients: Mutex<RecentClients<F>>,
+    clients: Mutex<QueuedClients<F>>,
+    queue: SyncSender<ClientMessage<F>>,
     started: Instant,
     /// The keys of the hashes in messages for this table. They are random in every process.
     pub keys: RandomState,
     /// The relay agents of these clients.
     pub relay_sources: RelaySources<F::Address>,
+}
+
+#[derive(Debug)]
+struct QueuedClients<F: Family> {
+    table: RecentClients<F>,
+    queue: Receiver<ClientMessage<F>>,
+}
+
+impl<F: Family> QueuedClients<F> {
+    /// Returns the table, after adding the queued messages.
+    fn updated(&mut self) -> &mut RecentClients<F> {
+        let queued = Vec::from_iter(self.queue.try_iter().take(RECENT_MESSAGES_MAX));
+        self.table.add_all(&queued);
+        &mut self.table
+    }
 }
 
 impl<F: Family> Default for RecentClientTable<F> {
@@ -41,9 +58,10 @@ pub struct FoundClients<F: Family = V4> {
 impl<F: Family> RecentClientTable<F> {
     /// Makes a table for this number of clients.
     pub fn new(clients: usize) -> Self {
-        let clients = Mutex::new(RecentClients::new(clients));
+        let (sender, queue) = sync_channel(RECENT_MESSAGES_MAX);
+        let clients = Mutex::new(QueuedClients { table: RecentClients::new(clients), queue });
         let (keys, relay_sources) = (RandomState::new(), RelaySources::default());
-        RecentClientTable { clients, started: Instant::now(), keys, relay_sources }
+        RecentClientTable { clients, queue: sender, started: Instant::now(), keys, relay_sources }
     }
 
     /// Returns the milliseconds since the table was made. Messages have times of the same kind.
@@ -53,24 +71,22 @@ impl<F: Family> RecentClientTable<F> {
     }
 
     /// Moves the messages of a packet thread into the table. While another thread uses the table,
-    /// they stay in `collected` for the next call, at most [`RECENT_MESSAGES_MAX`].
+    /// up to [`RECENT_MESSAGES_MAX`] are queued.
     pub fn add(&self, collected: &mut Vec<ClientMessage<F>>) {
         match self.clients.try_lock() {
-            Some(mut clients) => {
-                clients.add_all(collected);
-                collected.clear();
-            }
-            None => collected.truncate(RECENT_MESSAGES_MAX),
+            Some(mut clients) => clients.updated().add_all(collected),
+            None => _ = collected.iter().all(|message| self.queue.try_send(*message).is_ok()),
         }
+        collected.clear();
     }
 
     /// Returns the newest clients that match, at most `limit`. It reads the table in parts, so that
     /// packet threads can add messages in between.
     pub fn search(&self, wanted: &ClientSearch<F>, limit: usize) -> FoundClients<F> {
         let mut clients: Vec<RecentClient<F>> = Vec::new();
-        let parts = self.clients.lock().parts();
+        let parts = self.clients.lock().updated().parts();
         for part in 0..parts {
-            let found = self.clients.lock().search(part, wanted);
+            let found = self.clients.lock().table.search(part, wanted);
             if !found.is_empty() {
                 clients.extend(found);
                 clients.sort_by_key(|client| {
@@ -107,16 +123,10 @@ mod tests {
     #[test]
     fn messages_are_kept_while_the_table_is_in_use() {
         let table = RecentClientTable::new(64);
-        let mut collected = vec![message(&table, 1)];
         let reading = table.clients.lock();
-        table.add(&mut collected);
-        assert_eq!(collected.len(), 1, "it is kept");
-        collected.resize(RECENT_MESSAGES_MAX + 1, collected[0]);
-        table.add(&mut collected);
-        assert_eq!(collected.len(), RECENT_MESSAGES_MAX, "further messages are discarded");
+        table.add(&mut vec![message(&table, 1); RECENT_MESSAGES_MAX + 1]);
         drop(reading);
-        table.add(&mut collected);
-        assert!(collected.is_empty());
+        // A search finds them even if no further message arrives.
         let wanted = ClientSearch::Hardware(HardwareAddress::new(1, &[2, 0, 0, 0, 0, 1]));
         let found = table.search(&wanted, 10).clients;
         assert_eq!(found[0].exchanges[0].count as usize, RECENT_MESSAGES_MAX);
