@@ -96,15 +96,23 @@ fn the_source_names_only_pages_that_exist() {
 #[test]
 fn pages_name_only_targets_of_the_makefile() {
     let makefile = fs::read_to_string(root().join("Makefile")).expect("Makefile");
+    let parts = include_str!("../runner/parts.rs");
+    let lists = makefile.lines().filter_map(|line| {
+        line.strip_prefix(".PHONY:").or_else(|| line.strip_prefix("LONG_PARTS :="))
+    });
+    let targets: Vec<&str> = lists.flat_map(str::split_whitespace).collect();
     let mut count = 0;
     for page in pages() {
         for (number, words) in page.commands("make") {
             for word in words {
                 count += 1;
-                let (name, sign) =
-                    word.split_once('=').map_or((&word[..], ":"), |(n, _)| (n, " ?="));
-                let stands =
-                    makefile.lines().any(|line| line.starts_with(&format!("{name}{sign}")));
+                let name = word.split_once('=').map_or(&word[..], |(name, _)| name);
+                let stands = if word.contains('=') {
+                    makefile.contains(&format!("\n{name} ?="))
+                        || parts.contains(&format!("${{{name}:"))
+                } else {
+                    targets.contains(&name)
+                };
                 assert!(stands, "{}:{number}: the Makefile has no {name}", page.path);
             }
         }
