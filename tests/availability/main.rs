@@ -18,7 +18,7 @@
 //! long clients wait.
 //!
 //! Usage: `availability [--list] [TEXT...]`: the stories whose names contain one of the texts. With
-//! `LEASEHOLD_LONG=1`, stories that take minutes run, too. With the program of fc4ce52 in
+//! `LEASEHOLD_LONG=1`, stories that take minutes run, too. With the program of a release in
 //! `LEASEHOLD_OLD_BIN`, so do the upgrades from it. The suite needs root.
 
 mod attack;

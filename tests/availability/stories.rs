@@ -97,7 +97,7 @@ pub(crate) fn all(long: bool) -> Vec<Story> {
     if let Some(old) = std::env::var_os("LEASEHOLD_OLD_BIN") {
         for (shape_name, shape) in shapes.into_iter().take(2) {
             let old = std::path::PathBuf::from(&old);
-            let name = format!("{shape_name}: the upgrade from fc4ce52");
+            let name = format!("{shape_name}: the upgrade from an earlier release");
             stories.push(Story::new(name, move || upgrade::play(shape, &old)).alone());
         }
     }
