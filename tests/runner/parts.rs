@@ -123,6 +123,18 @@ const IMPORTS: &[Step] = &[
 /// Parts start in this order, so the longest of those that share the machine come first.
 pub(crate) const PARTS: &[Part] = &[
     Part {
+        name: "cluster",
+        about: "clusters of real processes on loopback",
+        steps: &[Rust(Suite("cluster"), TWO_PER_CORE)],
+        ..QUICK
+    },
+    Part {
+        name: "simulation",
+        about: "the availability rules and openraft, in virtual time",
+        steps: &[Rust(Suite("simulation"), ""), Rust(Suite("simulated"), "")],
+        ..QUICK
+    },
+    Part {
         name: "released",
         about: "stores, names and input files of earlier releases",
         steps: &[Rust(Suite("released"), "")],
@@ -135,12 +147,6 @@ pub(crate) const PARTS: &[Part] = &[
         ..QUICK
     },
     Part {
-        name: "simulation",
-        about: "the availability rules and openraft, in virtual time",
-        steps: &[Rust(Suite("simulation"), ""), Rust(Suite("simulated"), "")],
-        ..QUICK
-    },
-    Part {
         name: "unit",
         about: "the tests of each crate and of the build scripts; generated pages and links",
         steps: &[
@@ -149,13 +155,6 @@ pub(crate) const PARTS: &[Part] = &[
             Script("install-toolchain", "tests/install-toolchain-test.sh"),
             Script("with-rocksdb", "tests/with-rocksdb-test.sh"),
         ],
-        ..QUICK
-    },
-    Part {
-        name: "cluster",
-        about: "clusters of real processes on loopback",
-        steps: &[Rust(Suite("cluster"), TWO_PER_CORE)],
-        alone: true,
         ..QUICK
     },
     Part {
@@ -248,19 +247,19 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "simulate",
-        about: "ten times the simulation (SIMULATE_FIRST, SIMULATE_STEPS, SIMULATE_SEEDS)",
-        setup: "export SIMULATE_STEPS=${SIMULATE_STEPS:-40000000} \
+        about: "both simulations at full size (SIMULATE_FIRST, SIMULATE_STEPS, SIMULATE_SEEDS)",
+        setup: "export LEASEHOLD_LONG=1 SIMULATE_STEPS=${SIMULATE_STEPS:-40000000} \
                 SIMULATE_SEEDS=${SIMULATE_SEEDS:-1000} SIMULATE_STORY_SEEDS=2000",
         steps: &[
             Rust(Suite("simulation"), "--show-output"),
-            Rust(Suite("simulated"), "--show-output openraft_simulation"),
+            Rust(Suite("simulated"), "--show-output"),
         ],
         ..LONG
     },
     Part {
         name: "properties",
-        about: "the unit tests, with a new seed for property tests",
-        setup: "export PROPTEST_RNG_SEED=$SRANDOM; echo PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED",
+        about: "the unit tests, with 500 new cases for each property",
+        setup: "export PROPTEST_CASES=500 PROPTEST_RNG_SEED=$SRANDOM; env | grep ^PROPTEST",
         steps: &[Rust(Remaining, "")],
         profile: "dev",
         ..LONG

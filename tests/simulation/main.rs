@@ -195,6 +195,10 @@ impl Run {
 /// The names of the variants of a [`Run`] in seeds.txt.
 const VARIANTS: [&str; 3] = ["hosts", "packets", "ipv6"];
 
+/// The sizes for `make test`. `make simulate` starts with the same seeds, and goes much further.
+const STEPS: u64 = 1_000_000;
+const STORY_SEEDS: u64 = 10;
+
 fn number(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
 }
@@ -288,7 +292,7 @@ fn seeds_that_once_failed_hold() {
 fn every_invariant_holds_under_every_fault() {
     let seeds = number("SIMULATE_FIRST", 1)..;
     let runs = seeds.map(|seed| Run::new(seed, None));
-    run_all(runs, number("SIMULATE_STEPS", 4_000_000));
+    run_all(runs, number("SIMULATE_STEPS", STEPS));
 }
 
 /// Hosts get, lose and exchange addresses meanwhile. Leases are imported, and clients exceed their
@@ -297,7 +301,7 @@ fn every_invariant_holds_under_every_fault() {
 fn every_invariant_holds_while_hosts_change() {
     let seeds = number("SIMULATE_FIRST", 1)..;
     let runs = seeds.map(|seed| Run { has_hosts: true, ..Run::new(seed, None) });
-    run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 2);
+    run_all(runs, number("SIMULATE_STEPS", STEPS) / 2);
 }
 
 /// The same, and each story, with clients that send DHCP messages.
@@ -306,9 +310,9 @@ fn every_invariant_holds_on_the_packet_path() {
     let first = number("SIMULATE_FIRST", 1);
     let run = |seed, story| Run { has_hosts: true, has_packets: true, ..Run::new(seed, story) };
     let runs = (first..).map(|seed| run(seed, None));
-    let counts = run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 4);
+    let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
     assert!(counts.encoded_acks > 0 && counts.repeats > 0, "{counts:?}");
-    let seeds = first..first + number("SIMULATE_STORY_SEEDS", 60).div_ceil(20);
+    let seeds = first..first + number("SIMULATE_STORY_SEEDS", STORY_SEEDS).div_ceil(20);
     run_all(seeds.flat_map(|seed| Story::ALL.map(|story| run(seed, Some(story)))), u64::MAX);
 }
 
@@ -324,10 +328,10 @@ fn every_invariant_holds_with_both_families() {
         has_ipv6: true,
     };
     let runs = (first..).map(|seed| run(seed, None));
-    let counts = run_all(runs, number("SIMULATE_STEPS", 4_000_000) / 2);
+    let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 2);
     assert!(counts.leases6 > counts.encoded_replies && counts.encoded_replies > 0, "{counts:?}");
     assert!(counts.double_replies > 0 && counts.second_decisions > 0, "{counts:?}");
-    let seeds = first..first + number("SIMULATE_STORY_SEEDS", 60).div_ceil(10);
+    let seeds = first..first + number("SIMULATE_STORY_SEEDS", STORY_SEEDS).div_ceil(10);
     let stories = |seed| Story::with_ipv6().map(move |story| run(seed, Some(story)));
     run_all(seeds.flat_map(stories), u64::MAX);
 }
@@ -337,7 +341,7 @@ fn every_invariant_holds_with_both_families() {
 #[test]
 fn every_story_ends_well() {
     let first = number("SIMULATE_FIRST", 1);
-    let seeds = first..first + number("SIMULATE_STORY_SEEDS", 60);
+    let seeds = first..first + number("SIMULATE_STORY_SEEDS", STORY_SEEDS);
     let only = std::env::var("SIMULATE_STORY").ok();
     let only = only.map(|name| Story::named(&name).expect("SIMULATE_STORY names a story"));
     let is_selected = move |story: &Story| only.is_none_or(|only| only == *story);

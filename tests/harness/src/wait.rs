@@ -27,7 +27,7 @@ pub fn until<T>(
             bail!("after {timeout:?}: still no {what}");
         }
         std::thread::sleep(pause);
-        pause = (pause * 2).min(Duration::from_millis(50));
+        pause = (pause * 2).min(Duration::from_millis(100));
     }
 }
 

@@ -216,12 +216,19 @@ fn a_server_that_can_be_outvoted_serves_until_its_anchor_is_an_mclt_old() {
         let network = Arc::new(MemoryNetwork::default());
         let machines = group(&network, &[Role::Server, Role::Server, Role::Witness]).await;
         let two = &machines[1].member;
+        // The default MCLT would mean simulating an hour of heartbeats.
+        let mut settings = Box::new(two.view().globals().settings.clone());
+        let replaces_revision = settings.revision;
+        settings.revision += 1;
+        (settings.mclt_seconds, settings.mclt_max_seconds) = (180, 180);
+        let seconds = u64::from(settings.mclt_seconds);
+        two.propose(Command::Configure { replaces_revision, settings }).await.expect("a quorum");
+        SimRuntime::sleep(Duration::from_secs(5)).await;
         let theirs = owned(two, 3);
         cut_off(&network, 2, &[1, 3]);
         in_mode(two, Mode::Isolated).await;
         assert_eq!(ask(two, 1, theirs[0]).await, Ok(true));
         in_mode(&machines[0].member, Mode::Quorum).await;
-        let seconds = u64::from(MCLT_SECONDS);
         SimRuntime::sleep(Duration::from_secs(seconds - 60)).await;
         in_mode(two, Mode::Isolated).await;
         let limit = two.with_view(|view| view.lease_limit_seconds());

@@ -121,12 +121,13 @@ fn no_acked_promise_is_lost_whatever_fails() {
     let mut acked = 0;
     // Seed 6 has found a bug: a leader that was restored after a restart wrote new entries at
     // committed indexes. Its own disk had lost the old ones.
-    for seed in 1..=60 {
+    let seeds = if std::env::var_os("LEASEHOLD_LONG").is_some() { 60 } else { 12 };
+    for seed in 1..=seeds {
         let ended = run(seed, 12);
         println!("seed {seed}: {ended:?}");
         acked += ended.acked;
     }
-    assert!(acked > 1000, "the load hardly got through: {acked}");
+    assert!(acked as u64 > 17 * seeds, "the load hardly got through: {acked}");
 }
 
 #[test]

@@ -43,7 +43,7 @@ use std::time::Instant;
 /// Range of the number of faults in a run; 4 are added.
 const FAULTS_LEN: u64 = 14;
 /// Number of seeds, unless `SIMULATE_SEEDS` is set.
-const SEEDS_LEN: u64 = 40;
+const SEEDS_LEN: u64 = 8;
 /// Lines of a failure's trace that are printed.
 const TAIL_LEN: usize = 60;
 
