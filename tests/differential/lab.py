@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 import os
 import select
 import socket
@@ -26,7 +27,7 @@ server_id = "{SERVER}"
 interfaces = ["eth0"]
 """
 XIDS = itertools.count(1)
-PATIENCE = 20
+PATIENCE = 60
 
 
 class Failure(Exception):
@@ -127,6 +128,14 @@ class Machine:
                 if (folder / f"site/{kind}s.jsonl").stat().st_size:
                     self.leasehold(folder, kind, "import", f"site/{kind}s.jsonl")
             yield
+
+    def wait_for_addresses(self, folder):
+        """A new member takes its addresses at one of its next ticks."""
+        end = time.monotonic() + PATIENCE
+        while not json.loads(self.leasehold(folder, "cluster", "status", "--output", "json"))["free_addresses"]:
+            if time.monotonic() > end:
+                raise Failure("the member has no free addresses")
+            time.sleep(0.05)
 
 
 def open_findings(folder):

@@ -14,7 +14,6 @@ import re
 import shutil
 import sys
 import tempfile
-import time
 from pathlib import Path
 
 import dhcpd
@@ -24,7 +23,7 @@ import lab
 from comparison import differences
 
 SERVERS = {"dhcpd": dhcpd, "kea": kea, "dnsmasq": dnsmasq}
-# Seconds without a reply that count as silence. A difference must be there with each of them.
+# Seconds without a reply that count as silence. Only --screen uses the shorter ones.
 WAITS = (0.03, 0.1, 1)
 
 
@@ -53,8 +52,7 @@ def compare(name, seed, machines, folder, wait):
     with old.running(server.COMMAND, folder, server.READY):
         new.leasehold(folder, "import", *server.IMPORT, "--into", "site")
         with new.moved_in(folder):
-            # A new member takes its addresses at one of its next ticks.
-            time.sleep(8 * wait)
+            new.wait_for_addresses(folder)
             pairs = replies(old, new, clients[0::2], wait)
             pairs += [(client, its, ours) for client, ours, its in replies(new, old, clients[1::2], wait)]
     named = re.findall(rf"^  {server.FILE}:(\d+):(?: option (\d+)$)?", lab.open_findings(folder), re.MULTILINE)
@@ -73,7 +71,7 @@ def compare(name, seed, machines, folder, wait):
 
 def check(name, seed, machines, arguments):
     """Returns the counts of one configuration, or None if it fails."""
-    for wait in WAITS[: -1 if arguments.hasty else None]:
+    for wait in WAITS if arguments.screen else WAITS[-1:]:
         with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
             try:
                 found, counts = compare(name, seed, machines, Path(folder), wait)
@@ -94,7 +92,7 @@ def main():
     parser.add_argument("--seed", type=int, default=1, help="of the first configuration")
     parser.add_argument("--count", type=int, default=20, help="configurations for each server")
     parser.add_argument("--keep", type=Path, help="a folder for the files of those that fail")
-    parser.add_argument("--hasty", action="store_true", help="do not try a failed one again with much patience")
+    parser.add_argument("--screen", action="store_true", help="compare with short waits first, for large counts")
     arguments = parser.parse_args()
     lab.enter_namespace()
     machines = lab.Machine("old"), lab.Machine("new")
@@ -109,7 +107,7 @@ def main():
             f"{total['silences']} silences; {total['announced']} of these differ as the review says",
             flush=True,
         )
-        has_failed |= len(passed) < len(results) or (len(results) > 5 and total["replies"] == 0)
+        has_failed |= len(passed) < len(results) or (len(results) > 2 and total["replies"] == 0)
     return int(has_failed)
 
 
