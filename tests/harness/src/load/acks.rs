@@ -143,8 +143,8 @@ impl AckTail {
 }
 
 /// Returns the longest time without any DHCPACK that began at most `around` before or after
-/// `at_wall_us`. This is the effect of a fault at that time on clients. `None` if no DHCPACK
-/// followed.
+/// `at_wall_us`, or that includes it. This is the effect of a fault at that time on clients. `None`
+/// if no DHCPACK followed.
 pub fn service_gap(acks: &[Ack], at_wall_us: u64, around: Duration) -> Option<Duration> {
     let around = around.as_micros() as u64;
     let near = at_wall_us.saturating_sub(around)..=at_wall_us + around;
@@ -154,7 +154,10 @@ pub fn service_gap(acks: &[Ack], at_wall_us: u64, around: Duration) -> Option<Du
         .collect();
     served
         .windows(2)
-        .filter(|pair| near.contains(&pair[0].wall_us))
+        .filter(|pair| {
+            let gap = pair[0].wall_us..pair[1].wall_us;
+            near.contains(&gap.start) || gap.contains(&at_wall_us)
+        })
         .map(|pair| pair[1].monotonic_us.saturating_sub(pair[0].monotonic_us))
         .max()
         .map(Duration::from_micros)
@@ -419,6 +422,8 @@ mod tests {
             .collect();
         let gap = service_gap(&acks, 10_000_000, Duration::from_secs(1));
         assert_eq!(gap, Some(Duration::from_micros(400_000)));
+        let ongoing = service_gap(&acks, 2_500_000, Duration::from_secs(1));
+        assert_eq!(ongoing, Some(Duration::from_secs(5)));
         assert_eq!(service_gap(&acks, 99_000_000, Duration::from_secs(1)), None);
     }
 }
