@@ -11,7 +11,7 @@ use tests::cluster::Cluster;
 use tests::lab::{Lab, address, address6, relay};
 use tests::load::{Ack, AckKind, AckTail, Background, LoadOptions, Retransmit, Summary, read_acks};
 use tests::member::{MemberProcess, Role, binary};
-use tests::tier::deadline;
+use tests::tier::{deadline, is_long};
 use tests::wait;
 
 use crate::fault::{Fault, build_library};
@@ -127,7 +127,8 @@ impl Stage {
     pub(crate) fn options(&self, number: u8, work: &str, rate: f64) -> Result<LoadOptions> {
         let mut options = LoadOptions::new(self.cluster.servers(), relay(number));
         options.work = work.parse().map_err(anyhow::Error::msg)?;
-        options.rate = Some(rate);
+        // The light build must not saturate the machine.
+        options.rate = Some(if is_long() { rate } else { rate.min(200.0) });
         options.outstanding = Some(20_000);
         options.duration = Duration::from_secs(24 * 3600);
         // Impatient clients: what they meet is more, and a test is over sooner.

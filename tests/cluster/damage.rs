@@ -305,7 +305,7 @@ fn a_server_with_a_repaired_log_serves_alone_again() -> Result<()> {
 
 // proves [AV-F5]
 #[test]
-#[ignore = "test-system/load: generates load"]
+#[ignore = "test-long/endurance: needs tens of thousands of leases"]
 fn a_backup_that_finds_the_damage_in_a_history_waits_for_its_repair() -> Result<()> {
     let network = r#"
         lease.default = "2s"

@@ -46,7 +46,7 @@ fn is_back(member: &MemberProcess) -> Option<()> {
 
 // proves [AV-J1]
 #[test]
-#[ignore = "test-system/load: generates load"]
+#[ignore = "test-long/endurance: needs tens of thousands of leases"]
 fn a_pairs_survivor_hands_over_a_day_of_renewals_in_seconds() -> Result<()> {
     let size = if is_long() { LONG } else { SHORT };
     let network = format!("{MCLT}{NETWORK}");

@@ -27,7 +27,7 @@ fn octets_in(folder: &Path) -> u64 {
 }
 
 #[test]
-#[ignore = "test-system/load: generates load"]
+#[ignore = "test-long/endurance: needs tens of thousands of leases"]
 fn a_member_with_a_large_log_serves_after_each_kill() -> Result<()> {
     let mut cluster = Cluster::start(1, false)?;
     let client = Client::new(0xff00_0001);

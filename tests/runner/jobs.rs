@@ -17,8 +17,6 @@ use crate::rust_suites::output;
 const HANG_TIMEOUT: &str = "30m";
 /// The number of lines that are shown from the end of a failed job's log.
 const SHOWN_LINES: usize = 200;
-/// Two jobs fit on two cores. Most jobs use more threads where there are more cores.
-const JOBS_AT_A_TIME: usize = 2;
 /// The same seed as in `.cargo/config.toml`.
 const PROPTEST_SEED: &str = "1";
 /// The variables that tell the suites which programs to test.
@@ -43,6 +41,7 @@ pub(crate) struct Job {
 pub(crate) struct Machine {
     target: PathBuf,
     logs: PathBuf,
+    jobs_at_a_time: usize,
 }
 
 impl Machine {
@@ -60,7 +59,9 @@ impl Machine {
         }
         let logs = target.join("test-logs").join(tier.name());
         fs::create_dir_all(&logs).with_context(|| format!("cannot create {}", logs.display()))?;
-        Ok(Machine { target, logs })
+        // This fills two cores. System tests spend more of their time waiting for timers.
+        let jobs_at_a_time = if tier == Tier::System { 3 } else { 2 };
+        Ok(Machine { target, logs, jobs_at_a_time })
     }
 
     /// Installs groups of Debian packages. Jobs that run at the same time cannot do that safely.
@@ -82,8 +83,10 @@ impl Machine {
             jobs.map(|job| self.run_one(job)).sum()
         };
         let reports = std::thread::scope(|scope| {
-            let workers = [(); JOBS_AT_A_TIME].map(|()| scope.spawn(work));
-            workers.map(|worker| worker.join().expect("a worker does not panic"))
+            let workers = Vec::from_iter((0..self.jobs_at_a_time).map(|_| scope.spawn(work)));
+            Vec::from_iter(
+                workers.into_iter().map(|it| it.join().expect("a worker does not panic")),
+            )
         });
         reports.into_iter().chain(alone.into_iter().map(|job| self.run_one(job))).sum()
     }

@@ -90,6 +90,7 @@ const UPGRADE: Part = Part {
 
 /// Cluster tests wait most of the time.
 const TWO_PER_CORE: &str = "--test-threads ${RUST_TEST_THREADS:-$((2 * $(nproc)))}";
+const ONE_BY_ONE: &str = "--test-threads 1 --show-output";
 const MEASURE: &str = "export LEASEHOLD_DEADLINES=1";
 const FULL_SIZE: &str = "export LEASEHOLD_LONG=1 LEASEHOLD_DEADLINES=1";
 
@@ -111,13 +112,6 @@ const FLOODS: &[Step] = &[
     Script("irregular", "tests/namespaces/irregular.sh"),
     Script("full-socket", "tests/namespaces/full_socket.sh"),
     Script("concentrator", "tests/namespaces/concentrator.sh"),
-];
-const IMPORTS: &[Step] = &[
-    Script("cases", "python3 -B tests/differential/cases.py"),
-    Script(
-        "generated",
-        "python3 -B tests/differential/run.py --count ${IMPORT_COUNT:-20} --seed ${IMPORT_SEED:-1}",
-    ),
 ];
 
 /// Parts start in this order, so the longest of those that share the machine come first.
@@ -186,7 +180,10 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "imports",
         about: "imported configurations give the replies of dhcpd, Kea and dnsmasq",
-        steps: IMPORTS,
+        steps: &[
+            Script("cases", "python3 -B tests/differential/cases.py"),
+            Script("generated", "python3 -B tests/differential/run.py --count 4"),
+        ],
         ..SYSTEM
     },
     Part {
@@ -224,7 +221,10 @@ pub(crate) const PARTS: &[Part] = &[
         about: "kills, maintenance and hostile senders under load, on loopback",
         steps: &[
             Rust(Labelled("test-system/load"), ""),
-            Rust(Suite("abuse"), ""),
+            Rust(
+                Suite("abuse"),
+                "--skip tcp:: --skip udp:: --skip clients:: --skip lacked_descriptors",
+            ),
             Script("training", "\"$PROGRAMS/leasehold-training\" --clients 4000"),
         ],
         tier: Tier::System,
@@ -240,8 +240,8 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "availability",
-        about: "members are killed, hung and partitioned under load; a short soak test",
-        steps: &[Rust(Suite("availability"), "")],
+        about: "members are killed, hung, cut off and damaged under load",
+        steps: &[Rust(Suite("availability"), "killed power hung 'cut off' damaged")],
         alone: true,
         ..SYSTEM
     },
@@ -283,16 +283,17 @@ pub(crate) const PARTS: &[Part] = &[
         about: "the cluster and abuse suites at full size, with their time limits",
         setup: FULL_SIZE,
         steps: &[
-            Rust(Suite("cluster"), "--include-ignored --skip vrf:: --test-threads 1 --show-output"),
+            Rust(Suite("cluster"), ONE_BY_ONE),
+            Rust(Labelled("test-system/load"), ONE_BY_ONE),
             Rust(Suite("abuse"), "--show-output"),
-            Rust(Labelled("test-long/timing"), "--test-threads 1 --show-output"),
+            Rust(Labelled("test-long/endurance"), ONE_BY_ONE),
         ],
         ..LONG_AS_ROOT
     },
     Part {
         name: "sysctl",
         about: "tests that change a kernel setting of the host for a moment",
-        steps: &[Rust(Labelled("test-long/sysctl"), "--test-threads 1")],
+        steps: &[Rust(Labelled("test-long/sysctl"), ONE_BY_ONE)],
         profile: "dev",
         ..LONG_AS_ROOT
     },
@@ -339,8 +340,11 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "imports",
         about: "2,100 generated configurations (IMPORT_COUNT, IMPORT_SEED)",
-        setup: "IMPORT_COUNT=${IMPORT_COUNT:-700}",
-        steps: IMPORTS,
+        steps: &[Script(
+            "imports",
+            "python3 -B tests/differential/run.py --screen \
+             --count ${IMPORT_COUNT:-700} --seed ${IMPORT_SEED:-1}",
+        )],
         profile: "dev",
         ..LONG_AS_ROOT
     },

@@ -231,7 +231,7 @@ async fn a_member_that_starts_at_another_address_is_found_there() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "test-long/timing: measures real time"]
+#[ignore = "test-long/endurance: measures real time"]
 async fn an_idle_cluster_answers_quickly() {
     let _machine = crate::ONE_AT_A_TIME.lock().await;
     let (members, _directories) = trio().await;
