@@ -9,6 +9,7 @@ import socket
 import subprocess
 import sys
 import time
+import tomllib
 from pathlib import Path
 
 import packets
@@ -131,6 +132,9 @@ class Machine:
 
     def wait_for_addresses(self, folder):
         """A new member takes its addresses at one of its next ticks."""
+        subnets = tomllib.loads((folder / "site/network.toml").read_text()).get("subnet", [])
+        if not any(subnet.get("pools") or subnet.get("pool") for subnet in subnets):
+            return
         end = time.monotonic() + PATIENCE
         while not json.loads(self.leasehold(folder, "cluster", "status", "--output", "json"))["free_addresses"]:
             if time.monotonic() > end:
