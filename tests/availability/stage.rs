@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
+use serde_json::{Map, Value};
 use tests::check::{Listing, Violation, check, events_around};
 use tests::cluster::Cluster;
 use tests::lab::{Lab, address, address6, relay};
@@ -285,9 +286,9 @@ impl Stage {
         let mut texts = Vec::new();
         let same = wait::until("state that is the same everywhere", wait::TIMEOUT, || {
             texts = self.cluster.members.iter().map(listing).collect::<Result<_>>().ok()?;
-            texts.windows(2).all(|pair| pair[0] == pair[1]).then_some(())
+            first_difference(&texts).is_none().then_some(())
         });
-        same.with_context(|| first_difference(&texts))?;
+        same.with_context(|| first_difference(&texts).unwrap_or_default())?;
         Ok(texts)
     }
 }
@@ -370,12 +371,29 @@ pub(crate) fn hold_rest(start: Instant, duration: Duration) {
 }
 
 /// The first line in which a member's listing differs from the first member's.
-fn first_difference(texts: &[String]) -> String {
+fn first_difference(texts: &[String]) -> Option<String> {
     for (number, text) in texts.iter().enumerate().skip(1) {
-        if let Some((one, two)) = texts[0].lines().zip(text.lines()).find(|(one, two)| one != two) {
-            return format!("m1: {one}\nm{}: {two}", number + 1);
+        if let Some((one, two)) =
+            texts[0].lines().zip(text.lines()).find(|(one, two)| !is_same_lease(one, two))
+        {
+            return Some(format!("m1: {one}\nm{}: {two}", number + 1));
         }
     }
     let lengths: Vec<usize> = texts.iter().map(|text| text.lines().count()).collect();
-    format!("{lengths:?} lines")
+    lengths.iter().any(|length| *length != lengths[0]).then(|| format!("{lengths:?} lines"))
+}
+
+/// Times are shown by the wall clock of the newest log entry. Its offset varies by a millisecond
+/// between entries, so two listings of one state can round a time to different seconds.
+fn is_same_lease(one: &str, two: &str) -> bool {
+    let split = |line: &str| {
+        let mut lease: Map<String, Value> =
+            serde_json::from_str(line.trim_end_matches(',')).ok()?;
+        let times = ["expires", "starts", "cltt"].map(|key| lease.remove(key)?.as_u64());
+        Some((lease, times.map(|time| time.unwrap_or(u64::MAX))))
+    };
+    one == two
+        || split(one).zip(split(two)).is_some_and(|((one, times), (two, other_times))| {
+            one == two && times.into_iter().zip(other_times).all(|(a, b)| a.abs_diff(b) <= 1)
+        })
 }
