@@ -227,24 +227,27 @@ impl Cluster {
         })
     }
 
-    /// Waits until all members have applied the same log, and no further entry is being written.
+    /// Waits until all members have applied every entry that any of them has in its log.
     /// Each must have a quorum: an isolated member receives the log, too, but only it knows the
     /// leases of its journal.
     ///
     /// # Errors
     /// This did not happen in time.
     pub fn wait_level(&self) -> Result<()> {
-        let mut before = None;
-        wait::until("level cluster", wait::TIMEOUT, || {
-            let applied: Vec<f64> =
-                self.members.iter().map(applied_with_quorum).collect::<Option<_>>()?;
-            let level = applied.windows(2).all(|pair| pair[0] == pair[1]);
-            // The index must be the same in two rounds. An entry that was being written has changed
-            // it.
-            let settled = level && before.as_ref() == Some(&applied);
-            before = Some(applied);
-            settled.then_some(())
-        })
+        // Even an idle cluster writes entries, so the indexes may never be seen equal. The second
+        // round covers commands that were still on their way to the leader during the first.
+        for _ in 0..2 {
+            let mut goal = None;
+            wait::until("level cluster", wait::TIMEOUT, || {
+                let previous = goal.take();
+                let (applied, last): (Vec<u64>, Vec<u64>) =
+                    self.members.iter().map(indexes_with_quorum).collect::<Option<_>>()?;
+                goal = last.into_iter().max();
+                (applied.into_iter().min()? >= previous?).then_some(())
+            })
+            .with_context(|| self.last_words())?;
+        }
+        Ok(())
     }
 
     /// The DHCP addresses of the servers.
@@ -304,12 +307,11 @@ pub fn status(at: &MemberProcess) -> Result<Value> {
     Ok(serde_json::from_str(&body)?)
 }
 
-/// Returns the index that a member has applied. `None` unless it has a quorum, and so has merged
-/// its journal.
-fn applied_with_quorum(member: &MemberProcess) -> Option<f64> {
-    let metric = |name, labels: &[&str]| member.metric(name, labels).ok().flatten();
-    ["quorum", "sole"].into_iter().find(|mode| metric("leasehold_mode", &[mode]) == Some(1.0))?;
-    metric("leasehold_raft_applied_index", &[])
+/// Returns the applied and the last index of a member's log. `None` unless it has a quorum, and so
+/// has merged its journal.
+fn indexes_with_quorum(member: &MemberProcess) -> Option<(u64, u64)> {
+    let status = status(member).ok().filter(|it| it["mode"] == "quorum" || it["mode"] == "sole")?;
+    status["applied_index"].as_u64().zip(status["last_log_index"].as_u64())
 }
 
 /// Returns the status of one member as another one sees it.
