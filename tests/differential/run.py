@@ -79,6 +79,7 @@ def check(name, seed, machines, arguments):
                 found = [str(failure)]
             if not found:
                 return counts
+            print(f"{name}, seed {seed}, differs with a wait of {wait} s: {found[0]}", flush=True)
             if arguments.keep:
                 ignored = shutil.ignore_patterns("data")
                 shutil.copytree(folder, arguments.keep / f"{name}-{seed}", ignore=ignored, dirs_exist_ok=True)

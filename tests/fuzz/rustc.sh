@@ -1,6 +1,6 @@
 #!/bin/sh
 # cargo calls this in place of rustc for our own crates: with the counters that the fuzzer reads,
-# with all checks, and with the modules `fuzz`. The other crates stay as `make test` has built them.
+# with all checks, and with the modules `fuzz`. The other crates are compiled as usual.
 # There is no unsafe code in what is fuzzed, so no sanitizer is needed.
 pass=-Cllvm-args=-sanitizer-coverage
 exec "$@" -Cpasses=sancov-module $pass-level=4 $pass-inline-8bit-counters $pass-pc-table \

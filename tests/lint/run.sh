@@ -85,7 +85,7 @@ check_workflows() {
     check actionlint actionlint "$@"
   else
     echo "SKIPPED workflows: install actionlint, or micromamba" >&2
-    [ -z "${CI:-}" ] || failed+=("actionlint (CI must not skip it)")
+    [[ ${CI:-0} =~ ^(0|false)$ ]] || failed+=("actionlint (CI must not skip it)")
   fi
 }
 

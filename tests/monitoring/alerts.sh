@@ -9,7 +9,7 @@
 # each `for:` and `interval:` is 4 s, and they look at the last minute instead of 5 or 15. One fault after the
 # other is staged. Then exactly the expected alerts must fire, and none when the fault is over. Every query
 # of the Grafana board must return data, too.
-# Environment: LEASEHOLD_BIN, RELAY_BIN, LOAD_BIN (leasehold-load), default: release/ in the target
+# Environment: LEASEHOLD_BIN, RELAY_BIN, LOAD_BIN (leasehold-load), default: debug/ in the target
 # folder; STAGES, the names of some stages (default: all); KEEP=1 keeps the work folder.
 # Exit status: 0 all checks passed, or nothing could be checked here (not root, no namespaces: it says
 # so); 1 a check failed.

@@ -1,5 +1,5 @@
 # What the suite with real members cannot wait for: the time that must pass before an alert, and days of history.
-# `promtool test rules` reads it (tests/run.sh monitoring).
+# `promtool test rules` reads it (make test-system PARTS=monitoring).
 rule_files: [../../ops/deploy/alerts.yml]
 evaluation_interval: 1m
 # Otherwise the order is random, and a group may not see what an earlier one records.

@@ -84,6 +84,7 @@ const LONG: Part = Part { tier: Tier::Long, profile: "checked", alone: true, ..Q
 const LONG_AS_ROOT: Part = Part { packages: SYSTEM.packages, needs_root: true, ..LONG };
 const UPGRADE: Part = Part {
     steps: &[Rust(Suite("availability"), "'upgrade from'")],
+    setup: FULL_SIZE,
     profile: "dev",
     ..LONG_AS_ROOT
 };
@@ -378,6 +379,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "schemathesis",
         about: "generated calls of the HTTP API (SCHEMATHESIS_OPTIONS)",
         steps: &[Script("schemathesis", "tests/schemathesis/run.sh ${SCHEMATHESIS_OPTIONS:-}")],
+        packages: &["python"],
         profile: "dev",
         ..LONG
     },
