@@ -2,8 +2,8 @@
 # build.sh: builds `leasehold` of a released commit from this clone's history, and prints its path.
 #
 # Usage: build.sh COMMIT
-# The program is kept in leasehold/released of $XDG_CACHE_HOME (default ~/.cache). It is a light build,
-# without debug assertions, which the released program did not have either.
+# The program is kept in leasehold/released of $XDG_CACHE_HOME (default ~/.cache). It is optimized
+# only a little, which is enough for tests.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 commit=$(git rev-parse --quiet --verify "${1:?name a commit}^{commit}") || {
@@ -19,14 +19,13 @@ if [ ! -x "$folder/leasehold" ]; then
   git archive "$commit" | tar -x -C "$folder/source"
   # With another version of RocksDB, the old program must read its files with its own.
   if [ "$(rocksdb_of .)" = "$(rocksdb_of "$folder/source")" ]; then
-    with_rocksdb=("$PWD/storage/with-rocksdb.sh" --light)
+    with_rocksdb=("$PWD/storage/with-rocksdb.sh")
   else
     with_rocksdb=(env -u ROCKSDB_LIB_DIR -u ROCKSDB_STATIC)
   fi
-  (cd "$folder/source" && CARGO_TARGET_DIR=$folder/target CARGO_INCREMENTAL=0 \
-    CARGO_PROFILE_DEV_DEBUG=0 CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=false CARGO_PROFILE_DEV_OVERFLOW_CHECKS=false \
-    "${with_rocksdb[@]}" cargo build --locked --package ops --bin leasehold) >&2
-  mv "$folder/target/debug/leasehold" "$folder/leasehold"
+  (cd "$folder/source" && CARGO_TARGET_DIR=$folder/target CARGO_PROFILE_RELEASE_OPT_LEVEL=1 \
+    "${with_rocksdb[@]}" cargo build --release --locked --package ops --bin leasehold) >&2
+  mv "$folder/target/release/leasehold" "$folder/leasehold"
   rm -rf "$folder/source" "$folder/target"
 fi
 echo "$folder/leasehold"

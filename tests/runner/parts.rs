@@ -85,7 +85,6 @@ const LONG_AS_ROOT: Part = Part { packages: SYSTEM.packages, needs_root: true, .
 const UPGRADE: Part = Part {
     steps: &[Rust(Suite("availability"), "'upgrade from'")],
     setup: FULL_SIZE,
-    profile: "dev",
     ..LONG_AS_ROOT
 };
 
