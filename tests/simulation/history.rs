@@ -20,7 +20,7 @@ fn holdings(table: &ReferenceTable) -> Vec<Holding> {
 }
 
 impl World {
-    /// Puts version 7 in force, and notes all promises from then on.
+    /// Raises the version, and notes all promises from then on.
     pub(crate) fn begin_history(&mut self) {
         self.healed = true;
         self.raise_version();

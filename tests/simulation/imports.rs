@@ -32,12 +32,12 @@ impl World {
         self.begin_import(me, address);
     }
 
-    /// Returns true if imports are announced. Otherwise the leader proposes that version.
+    /// Returns true if the version of this run is in force. Otherwise the leader proposes it.
     pub(crate) fn raise_version(&mut self) -> bool {
         let Some(leader) = self.leader_now() else { return false };
-        let is_raised = self.nodes[leader].table.globals().version >= AnnouncedImport::SINCE;
+        let is_raised = self.nodes[leader].table.globals().version >= self.version;
         if !is_raised {
-            self.propose(leader, vec![Command::RaiseVersion { version: AnnouncedImport::SINCE }]);
+            self.propose(leader, vec![Command::RaiseVersion { version: self.version }]);
         }
         is_raised
     }

@@ -9,7 +9,7 @@ use crate::members::{Clocks, MEMBERS_LEN_MAX, Node};
 use crate::oracle::{HOSTS_LEN, Oracle};
 use crate::packets::Packets;
 use crate::raft::Message;
-use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role};
+use replication_ledger::{ClientKey, Command, HardwareAddress, MemberId, Role, Version};
 use replication_member::{Event, limits};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,6 +73,8 @@ pub(crate) struct World {
     pub(crate) trouble: usize,
     /// The VPN of most requests.
     pub(crate) busy_vpn: usize,
+    /// The version to which an upgrade raises the cluster.
+    pub(crate) version: Version,
     /// True if the cluster also serves IPv6.
     pub(crate) has_ipv6: bool,
     /// The number of pauses, of ten, that are too short to interrupt contact.
@@ -176,6 +178,8 @@ impl World {
             busy_vpn: [0, 0, 1, 2][draws.below(4)],
             calm: [6, 9, 10, 10][draws.below(4)],
             packets_are_slow: false,
+            // Clusters keep the rules of version 7 during a rolling upgrade.
+            version: Version(if seed.is_multiple_of(7) { 7 } else { 8 }),
             has_ipv6: false,
             beyond_rate_one_in: None,
             imports: Vec::new(),
