@@ -40,6 +40,7 @@
 //! ```
 
 mod beyond_rate;
+mod change_stories;
 mod clients;
 mod disk;
 mod draws;

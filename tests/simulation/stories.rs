@@ -106,12 +106,14 @@ pub(crate) enum Story {
     OneOfPairBoots,
     /// An operator ends the wait for a server that is switched off.
     ResumedWithoutServer,
+    /// Clients move to other lines while a server with a journal is switched off.
+    ClientsMoveWhileOff,
     /// A story that needs IPv6. These are not in [`Story::ALL`].
     Ipv6(Story6),
 }
 
 impl Story {
-    pub(crate) const ALL: [Story; 42] = [
+    pub(crate) const ALL: [Story; 43] = [
         Story::CrashBeforeOutcome,
         Story::ReturnFarBehind,
         Story::HastyFree,
@@ -154,6 +156,7 @@ impl Story {
         Story::SmallerMcltForgotten,
         Story::OneOfPairBoots,
         Story::ResumedWithoutServer,
+        Story::ClientsMoveWhileOff,
     ];
 
     /// The stories of both families.
@@ -222,6 +225,7 @@ impl World {
             Story::SmallerMcltForgotten => self.smaller_mclt_forgotten(),
             Story::OneOfPairBoots => self.one_of_pair_boots(),
             Story::ResumedWithoutServer => self.resumed_without_server(),
+            Story::ClientsMoveWhileOff => self.clients_move_while_off(),
             Story::Ipv6(story) => self.play_story6(story),
         };
         trace!(

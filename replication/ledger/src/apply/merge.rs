@@ -16,6 +16,9 @@ use crate::{
     Reserved, RunningTime, Timestamp, Version, waits_for_unseen_in,
 };
 
+/// The version from which a transaction's time includes the time for which its member was off.
+const TRUE_CLTT_SINCE: Version = Version(8);
+
 /// A journal record with its times converted to the log's time.
 struct Arrived {
     record: JournalRecord,
@@ -49,8 +52,12 @@ impl Arrived {
             RunningTime::NEVER => Timestamp::NEVER,
             time => now.plus_millis(time.millis_since(sent_at)),
         };
-        let (until, cltt, since) =
-            (moment(record.until), moment(record.cltt), moment(record.since));
+        let (until, since) = (moment(record.until), moment(record.since));
+        // [AV-T2] The end of a promise may be late. A late transaction would replace newer ones.
+        let cltt = match span.filter(|_| globals.version >= TRUE_CLTT_SINCE) {
+            Some(span) => globals.wall_clock.moment_of(span.last, globals.log_time),
+            None => moment(record.cltt),
+        };
         Arrived { record, until, cltt, since, is_over, span }
     }
 

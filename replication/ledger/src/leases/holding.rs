@@ -100,6 +100,22 @@ impl WallClock {
         moment.plus_millis(step.map_or(0, |(_, difference)| *difference))
     }
 
+    /// Converts a past wall-clock time to the log's time. A time at which the log stood still
+    /// becomes the moment at which it continued.
+    pub(crate) fn moment_of(&self, wall: Timestamp, now: LogTime) -> Timestamp {
+        // The log's time never runs faster than real time, so this is a lower bound.
+        let earliest = now.from_wall(wall);
+        let mut moment = earliest;
+        for pair in self.steps.windows(2).rev() {
+            let ((_, difference_before), (begin, _)) = (pair[0], pair[1]);
+            if moment >= begin {
+                break;
+            }
+            moment = wall.plus_millis(difference_before.saturating_neg()).min(begin);
+        }
+        moment.max(earliest)
+    }
+
     /// Returns the earliest time that a leader's wall clock has shown during the `seconds` of the
     /// log's time before `now`. A record with an earlier wall time is older than that, whichever
     /// clocks were wrong meanwhile.
@@ -143,6 +159,27 @@ mod tests {
         check(3_500, 63_500);
         check(4_100, 4_100);
         assert_eq!(clock.wall_of(Timestamp::NEVER), Timestamp::NEVER);
+    }
+
+    // proves [AV-T2]
+    #[test]
+    fn a_wall_time_is_converted_across_outages_and_wrong_clocks() {
+        // Pairs of log time and wall time, in seconds. The last pair is the present.
+        let moment = |parts: &[(u64, u64)], wall: u64| {
+            let (mut clock, mut now) = (WallClock::default(), LogTime::default());
+            for (at, wall) in parts {
+                let [at, wall] = [*at, *wall].map(Timestamp::from_seconds);
+                now = LogTime { at, wall };
+                if clock.has_stepped(now) {
+                    clock.step(now);
+                }
+            }
+            clock.moment_of(Timestamp::from_seconds(wall), now).seconds()
+        };
+        let outage = [(1000, 1000), (1500, 1560), (1600, 1660)];
+        assert_eq!([1400, 1530, 1570].map(|wall| moment(&outage, wall)), [1400, 1500, 1510]);
+        assert_eq!(moment(&[(1000, 1000), (1500, 9000), (1600, 1600)], 1400), 1400, "corrected");
+        assert_eq!(moment(&[(1000, 9000), (1600, 1600)], 1400), 1400, "set back");
     }
 
     // proves [AV-T1]

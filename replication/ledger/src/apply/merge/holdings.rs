@@ -21,7 +21,7 @@ const TOLERANCE_MILLIS: i64 = 2_000;
 pub(super) struct Span {
     pub(super) begin: Timestamp,
     /// The client's last transaction.
-    last: Timestamp,
+    pub(super) last: Timestamp,
     pub(super) end: Timestamp,
 }
 
@@ -90,7 +90,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let Some(span) = arrived.span else { return Merged::History };
         let known = self.table.binding(arrived.record.address);
         let clock = &self.table.globals().wall_clock;
-        // In the log's time, a record looks newer by the time for which its member was off.
+        // Before version 8, a record looks newer by the time for which its member was off.
         let is_last = |held: &&Binding| {
             held.until <= self.now
                 && held.cltt <= arrived.cltt

@@ -3,6 +3,7 @@
 use super::*;
 use crate::{
     Details, Event, FirstTransaction, HeldSince, Holding, ImportedLease, LeaseEnd, Ownership,
+    Version,
 };
 
 impl Cluster {
@@ -207,5 +208,52 @@ fn the_next_client_of_an_address_has_a_later_transaction_than_the_former_one() {
         takes(&mut cluster, owner);
         let binding = cluster.table.binding(ip(1)).expect("it is taken");
         assert_eq!((&binding.client, binding.cltt), (&client(5), former.plus_millis(1)));
+    }
+}
+
+fn circuit(number: u8) -> Details {
+    Details::relayed(vec![1, 1, number].into())
+}
+
+// proves [AV-T2]
+#[test]
+fn a_server_that_was_off_does_not_move_a_client_back_to_its_old_line() {
+    // Entries of version 7 must replay as 0.2.0 applied them.
+    for (version, expected) in [(7, 1), (8, 2)] {
+        let mut cluster = Cluster::without_b();
+        cluster.commit(A, Command::RaiseVersion { version: Version(version) });
+        let old =
+            JournalRecord { details: circuit(1), ..journaled(&cluster, 1, (3005, 3005), 6605) };
+        cluster.now = NOW + 3020;
+        cluster.commit(A, Command::Bind(Box::new(Bind { details: circuit(2), ..bind_of(1, 1) })));
+        cluster.now = NOW + 3100;
+        cluster.merge_after(old, 3010, 90);
+        let binding = cluster.table.binding(ip(1)).expect("it is leased");
+        assert_eq!(binding.details, circuit(expected), "version {version}");
+        assert_eq!(binding.until.seconds(), NOW + 6695, "the end may be late");
+    }
+}
+
+// proves [AV-T2]
+#[test]
+fn the_newer_of_two_journals_wins_if_the_server_that_was_off_leads() {
+    for is_old_first in [true, false] {
+        let mut cluster = Cluster::without_b();
+        cluster.commit(A, Command::RaiseVersion { version: Version(8) });
+        let old =
+            JournalRecord { details: circuit(1), ..journaled(&cluster, 1, (3005, 3005), 6605) };
+        let new = JournalRecord {
+            member: A,
+            details: circuit(2),
+            ..journaled(&cluster, 1, (3020, 3020), 6620)
+        };
+        // The lease clock of B stood still for 90 s, and now gives the log its time.
+        (cluster.now, cluster.ahead) = (NOW + 3010, 90);
+        let mut merges = [(old, 3010, 90), (new, 3100, 0)];
+        merges.rotate_left(usize::from(!is_old_first));
+        for (record, ran_seconds, off_seconds) in merges {
+            cluster.merge_after(record, ran_seconds, off_seconds);
+        }
+        assert_eq!(cluster.table.binding(ip(1)).map(|it| &it.details), Some(&circuit(2)));
     }
 }
