@@ -6,9 +6,12 @@
 use super::Applying;
 use crate::{
     Binding, BindingState, KeyRange, Layout, LeaseKey, LedgerTable, LedgerView, Reserved,
-    Settings6, Timestamp, VpnNumber,
+    Settings6, Timestamp, Version, VpnNumber,
 };
 use std::net::Ipv6Addr;
+
+/// The version from which a merge does not take the end of a hold for the end of a promise.
+pub(super) const SEPARATE_SINCE: Version = Version(8);
 
 fn was_given_up(binding: &Binding) -> bool {
     binding.client.names_line()

@@ -6,7 +6,7 @@ mod prefixes;
 use self::holdings::Span;
 use super::dual_stack::Machine;
 use super::record::after_former;
-use super::{Applied, Applying};
+use super::{Applied, Applying, hold};
 use crate::cluster::partner_down::promised_in_this_epoch;
 use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
@@ -186,7 +186,9 @@ impl<T: LedgerTable> Applying<'_, T> {
     }
 
     fn put_merged(&mut self, mut arrived: Arrived, before: Option<Binding>, event: BindingEvent) {
-        let kept = before.as_ref().map_or(Timestamp(0), |before| before.until);
+        let ignores_hold = self.table.globals().version >= hold::SEPARATE_SINCE;
+        let end_of = |it: &Binding| if ignores_hold { it.promised_until() } else { it.until };
+        let kept = before.as_ref().map_or(Timestamp(0), end_of);
         // The promise began when the isolated member made it, not with the merge.
         let running = before.as_ref().filter(|before| before.state == BindingState::Active);
         let since = running.map_or(arrived.since, |before| before.state_since);

@@ -78,7 +78,7 @@ pub struct Binding {
     pub state_since: Timestamp,
     /// Since when the client has or had the address behind this relay agent.
     pub held_since: HeldSince,
-    /// The end of the promise, or of the quarantine of a declined address.
+    /// The end of the promise, of the quarantine of a declined address, or of a `hold`.
     pub until: Timestamp,
     /// Client-last-transaction-time (RFC 4388 §6.1), by the log's time.
     pub cltt: Timestamp,
@@ -123,6 +123,14 @@ impl Binding {
     /// sub-option is missing or truncated. For IPv6, see [`crate::RelayPath::sub_option`].
     pub fn relay_sub_option(&self, code: u8) -> Option<&[u8]> {
         self.details.relay_sub_option(code)
+    }
+
+    /// The end of the promise or quarantine. Unlike `until`, it does not include a `hold`.
+    pub(crate) fn promised_until(&self) -> Timestamp {
+        match self.state {
+            BindingState::Expired | BindingState::Released => self.until.min(self.state_since),
+            _ => self.until,
+        }
     }
 
     /// True if the binding has a holding that is not in the history yet.

@@ -62,3 +62,26 @@ fn a_shorter_hold_counts_for_prefixes_that_are_held_already() {
         assert!(is_bound(cluster.lease6("100::/56", 2)), "{seconds}");
     }
 }
+
+#[test]
+fn a_merge_does_not_turn_a_hold_into_a_lease() {
+    // Entries of version 7 must replay as 0.2.0 applied them.
+    for (version, is_leased) in [(7, true), (8, false)] {
+        let mut cluster = Cluster::with_ipv6(holding(HOLD_SECONDS));
+        cluster.done(A, Command::RaiseVersion { version: Version(version) });
+        let bind = on_line(7, cluster.bind6(prefix("100::/56"), 1));
+        assert!(is_bound(cluster.grant6(bind.clone())));
+        let (mut gate, mut now) = isolated(&cluster, Narrowing::default());
+        let renewed = gate.promise(5, &cluster.table, &promise(bind), now, PromiseLimit::Open);
+        let record = renewed.expect("a renewal").record;
+        cluster.go_on(VALID_SECONDS + 100, &[A, B]);
+        now.running = now.running.plus_millis(i64::from(VALID_SECONDS + 100) * 1000);
+        for merge in replication_member::plan_merges([record], 0, now) {
+            cluster.command(A, merge);
+        }
+        cluster.go_on(1, &[A, B]);
+        let state = cluster.state6(prefix("100::/56"));
+        assert_eq!(state == Some(BindingState::Active), is_leased, "version {version}");
+        assert!(!is_bound(cluster.lease6("100::/56", 2)), "the line keeps its prefix");
+    }
+}
