@@ -13,6 +13,9 @@ use std::net::Ipv6Addr;
 /// The version from which a merge does not take the end of a hold for the end of a promise.
 pub(super) const SEPARATE_SINCE: Version = Version(8);
 
+/// The version from which a line has at most one hold.
+const ONE_PER_LINE_SINCE: Version = Version(8);
+
 fn was_given_up(binding: &Binding) -> bool {
     binding.client.names_line()
         && matches!(binding.state, BindingState::Expired | BindingState::Released)
@@ -46,7 +49,32 @@ impl<T: LedgerTable> Applying<'_, T> {
         let Some(end) = hold_end(self.table, key).filter(|end| *end > self.now) else {
             return false;
         };
+        if self.table.globals().version >= ONE_PER_LINE_SINCE && !self.replace_holds(key) {
+            return false;
+        }
         self.hold_until(key, end);
+        true
+    }
+
+    /// Ends the other holds of this key's line. Returns false, and changes nothing, if the line has
+    /// a running or a newer lease.
+    fn replace_holds(&mut self, key: LeaseKey) -> bool {
+        let Some(own) = self.table.binding(key) else { return false };
+        let mut held = Vec::new();
+        for other in self.table.bindings_of_client(&own.client) {
+            if other.address == key || other.vpn() != own.vpn() {
+                continue;
+            }
+            if other.state == BindingState::Active || was_given_up(other) && other.cltt > own.cltt {
+                return false;
+            }
+            if was_given_up(other) && other.until > self.now {
+                held.push(other.address);
+            }
+        }
+        // Tables list the records of a client in different orders.
+        held.sort_unstable();
+        held.into_iter().for_each(|other| self.hold_until(other, self.now));
         true
     }
 

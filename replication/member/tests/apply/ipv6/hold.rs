@@ -85,3 +85,16 @@ fn a_merge_does_not_turn_a_hold_into_a_lease() {
         assert!(!is_bound(cluster.lease6("100::/56", 2)), "the line keeps its prefix");
     }
 }
+
+#[test]
+fn a_line_holds_only_its_newest_prefix() {
+    let mut cluster = held();
+    cluster.done(A, Command::RaiseVersion { version: Version(8) });
+    for lease in ["100:100::/56", "100:200::/56"] {
+        cluster.now += 1;
+        assert!(is_bound(cluster.grant6(on_line(7, cluster.bind6(prefix(lease), 1)))));
+    }
+    cluster.go_on(VALID_SECONDS + 6, &[A, B]);
+    let states = ["100::/56", "100:100::/56", "100:200::/56"].map(|it| cluster.state6(prefix(it)));
+    assert_eq!(states, [BindingState::Free, BindingState::Free, BindingState::Expired].map(Some));
+}
