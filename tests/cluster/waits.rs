@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use tests::client::{Client, Relay};
-use tests::cluster::Cluster;
+use tests::cluster::{Cluster, status};
 use tests::member::MemberProcess;
 use tests::wait;
 
@@ -115,4 +115,23 @@ fn the_addresses_of_a_lost_server_are_given_out_after_resume() -> Result<()> {
     }
     follow(at, &command, &["--yes"])?;
     (3..=4).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))
+}
+
+// proves [AV-W1]
+#[test]
+fn the_wait_for_a_revoked_infinite_lease_has_no_end_until_its_command_is_run() -> Result<()> {
+    let cluster = Cluster::start_with(1, false, NETWORK)?;
+    let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
+    wait::until("format 8", wait::TIMEOUT, || (status(at).ok()?["version"] == 8).then_some(()))?;
+    let (first, second) = (Client::new(1), Client::new(2));
+    at.succeed(&["host", "add", "plc", "--mac", &mac(&first), "--lease", "infinite"])?;
+    let address = first.obtain(&relay)?.yiaddr;
+    at.succeed(&["host", "set", "plc", "--blocked"])?;
+
+    let waits = json(at, &["wait", "list"])?;
+    ensure!(waits[0]["kind"] == "ended_lease" && waits[0]["until"].is_null(), "{waits}");
+    let command = waits[0]["command"].as_str().context("a command")?;
+    follow(at, command, &["--yes"])?;
+    assert_eq!(second.obtain(&relay)?.yiaddr, address);
+    Ok(())
 }

@@ -25,7 +25,7 @@ use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Batch, Binding, BindingState, Checksum, Claim, ClientKey, ConfiguredKeys, Event, Globals,
     HeldSince, Layout, LeaseKey, LogTime, MemberId, Ownership, Proposal, ReservationKey, Role,
-    Session, Settings, Timestamp,
+    Session, Settings, Timestamp, Version,
 };
 
 mod config_preview;
@@ -349,11 +349,13 @@ impl<T: LedgerTable> Applying<'_, T> {
     }
 
     /// Ends a promise before its time: for an operator, a new configuration or a partner-down.
-    /// `until` stays, because the client uses the address until then. An infinite promise would
-    /// never be over, so its `until` becomes the longest finite lease from now.
+    /// `until` stays, because the client uses the address until then. The client of an infinite
+    /// promise never renews, so only `Vacate` frees its address. Before version 8, its `until`
+    /// becomes the longest finite lease from now.
     fn reset(&mut self, address: LeaseKey) -> Applied {
         let (index, now) = (self.index, self.now);
-        let is_endless = |binding: &Binding| binding.until == Timestamp::NEVER;
+        let shortens = self.table.globals().version < Version(8);
+        let is_endless = |binding: &Binding| shortens && binding.until == Timestamp::NEVER;
         let seconds_max = match self.table.binding(address).is_some_and(is_endless) {
             true => finite_lease_seconds_max(self.table.globals()),
             false => 0,

@@ -1,13 +1,14 @@
 //! Records when leases begin and end, and what listeners have taken.
 
 use super::Applying;
+use crate::cluster::partner_down::finite_lease_seconds_max;
 use crate::leases::held_since::Ending;
 use crate::leases::reuse;
 use crate::log::command::Bind;
 use crate::view::LedgerTable;
 use crate::{
     BindingState, Event, EventId, HeldSince, Holding, LeaseEnd, LeaseKey, MemberId, MemberRecord,
-    Outcome, Session,
+    Outcome, Session, Timestamp,
 };
 
 impl<T: LedgerTable> Applying<'_, T> {
@@ -42,6 +43,11 @@ impl<T: LedgerTable> Applying<'_, T> {
             BindingState::Released => (self.now, LeaseEnd::Released),
             BindingState::Declined => (self.now, LeaseEnd::Declined),
             BindingState::Expired => (binding.until, LeaseEnd::Expired),
+            // A record without an end would name this client for all later leases, too.
+            BindingState::Reset if binding.until == Timestamp::NEVER => {
+                let longest = finite_lease_seconds_max(self.table.globals());
+                (self.now.plus_seconds(longest), LeaseEnd::Reset)
+            }
             // The client may use the address until the end that it was promised.
             _ => (binding.until, LeaseEnd::Reset),
         };

@@ -60,3 +60,24 @@ fn a_lease_without_end_can_be_ended() {
     pass(&mut cluster, 3);
     assert_eq!(cluster.state("10.0.0.1"), Some(BindingState::Free));
 }
+
+// proves [AV-Q4] [AV-W1]
+#[test]
+fn the_address_of_a_revoked_infinite_lease_is_held_until_it_is_vacated() {
+    let mut cluster = Cluster::new();
+    cluster.done(A, Command::RaiseVersion { version: Version(8) });
+    let address = ip("10.0.0.1");
+    assert!(is_bound(cluster.command(A, lease("10.0.0.1", 1, u32::MAX))));
+    cluster.done(A, Command::Reset { address });
+    cluster.now += 100_000_000;
+    pass(&mut cluster, 3);
+    assert_eq!(cluster.bind(A, "10.0.0.1", 2), refused(Refusal::NotYetFree));
+    let wait = replication_ledger::wait_of(&cluster.table, address);
+    assert_eq!(wait.map(|wait| wait.until), Some(Timestamp::NEVER));
+    let cltt = cluster.table.binding(address).expect("a record").cltt;
+    cluster.done(A, Command::Vacate { address, client: client(1), cltt });
+    pass(&mut cluster, 3);
+    assert!(is_bound(cluster.bind(A, "10.0.0.1", 2)));
+    let mut ended = cluster.table.events.iter().filter_map(|(_, event)| event.ended_holding());
+    assert!(ended.next().is_some_and(|holding| holding.end < time(cluster.now)));
+}
