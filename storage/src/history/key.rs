@@ -109,7 +109,8 @@ impl HistoryKey {
 }
 
 /// The last octets of each key of a holding. Two holdings of one address that began in the same
-/// second differ in their clients or lines.
+/// second differ in their clients, lines or times, so no write replaces a different record.
+// [AV-J2]
 pub(super) fn name_of(holding: &Holding) -> Vec<u8> {
     let client = holding.client.octets();
     let (address, holder) = match &holding.ipv6 {
@@ -119,6 +120,8 @@ pub(super) fn name_of(holding: &Holding) -> Vec<u8> {
         }
         Some(it) => (prefix_key(it.vpn(), it.prefix), [client, it.duid(), it.path()].concat()),
     };
+    let times = [holding.begin, holding.end].map(|moment| moment.0.to_be_bytes());
+    let holder = [&holder[..], times.as_flattened()].concat();
     let (begin, holder) = (holding.begin.seconds() as u32, hash(&holder) as u32);
     [&address[..], &begin.to_be_bytes(), &holder.to_be_bytes()].concat()
 }

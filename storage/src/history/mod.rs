@@ -200,7 +200,11 @@ impl History {
                 }
                 entries.status().map_err(unreadable)?;
             }
-            found[before_day..].sort_by_key(|holding| (holding.end, holding.begin));
+            let mut of_day = found.split_off(before_day);
+            of_day.sort_by_key(|holding| (holding.end, holding.begin, holding.client.clone()));
+            // A record that 0.2.0 has written or copied has another key, so it may be there twice.
+            of_day.dedup();
+            found.append(&mut of_day);
             day += 1;
         }
         found.truncate(limit);
@@ -283,6 +287,36 @@ mod tests {
         check(&address, 0, &[&first[1], &other[1]]);
         let since = history.complete_since().expect("reads");
         assert_eq!(since, Some(Timestamp::from_seconds(2 * DAY)));
+    }
+
+    // proves [AV-J2]
+    #[test]
+    fn records_of_one_client_that_begin_in_the_same_second_are_all_kept() {
+        let (short, long) = (holding(1, 1, 5, 31), holding(1, 1, 5, 50));
+        for order in [[&short, &long], [&long, &short]] {
+            let folder = tempfile::tempdir().expect("a temporary directory");
+            let history = History::open(folder.path(), Timestamp(9)).expect("opens");
+            for holding in order {
+                history.add(Version::FIRST, &[], std::slice::from_ref(holding)).expect("writes");
+            }
+            for key in [HistoryKey::Address(long.address), HistoryKey::CircuitId(vec![1])] {
+                let found = history.find(&key, Timestamp(0), 9).expect("reads");
+                assert_eq!(found, [short.clone(), long.clone()]);
+            }
+        }
+    }
+
+    #[test]
+    fn a_record_that_is_also_stored_under_an_older_key_is_found_once() {
+        let folder = tempfile::tempdir().expect("a temporary directory");
+        let history = History::open(folder.path(), Timestamp(9)).expect("opens");
+        let holdings = [holding(1, 1, 5, 31)];
+        history.add(Version::FIRST, &[], &holdings).expect("writes");
+        let mut copies = history.records_after(&[], usize::MAX).expect("reads");
+        copies.iter_mut().filter_map(|(key, _)| key.last_mut()).for_each(|hash| *hash ^= 1);
+        history.add_records(copies).expect("writes");
+        let found = history.find(&HistoryKey::Address(holdings[0].address), Timestamp(0), 9);
+        assert_eq!(found.expect("reads"), holdings);
     }
 
     #[test]
