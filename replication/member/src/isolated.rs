@@ -102,9 +102,7 @@ impl Isolated {
         away.extend(self.narrowing.ranges().iter().chain(&self.barred));
         away.extend(self.narrowing.keys_of_hosts(&applied.spaces).map(KeyRange::one));
         away.extend(applied.imports.iter().flat_map(|import| &import.ranges));
-        if self.narrowing.has_settings() {
-            away.extend(applied.ownership.iter().map(|(range, _)| range));
-        }
+        away.extend(self.narrowing.reconfigured_keys(applied));
         away.into_iter().for_each(|range| self.give_away(range));
     }
 

@@ -6,8 +6,8 @@
 //! may go only to the client that is named there. A narrowing never permits anything.
 
 use replication_ledger::{
-    Claim, Claim6, ClientKey, Command, JournalKind, KeyRange, LeaseKey, LedgerView, MemberId,
-    Prefix6, Settings, Spaces, VpnNumber,
+    Claim, Claim6, ClientKey, Command, Globals, JournalKind, KeyRange, LeaseKey, LedgerView,
+    MemberId, Prefix6, Settings, Spaces, VpnNumber, reconfigured_keys,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -191,9 +191,13 @@ impl Narrowing {
         unconfirmed.fold(applied.mclt_seconds, u32::min)
     }
 
-    /// True if there is an unconfirmed configuration.
-    pub(crate) fn has_settings(&self) -> bool {
-        !self.settings.is_empty()
+    /// The keys whose use an unconfirmed configuration changes. [`Narrowing::allows`] refuses their
+    /// promises, so they are not offered.
+    pub(crate) fn reconfigured_keys<'a>(
+        &'a self,
+        applied: &'a Globals,
+    ) -> impl Iterator<Item = KeyRange> + 'a {
+        self.settings.iter().flat_map(|settings| reconfigured_keys(applied, settings))
     }
 
     /// True if there is an unconfirmed loss or removal of this member.

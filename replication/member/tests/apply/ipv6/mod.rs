@@ -13,6 +13,7 @@ mod keys;
 mod lengths;
 mod recovery;
 mod reserved;
+mod unconfirmed;
 
 const GLOBAL: VpnNumber = VpnNumber::GLOBAL;
 const VALID_SECONDS: u32 = 600;
