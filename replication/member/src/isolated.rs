@@ -22,7 +22,7 @@ use crate::journal::{Journal, Kept, PromiseTime};
 use crate::limits;
 use crate::narrowing::Narrowing;
 use replication_ledger::{
-    Bind, Binding, BindingState, BucketMap, ClientKey, Globals, JournalKind, JournalRecord,
+    Bind, Binding, BindingState, BucketMap, Claim, ClientKey, Globals, JournalKind, JournalRecord,
     KeyRange, Layout, LeaseKey, LedgerView, MemberId, Ownership, Refusal, RequestedNames, Reserved,
     RunningTime, Session, Timestamp,
 };
@@ -134,7 +134,7 @@ impl Isolated {
         if !self.narrowing.allows(bind.claim(), applied) {
             return Err(Refusal::NotWhileIsolated);
         }
-        let binding = self.binding_in(applied, journal, bind.address);
+        let binding = self.binding_for(applied, journal, bind.claim());
         self.may_promise(applied, bind, binding, now, limit)?;
         // [AV-I4] No promise ends later than one MCLT from now, or later than the limit. But a
         // BOOTREPLY has no lease time, so an endless lease that the client has is recorded as such.
@@ -207,9 +207,25 @@ impl Isolated {
     }
 
     // [AV-I2] The address must be free and owned by this member, or reserved for this client only.
-    // It must not lie in a block that was in use before a crash.
     fn may_allocate(&self, applied: &impl LedgerView, bind: &Bind) -> Result<(), Refusal> {
-        let address = bind.address;
+        self.check_unused(applied, bind.address)?;
+        if applied.globals().ownership.of(bind.address) != Some(Ownership::Reserved) {
+            return Ok(());
+        }
+        // A reservation by circuit-id may fit two clients, and so may a host with several keys.
+        // Another member may serve the other one.
+        let key = bind.reservation.as_ref();
+        let is_named = key.is_some_and(|key| key.names_client(&bind.client, &bind.hardware))
+            || bind.claim().is_reserved_by_duid();
+        let is_one_client = is_named
+            && Reserved::of(applied, bind.address)
+                .is_some_and(|r| r.is_one_device(bind.client.is_ipv6()));
+        if is_one_client { Ok(()) } else { Err(Refusal::NotWhileIsolated) }
+    }
+
+    /// Checks that a free address is reserved or owned by this member, and that neither the others
+    /// nor this member before a crash can have used it.
+    fn check_unused(&self, applied: &impl LedgerView, address: LeaseKey) -> Result<(), Refusal> {
         if self.narrowing.lets_go(address, &applied.globals().spaces) {
             return Err(Refusal::Disowned);
         }
@@ -222,18 +238,7 @@ impl Isolated {
         }
         match applied.globals().ownership.of(address) {
             Some(Ownership::Owned(owner)) if owner == self.me => Ok(()),
-            // A reservation by circuit-id may fit two clients, and so may a host with several keys.
-            // Another member may serve the other one.
-            Some(Ownership::Reserved) => {
-                let key = bind.reservation.as_ref();
-                let is_named = key
-                    .is_some_and(|key| key.names_client(&bind.client, &bind.hardware))
-                    || bind.claim().is_reserved_by_duid();
-                let is_one_client = is_named
-                    && Reserved::of(applied, address)
-                        .is_some_and(|r| r.is_one_device(bind.client.is_ipv6()));
-                if is_one_client { Ok(()) } else { Err(Refusal::NotWhileIsolated) }
-            }
+            Some(Ownership::Reserved) => Ok(()),
             Some(Ownership::Owned(_)) => Err(Refusal::NotOwner),
             Some(Ownership::Disowned { .. }) => Err(Refusal::Disowned),
             None => Err(Refusal::NoPool),
@@ -359,6 +364,32 @@ impl Isolated {
         address: LeaseKey,
     ) -> Option<&'a Binding> {
         journal.shown(applied, self.me, address).or_else(|| applied.binding(address))
+    }
+
+    /// True if the newest record of the address is a release by this client, in the journal.
+    // [AV-I3] The client may take it back. Nobody frees the address before this member has settled
+    // the merged release, so that is as safe as if the release had been lost.
+    fn is_taken_back(
+        &self,
+        applied: &impl LedgerView,
+        journal: &Journal,
+        claim: Claim<'_>,
+    ) -> bool {
+        let shown = journal.shown(applied, self.me, claim.address);
+        shown.is_some_and(|it| it.state == BindingState::Released && claim.continues(it))
+    }
+
+    /// Returns the binding against which a promise to this client is checked.
+    fn binding_for<'a>(
+        &self,
+        applied: &'a impl LedgerView,
+        journal: &'a Journal,
+        claim: Claim<'_>,
+    ) -> Option<&'a Binding> {
+        match self.is_taken_back(applied, journal, claim) {
+            true => applied.binding(claim.address),
+            false => self.binding_in(applied, journal, claim.address),
+        }
     }
 }
 

@@ -179,7 +179,18 @@ impl<V: LedgerView> LedgerView for JournalView<'_, V> {
 
     fn may_offer(&self, claim: Claim<'_>, now: Timestamp) -> bool {
         let Some(isolated) = self.isolated else { return true };
-        let taken = self.binding(claim.address).filter(|it| it.state != BindingState::Free);
+        let taken = isolated.binding_for(self.applied, self.journal, claim);
+        let taken = taken.filter(|it| it.state != BindingState::Free);
+        // The caller sees a released lease of its client, so it has checked no owner or holder.
+        if isolated.is_taken_back(self.applied, self.journal, claim) {
+            let is_available = match taken {
+                Some(it) => it.state == BindingState::Active && claim.continues(it),
+                None => isolated.check_unused(self.applied, claim.address).is_ok(),
+            };
+            if !is_available {
+                return false;
+            }
+        }
         let usable = |binding: &Binding| match binding.state {
             BindingState::Active => !(isolated.is_limited && binding.until <= now),
             state => !state.is_ended(),

@@ -108,3 +108,35 @@ fn a_survivor_sets_aside_what_it_gains_by_entries_that_nobody_confirmed() {
     let set_aside = planned.expect("A is a server").set_aside;
     assert!(set_aside.iter().any(|range| range.contains(theirs)), "{set_aside:?}");
 }
+
+// proves [AV-I3]
+#[test]
+fn a_client_may_take_back_a_release_that_is_only_in_the_journal() {
+    // A committed lease, and one that was granted in isolation.
+    for (address, number) in [("10.0.0.5", 1), ("10.0.0.1", 2)] {
+        let mut cluster = Cluster::new();
+        assert!(is_bound(cluster.bind(B, "10.0.0.5", 1)));
+        let (mut gate, now) = isolated(&cluster, Narrowing::default());
+        let record = |gate: &mut JournalGate, command: &Command| {
+            gate.promise(5, &cluster.table, command, now, PromiseLimit::Open).map(drop)
+        };
+        let is_offered = |gate: &JournalGate, number| {
+            let client = client(number);
+            gate.view(&cluster.table).may_offer(Claim::ipv4(ip(address), &client, None), now.lease)
+        };
+        let release =
+            Command::Release { address: ip(address), client: client(number), base_index: 0 };
+        for _ in 0..2 {
+            assert_eq!(record(&mut gate, &bind(address, number)), Ok(()));
+            assert_eq!(record(&mut gate, &release), Ok(()));
+            assert_eq!(record(&mut gate, &bind(address, 9)), Err(Refusal::NotYetFree));
+            assert!(is_offered(&gate, number) && !is_offered(&gate, 9));
+        }
+        // The others may have committed the release, and freed the address.
+        let mut narrowing = Narrowing::default();
+        narrowing.by_log([&release]);
+        gate.update(&cluster.table, Unconfirmed { narrowing, log_changes: 1 });
+        assert_eq!(record(&mut gate, &bind(address, number)), Err(Refusal::NotWhileIsolated));
+        assert!(!is_offered(&gate, number));
+    }
+}
