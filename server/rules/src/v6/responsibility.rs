@@ -3,7 +3,8 @@
 //! 1. A Request is answered by the member whose offer it names.
 //! 2. A message that names a free lease is answered by its owner, which alone can promise it, or
 //!    knows that it was not promised.
-//! 3. Any other message is answered by the owner of the client's bucket.
+//! 3. Any other message is answered by the owner of the client's bucket. An isolated member that
+//!    can be outvoted leaves it to the majority, which has full lifetimes and the held prefixes.
 //!
 //! The others answer if that member does not serve, or if the client has waited for
 //! `cluster.takeover`. Two answers do no harm: the lease that the client does not take runs out.
@@ -13,7 +14,9 @@ use super::request::Request;
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
 use crate::takeover::has_waited;
-use replication_ledger::{LedgerView, MemberId, Ownership, bucket_of};
+use replication_ledger::{
+    BindingState, LedgerView, MemberId, Ownership, VALID_SECONDS_MIN, bucket_of,
+};
 use replication_member::Mode;
 use server_wire::v6::MessageType;
 
@@ -63,8 +66,12 @@ fn is_for_another<V: LedgerView>(
     }
     let is_first_request = is_request && request.message.elapsed_centiseconds() == Some(0);
     let is_not_lost = |owner| globals.members.get(&owner).is_some_and(|it| it.serves());
+    let may_be_outvoted = || globals.members.values().filter(|it| !it.removed).count() > 2;
     match owner_of_free {
         Some(owner) if owner == context.me.id => false,
+        _ if context.mode == Mode::Isolated && may_be_outvoted() => {
+            !is_urgent(request, ias, context)
+        }
         // In a partition both sides advertise. The client has just heard the other one.
         Some(_) if is_request && context.mode == Mode::Isolated => true,
         // A member that has lost its direct links does not count as serving, but answers relay agents.
@@ -72,6 +79,19 @@ fn is_for_another<V: LedgerView>(
         Some(owner) if context.serves_instead(owner) => true,
         _ => bucket_owner(request, context).is_some_and(|owner| context.serves_instead(owner)),
     }
+}
+
+/// True if the client renews a lease that may expire before its retransmission is answered.
+fn is_urgent<V: LedgerView>(
+    request: &Request<'_>,
+    ias: &[Association<'_>],
+    context: &DecisionContext<'_, V>,
+) -> bool {
+    let soon = context.now.plus_seconds(VALID_SECONDS_MIN);
+    let named = ias.iter().flat_map(Association::named);
+    let mut known = named.filter_map(|lease| context.view.binding6(request.link.vpn, lease));
+    matches!(request.message.message_type, MessageType::RENEW | MessageType::REBIND)
+        && known.any(|it| it.state == BindingState::Active && it.until < soon)
 }
 
 /// Returns the member that has the client's bucket. All IAs of a client have the same one.

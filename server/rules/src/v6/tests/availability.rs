@@ -28,6 +28,27 @@ fn another_member_answers_after_takeover_or_when_the_owner_is_gone() {
     assert!(fixture.reply(&renew).summary.has_lease);
 }
 
+// proves [AV-Q7]
+#[test]
+fn an_isolated_member_that_can_be_outvoted_answers_only_after_takeover() {
+    let mut fixture = Fixture6::new();
+    let leases = fixture.obtain(&router(1));
+    let (member, name, role) = (MemberId(3), "witness".into(), Role::Witness);
+    fixture.succeed(Command::Enroll { member, name, role, server_identifier: None, key: None });
+    fixture.cluster.mode = Mode::Isolated;
+    for ask in [router(1).then(Type::RENEW, &leases), router(2)] {
+        assert_eq!(fixture.serve(&ask), Err(DropReason::NotMyBucket));
+        assert_eq!(fixture.reply(&after_seconds(&ask, 9)).leases().len(), 1);
+    }
+    let offered = fixture.reply(&after_seconds(&router(3), 9)).leases();
+    assert_eq!(fixture.reply(&router(3).then(Type::REQUEST, &offered)).leases(), offered);
+
+    let left = fixture.binding(offered[0]).until.seconds_since(fixture.cluster.now);
+    fixture.cluster.pass(u64::from(left) - 30);
+    let urgent = router(3).then(Type::RENEW, &offered);
+    assert_eq!(fixture.reply(&urgent).leases(), offered, "a lease that is about to expire");
+}
+
 #[test]
 fn a_request_for_the_offer_of_a_dead_member_gets_another_lease() {
     let mut fixture = Fixture6::new();
