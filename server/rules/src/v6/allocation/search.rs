@@ -75,7 +75,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         if !view.may_offer(self.claim(choice), now) {
             return Err(DropReason::Refused(Refusal::NotWhileIsolated));
         }
-        if self.is_given_already(key) {
+        if self.is_given_already(key) || self.is_leased_to_clone(choice) {
             return Err(DropReason::Refused(Refusal::HeldByAnother));
         }
         // A lease that was ended early is in use until the end that its client was told.
@@ -117,6 +117,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             self.own_record(choice.prefix).is_none_or(|it| it.state == BindingState::Free)
                 && self.is_for_clients(choice.prefix, offers)
                 && !self.is_given_already(choice.key)
+                && !self.is_leased_to_clone(&choice)
                 && !self.own_records().any(is_current)
                 && may_adopt(context.view, self.claim(&choice)).is_ok();
         is_permitted.then_some(Choice { is_adopted: true, ..choice })
@@ -162,6 +163,30 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
     fn is_own(&self, binding: &Binding, prefix: Prefix6) -> bool {
         prefix.is_address() == self.ia.is_for_addresses()
             && self.ia.claim(self.request, (binding.address, prefix), None).continues(binding)
+            && !self.is_of_another_line(binding)
+    }
+
+    /// True if the ledger would pass this lease to the IA by its DUID, although another line has it.
+    fn is_leased_to_clone(&self, choice: &Choice<'_>) -> bool {
+        let binding = self.context.view.binding(choice.key);
+        binding.filter(|it| it.state != BindingState::Free).is_some_and(|it| {
+            self.is_of_another_line(it)
+                && choice.reservation.is_none()
+                && self.claim(choice).continues(it)
+        })
+    }
+
+    /// True if the binding has another client key, and its relay agent has named another line.
+    // [AV-S2] A lease changes its identity only on its stored line, because DUIDs may be cloned.
+    fn is_of_another_line(&self, binding: &Binding) -> bool {
+        let parsed = self.request.parsed;
+        let differs = |(code, sent): (u8, Option<&[u8]>)| {
+            sent.zip(binding.relay_sub_option(code)).is_some_and(|(sent, stored)| sent != stored)
+        };
+        // Each option with the code of the same sub-option of option 82.
+        let line =
+            || [(1, parsed.interface_id()), (2, parsed.remote_id()), (6, parsed.subscriber_id)];
+        binding.client != self.ia.client && line().into_iter().any(differs)
     }
 
     /// Returns the newest records of this IA in its VPN.

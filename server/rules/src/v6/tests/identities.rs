@@ -57,6 +57,27 @@ fn a_lease_survives_a_change_of_identify_by() {
     assert_eq!(fixture.reply(&client.then(Type::RENEW, &prefix)).leases(), prefix);
 }
 
+// proves [AV-S2]
+#[test]
+fn a_change_of_identify_by_gives_no_cloned_router_the_prefix_of_another_line() {
+    for identify_by in [IdentifyBy::InterfaceId, IdentifyBy::Duid] {
+        let mut fixture = with_rules(|it| it.identify_by = IdentifyBy::RemoteId);
+        let clones = ["a", "b", "c"].map(|it| router(7).behind(it).relayed_with(18, it.as_bytes()));
+        let prefixes = clones.each_ref().map(|clone| fixture.obtain(clone));
+        fixture.configure(|it| it.ipv6.subnets[0].clients.identify_by = identify_by);
+        let wish = fixture.reply(&clones[0].then(Type::SOLICIT, &prefixes[2]));
+        assert_ne!(wish.leases(), prefixes[2]);
+        fixture.reply(&clones[0].then(Type::RELEASE, &prefixes[2]));
+        assert_eq!(fixture.binding(prefixes[2][0]).state, BindingState::Active);
+        for (clone, prefix) in clones.iter().zip(&prefixes) {
+            let message_type =
+                if identify_by == IdentifyBy::Duid { Type::RENEW } else { Type::SOLICIT };
+            let named = if identify_by == IdentifyBy::Duid { &prefix[..] } else { &[] };
+            assert_eq!(fixture.reply(&clone.then(message_type, named)).leases(), *prefix);
+        }
+    }
+}
+
 #[test]
 fn hold_keeps_a_released_prefix_for_its_line() {
     let mut fixture =
