@@ -190,6 +190,13 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.end_for_client(address, &client, base_index, BindingEvent::Decline, quarantine)
             }
             Command::Reset { address } => self.reset(address),
+            Command::Revoke { address, base_index } => {
+                self.check_session(sender, session)?;
+                match self.table.binding(address) {
+                    Some(known) if known.changed_index > base_index => Err(Refusal::PromisedSince),
+                    _ => self.reset(address),
+                }
+            }
             Command::Vacate { address, client, cltt } => self.vacate(address, &client, cltt),
             Command::Expire { addresses } => Ok(self.each(&addresses, Self::expire)),
             Command::Free { addresses } => Ok(self.each(&addresses, Self::free)),
@@ -348,7 +355,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         self.ended(address, was_held, ended)
     }
 
-    /// Ends a promise before its time: for an operator, a new configuration or a partner-down.
+    /// Ends a promise before its time: for an operator, a revocation or a partner-down.
     /// `until` stays, because the client uses the address until then. The client of an infinite
     /// promise never renews, so only `Vacate` frees its address. Before version 8, its `until`
     /// becomes the longest finite lease from now.

@@ -65,6 +65,7 @@ impl Narrowing {
             Command::Release { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
+            | Command::Revoke { address, .. }
             | Command::Vacate { address, .. } => {
                 self.ended.insert(*address);
             }

@@ -208,6 +208,8 @@ variants! {
             31 UpdateNames(addresses),
             32 SetSalt(salt),
             33 Register(registration);
+        since 8:
+            34 Revoke { address, base_index };
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }

@@ -6,11 +6,12 @@ use super::network::{LINK, duid_of, lease_of, position_of};
 use super::{ADDRESSES, PREFIXES};
 use crate::clients::Asker;
 use crate::leased::Leased;
+use crate::members::Waiter;
 use crate::oracle::{HOSTS_LEN, Proof};
 use crate::packets::facts_of;
 use crate::world::{World, trace};
 use replication_ledger::{BindingState, Command, LedgerView, Prefix6, Reserved};
-use replication_member::{Event, GatedOutcome, Mode, Observation};
+use replication_member::{Event, GatedOutcome, Mode, Observation, Proposer};
 use server_rules::NetworkIndex;
 use server_rules::v6::{
     Answer, Arrival, HeldReplies, Intent, ParsedMessage, PendingReply, answer, decide, encode_reply,
@@ -108,6 +109,10 @@ impl World {
                     );
                 }
             }
+            // The Reply only revokes leases. It counts as lost, so that its client keeps them.
+            Some(Decided::Propose(commands, _)) if commands[0].bind().is_none() => {
+                self.propose_as(me, Proposer::Client(number), commands, Waiter::Nobody);
+            }
             Some(Decided::Propose(commands, held)) => {
                 let asker = Asker { client: sent.client, requested_at: sent.at, held: Some(held) };
                 self.promise_now_or_late(me, number, asker, commands);
@@ -181,7 +186,7 @@ impl World {
                     self.check_taken_leases(me, &sent, &reply);
                 }
                 let leases = leases_in(&reply);
-                assert_eq!(leases.len(), proofs.len(), "each lease has one command");
+                assert!(leases.len() <= proofs.len(), "each lease has a command");
                 self.counts.encoded_replies += 1;
                 self.counts.double_replies += u64::from(leases.len() > 1);
                 for ((lease, seconds), proof) in leases.into_iter().zip(proofs) {

@@ -21,8 +21,8 @@ pub enum BindingState {
     Released,
     /// The client found the address in use (DHCPDECLINE). No client may get it before `until`.
     Declined,
-    /// The binding was ended by an operator, a new configuration, a partner-down, or the end of a
-    /// quarantine.
+    /// The binding was ended by an operator, a reply to its client, a partner-down, or the end of a
+    /// quarantine. Before version 8, also by a new configuration.
     Reset,
     /// The address is free. The record stays, because it names the last client.
     Free,

@@ -257,9 +257,20 @@ pub enum Command {
     SetSalt(Salt),
     /// Adds an address that a DHCPv6 client has chosen itself to the history.
     Register(Box<Registration>),
+    /// Ends a promise whose client has been told to stop using it. As after [`Command::Reset`], the
+    /// address stays unused until the end of the promise, because the reply may be lost.
+    Revoke {
+        /// The address.
+        address: LeaseKey,
+        /// [`crate::Binding::changed_index`] as the sender saw it. A newer promise does not end.
+        base_index: u64,
+    },
 }
 
 impl Command {
+    /// The version from which a configuration revokes no lease, and [`Command::Revoke`] exists.
+    pub const REVOKE_SINCE: Version = Version(8);
+
     /// True if the command configures IPv6, so that [`Command::SetSalt`] should precede it.
     pub fn configures_ipv6(&self) -> bool {
         match self {
@@ -287,6 +298,7 @@ impl Command {
             Command::Release { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
+            | Command::Revoke { address, .. }
             | Command::Vacate { address, .. }
             | Command::RecordDnsResult { address, .. } => Some(*address),
             _ => None,
@@ -299,6 +311,7 @@ impl Command {
             Command::Release { address, .. }
             | Command::Decline { address, .. }
             | Command::Reset { address }
+            | Command::Revoke { address, .. }
             | Command::Vacate { address, .. } => Some(*address),
             // It may displace the lease of another client.
             Command::Adopt(bind) => Some(bind.address),

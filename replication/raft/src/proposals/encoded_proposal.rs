@@ -97,6 +97,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::Release { .. }
         | Command::Decline { .. }
         | Command::Reset { .. }
+        | Command::Revoke { .. }
         | Command::Vacate { .. }
         | Command::Resume { .. }
         | Command::Adopt(_)

@@ -388,6 +388,7 @@ fn named_after(log: &dyn LogStore, index: u64) -> Result<BTreeSet<LeaseKey>, Rep
                 Command::Release { address, .. }
                 | Command::Decline { address, .. }
                 | Command::Reset { address }
+                | Command::Revoke { address, .. }
                 | Command::Vacate { address, .. } => named.extend([*address]),
                 Command::Expire { addresses } | Command::Free { addresses } => {
                     named.extend(addresses);

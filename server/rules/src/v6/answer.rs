@@ -15,13 +15,15 @@ use std::ops::Range;
 pub struct LeaseReply<'m> {
     pub(super) plan: ReplyPlan<'m>,
     pub(super) commands_len: usize,
+    /// The number of further commands, which follow. Their outcomes do not affect the Reply.
+    pub(super) optional_len: usize,
     pub(super) duid_changed: bool,
     pub(super) ended: Vec<Prefix6>,
 }
 
 impl<'m> LeaseReply<'m> {
     pub(super) fn new(plan: ReplyPlan<'m>, commands_len: usize) -> LeaseReply<'m> {
-        LeaseReply { plan, commands_len, duid_changed: false, ended: Vec::new() }
+        LeaseReply { plan, commands_len, optional_len: 0, duid_changed: false, ended: Vec::new() }
     }
 
     /// See [`ReplyPlan::leases`].
@@ -44,6 +46,7 @@ pub struct HeldReplies(Vec<u8>);
 pub struct PendingReply {
     octets: Range<usize>,
     commands_len: usize,
+    optional_len: usize,
     /// The keys of the leases that it grants.
     keys: [Option<LeaseKey>; 2 * IAS_PER_TYPE_MAX],
     summary: Summary,
@@ -53,7 +56,7 @@ pub struct PendingReply {
 impl HeldReplies {
     /// Encodes a reply while its request is available.
     pub fn hold(&mut self, reply: &LeaseReply<'_>) -> PendingReply {
-        let LeaseReply { ref plan, commands_len, duid_changed, ref ended } = *reply;
+        let LeaseReply { ref plan, commands_len, optional_len, duid_changed, ref ended } = *reply;
         let is_decline = plan.request.message.message_type == MessageType::DECLINE;
         let start = self.0.len();
         encode_reply(plan, &mut self.0);
@@ -61,6 +64,7 @@ impl HeldReplies {
         PendingReply {
             octets: start..self.0.len(),
             commands_len,
+            optional_len,
             keys: std::array::from_fn(|_| granted.next()),
             summary: Summary { duid_changed, ..plan.summary() },
             declined: ended.first().filter(|_| is_decline).map(|lease| lease.address),
@@ -81,7 +85,7 @@ impl HeldReplies {
 impl PendingReply {
     /// Returns the number of commands for whose outcomes it waits.
     pub fn commands_len(&self) -> usize {
-        self.commands_len
+        self.commands_len + self.optional_len
     }
 
     /// Returns the reply in short.
@@ -139,8 +143,10 @@ pub fn answer(
 ) -> Answer {
     let objections =
         (0..pending.commands_len).map(|_| pending.objection(outcomes.next().flatten()));
+    let objection = objections.fold(None, Option::or);
+    outcomes.take(pending.optional_len).for_each(drop);
     // The offers stay, so that this member also answers the second attempt.
-    if let Some(answer) = objections.fold(None, Option::or) {
+    if let Some(answer) = objection {
         return answer;
     }
     pending.keys.iter().flatten().for_each(|key| offers.settle(*key));

@@ -2,6 +2,7 @@
 
 use super::{Decided, Intent};
 use crate::context::DecisionContext;
+use crate::revocation::Revocation;
 use crate::v6::allocation::{Choice, Search};
 use crate::v6::answer::LeaseReply;
 use crate::v6::reply::{Grant, IaReply, ReplyPlan};
@@ -40,15 +41,22 @@ pub(super) fn check_authority<V: LedgerView>(
     }
 }
 
-/// Returns a command for each lease of a Reply. A Reply without leases is sent at once.
+/// Returns a command for each lease of a Reply, and then for each that it revokes. A Reply without
+/// either is sent at once.
 // [V-22] So a Reply has no lease that is not committed.
 pub(super) fn promise<'m, V: LedgerView>(
     mut plan: ReplyPlan<'m>,
+    revocations: Vec<Revocation>,
     context: &DecisionContext<'m, V>,
 ) -> Decided<'m> {
     let (request, len) = (&plan.request, plan.grants().count());
-    if len == 0 {
+    let optional_len = revocations.len();
+    let revocations = revocations.into_iter().map(Revocation::command);
+    if len + optional_len == 0 {
         return Ok(Intent::Reply(plan));
+    } else if len == 0 {
+        let reply = LeaseReply { optional_len, ..LeaseReply::new(plan, 0) };
+        return Ok(Intent::Promise { commands: revocations.collect(), reply });
     }
     plan.reconfigure_key = reconfigure::key_for(request, context);
     let running = |grant: &Grant<'_>| {
@@ -66,12 +74,13 @@ pub(super) fn promise<'m, V: LedgerView>(
     commands.extend(
         grants.zip(devices).map(|((iaid, grant), it)| command(request, iaid, grant, it, has_key)),
     );
+    commands.extend(revocations);
     let has_other_duid = |held: &Details6| held.duid() != request.duid;
     let duid_changed = request.chosen_identity().is_some()
         && plan.grants().filter_map(running).any(has_other_duid);
     Ok(Intent::Promise {
         commands,
-        reply: LeaseReply { duid_changed, ..LeaseReply::new(plan, len) },
+        reply: LeaseReply { optional_len, duid_changed, ..LeaseReply::new(plan, len) },
     })
 }
 

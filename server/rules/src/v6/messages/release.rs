@@ -76,13 +76,18 @@ fn running<'m, V: LedgerView>(
 
 /// Checks that the message comes from the link and the line of the lease. A forger needs nothing
 /// else but the DUID and the address of its victim.
-fn check_place(
+pub(super) fn check_place(
     binding: &Binding,
     held: &Details6,
     request: &Request<'_>,
 ) -> Result<(), DropReason> {
     let link = request.link;
-    let is_on_link = !link.is_elsewhere(held) && place_of(link, held.prefix).is_some();
+    let has_no_subnet = || {
+        held.prefix.is_address()
+            && link.settings.subnet_position(link.vpn, held.prefix.address).is_none()
+    };
+    let is_on_link =
+        !link.is_elsewhere(held) && (place_of(link, held.prefix).is_some() || has_no_subnet());
     // An imported lease has no line, and a link without lines may have several relay agents.
     let line = binding.line();
     let is_on_line = matches!(line, Line::Unnamed6(_)) || line == request.line();

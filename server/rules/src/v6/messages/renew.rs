@@ -6,9 +6,11 @@
 
 use super::Decided;
 use super::grant::{check_authority, granting, promise};
+use super::release::check_place;
 use super::solicit::assign;
 use crate::allocation::offers::Offers;
 use crate::context::DecisionContext;
+use crate::revocation::Revocation;
 use crate::v6::allocation::{Choice, Search};
 use crate::v6::association::Association;
 use crate::v6::reply::{IaReply, ReplyPlan};
@@ -37,9 +39,14 @@ pub(super) fn renew<'m, V: LedgerView>(
 ) -> Decided<'m> {
     check_authority(context)?;
     let (mut replies, mut reason) = (Vec::with_capacity(ias.len()), None);
+    let mut revocations = Vec::new();
     for ia in ias {
-        match extend(&Search { request: &request, ia, context, earlier: &replies }, offers) {
-            Ok(reply) => replies.push(reply),
+        let search = Search { request: &request, ia, context, earlier: &replies };
+        match extend(&search, offers) {
+            Ok(reply) => {
+                revocations.extend(reply.revoked.iter().filter_map(|it| revocation(&search, *it)));
+                replies.push(reply);
+            }
             Err(uncertain) => reason = reason.or(Some(uncertain)),
         }
     }
@@ -50,7 +57,15 @@ pub(super) fn renew<'m, V: LedgerView>(
     if replies.is_empty() || reason.is_some() && !replies.iter().any(has_news) {
         return Err(reason.unwrap_or(DropReason::MissingOption));
     }
-    promise(ReplyPlan { reason, ..ReplyPlan::new(request, replies) }, context)
+    promise(ReplyPlan { reason, ..ReplyPlan::new(request, replies) }, revocations, context)
+}
+
+/// Returns the end of a lease that gets lifetimes of 0, if this message could also release it.
+fn revocation<V: LedgerView>(search: &Search<'_, '_, V>, lease: Prefix6) -> Option<Revocation> {
+    let binding = search.own_record(lease)?;
+    let held = binding.ipv6().filter(|held| held.duid() == search.request.duid)?;
+    check_place(binding, held, search.request).ok()?;
+    Revocation::of(binding, search.context)
 }
 
 /// Returns the answer to one IA, or the reason why it is left out.

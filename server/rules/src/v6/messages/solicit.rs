@@ -28,7 +28,7 @@ pub(super) fn solicit<'m, V: LedgerView>(
         && bucket_owner(&request, context) == Some(context.me.id);
     let plan = assign_all(request, ias, context, offers)?;
     match commits_at_once && plan.grants().next().is_some() {
-        true => promise(plan, context),
+        true => promise(plan, Vec::new(), context),
         false => Ok(Intent::Reply(ReplyPlan { message_type: MessageType::ADVERTISE, ..plan })),
     }
 }
@@ -40,7 +40,7 @@ pub(super) fn request<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
     offers: &mut Offers,
 ) -> Decided<'m> {
-    promise(assign_all(request, ias, context, offers)?, context)
+    promise(assign_all(request, ias, context, offers)?, Vec::new(), context)
 }
 
 fn assign_all<'m, V: LedgerView>(

@@ -188,3 +188,26 @@ fn each_reserved_prefix_of_a_host_goes_to_an_ia_and_stays_there() {
     reserved.reverse();
     assert_eq!(fixture.obtain(&solicit), reserved);
 }
+
+#[test]
+fn a_lease_that_gets_lifetimes_of_zero_is_revoked_in_the_ledger() {
+    let (mut fixture, client) = (Fixture6::new().upgraded(), Ask::solicit(1).only(NA).behind("a"));
+    let old = fixture.obtain(&client);
+    let reserved = lease("2001:db8:1::7");
+    fixture.configure(|it| {
+        let key = ReservationKey::Duid(duid(1).into());
+        let reservation =
+            Reservation6 { address: Some(reserved.address), ..Reservation6::new(key) };
+        it.ipv6.subnets[0].reservations.push(reservation);
+    });
+    fixture.cluster.settle();
+    fixture.succeed(Command::Grant { range: KeyRange::one(fixture.key(reserved)), owner: None });
+
+    let forged = Ask::solicit(1).only(NA).on(SECOND_LINK).behind("b").then(Type::REBIND, &old);
+    assert_eq!(fixture.reply(&forged).revoked(), old);
+    assert_eq!(fixture.binding(old[0]).state, BindingState::Active, "from another link");
+
+    let reply = fixture.reply(&client.then(Type::RENEW, &old));
+    assert_eq!((reply.leases(), reply.revoked()), (vec![reserved], old.clone()));
+    assert_eq!(fixture.binding(old[0]).state, BindingState::Reset);
+}

@@ -17,6 +17,12 @@ use server_wire::v6::{MessageType as Type, OptionCode, StatusCode};
 const SECOND_LINK: &str = "2001:db8:2::1";
 
 impl Fixture6 {
+    /// Raises the version from 7 to 8.
+    fn upgraded(mut self) -> Fixture6 {
+        self.succeed(Command::RaiseVersion { version: Version(8) });
+        self
+    }
+
     fn binding(&self, lease: Prefix6) -> &Binding {
         self.cluster.table.binding6(VpnNumber::GLOBAL, lease).expect("a record")
     }
