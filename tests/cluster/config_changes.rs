@@ -6,8 +6,9 @@ use std::process::Output;
 
 use anyhow::{Context, Result, ensure};
 use tests::client::Client;
-use tests::cluster::{Cluster, NETWORK};
+use tests::cluster::{Cluster, NETWORK, status};
 use tests::member::MemberProcess;
+use tests::packet::kind;
 use tests::wait;
 
 /// Writes the configuration that a member shows to a file, with one change. Returns the path.
@@ -129,5 +130,31 @@ fn a_folder_is_one_configuration() -> Result<()> {
     ensure!(subnets.contains("10.64.0.0/16") && subnets.contains("10.16.0.0/12"), "{subnets}");
     let difference = member.succeed(&["config", "diff", &path])?;
     ensure!(difference.is_empty(), "{difference}");
+    Ok(())
+}
+
+// proves [AV-Q5]
+#[test]
+fn a_lease_of_a_removed_pool_is_active_until_its_client_gets_a_dhcpnak() -> Result<()> {
+    let cluster = Cluster::start(1, false)?;
+    let (server, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
+    wait::until("format 8", wait::TIMEOUT, || (status(server).ok()?["version"] == 8).then_some(()))?;
+    let clients = [1, 2].map(Client::new);
+    let [told, untold] = [clients[0].obtain(&relay)?.yiaddr, clients[1].obtain(&relay)?.yiaddr];
+    let state = |ip| {
+        let leases = server.leases().ok()?.leases;
+        leases.into_iter().find(|lease| lease.ip == ip).map(|lease| lease.state)
+    };
+    cluster.apply(&NETWORK.replace("10.16.1.0-", "10.30.0.0-"))?;
+    assert_eq!(state(told).as_deref(), Some("active"));
+
+    let reply = relay.exchange(&clients[0].request_extension(told), wait::TIMEOUT)?;
+    assert_eq!(reply.kind(), kind::NAK);
+    wait::until("the revocation", wait::TIMEOUT, || (state(told)? == "reset").then_some(()))?;
+    assert_eq!(state(untold).as_deref(), Some("active"));
+
+    cluster.apply(NETWORK)?;
+    let reply = relay.exchange(&clients[1].request_extension(untold), wait::TIMEOUT)?;
+    assert_eq!((reply.kind(), reply.yiaddr), (kind::ACK, untold));
     Ok(())
 }

@@ -25,7 +25,10 @@ impl World {
     }
 
     /// Plays a story without lost or delayed messages, if the cluster has version 8.
-    fn undisturbed(&mut self, story: impl FnOnce(&mut World) -> Option<()>) -> Option<()> {
+    pub(crate) fn undisturbed<T>(
+        &mut self,
+        story: impl FnOnce(&mut World) -> Option<T>,
+    ) -> Option<T> {
         if self.nodes[self.leader_now()?].table.globals().version < Version(8) {
             return None;
         }
@@ -73,5 +76,32 @@ impl World {
             }
             Some(())
         })
+    }
+
+    // proves [AV-Q5]
+    /// Pools, lengths and reservations change. No client has been told yet, so all keep their routes.
+    pub(crate) fn pools_change(&mut self) -> Option<()> {
+        let me = self.undisturbed(|world| {
+            let me = world.any_server()?;
+            world.all_renew(me);
+            let mut running = world.reported_leases(me);
+            running.retain(|(lease, it)| {
+                world.oracle.holds(*lease, &device(&it.client, &it.hardware), world.now + 10_000)
+            });
+            for _ in 0..2 {
+                let variant = world.draws.below(5);
+                world.configure(me, variant);
+                (0..2).for_each(|_| world.quiet_second());
+            }
+            let reported = world.reported_leases(me);
+            for (lease, _) in running {
+                if reported.iter().all(|(it, _)| *it != lease) {
+                    world.fail(format!("{lease} is cut off before its client is told"));
+                }
+            }
+            Some(me)
+        })?;
+        self.serve_clients(me, 20);
+        Some(())
     }
 }

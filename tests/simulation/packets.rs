@@ -6,13 +6,13 @@
 use crate::clients::Asker;
 use crate::ipv6::packets::Replies;
 use crate::leased::Leased;
-use crate::members::Node;
+use crate::members::{Node, Waiter};
 use crate::oracle::{HOSTS_LEN, Proof, host_of, vpn_of};
 use crate::world::{Client, World, trace};
 use replication_ledger::{Command, LeaseKey, LedgerView};
-use replication_member::{Event, GatedOutcome, Observation};
+use replication_member::{Event, GatedOutcome, Observation, Proposer};
 use server_rules::{
-    Answer, Arrival, DecisionContext, DropReason, HeldAck, HeldAcks, Intent, MemberFacts,
+    Answer, Arrival, DecisionContext, DropReason, Findings, HeldAck, HeldAcks, Intent, MemberFacts,
     NetworkIndex, ParsedMessage, PendingReply, Repeated, answer, decide, encode_reply, repeat,
 };
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
@@ -208,7 +208,7 @@ impl World {
                 None => Err(Decided::Nothing),
             },
         };
-        let starved = context.findings.get().starved;
+        let Findings { starved, revocation, .. } = context.findings.get();
         let decided = match intent {
             Ok(Intent::Reply(plan)) => {
                 encode_reply(&plan, &mut reply);
@@ -225,6 +225,10 @@ impl World {
             Err(decided) => decided,
         };
         self.nodes[me].offers = offers;
+        if let Some(revocation) = revocation {
+            let proposer = Proposer::Client(self.nodes[me].standing.number);
+            self.propose_as(me, proposer, vec![revocation.command()], Waiter::Nobody);
+        }
         if let Some(pool) = starved {
             self.late_events.push((me, Event::Observed(Observation::Starved(pool))));
         }

@@ -108,12 +108,14 @@ pub(crate) enum Story {
     ResumedWithoutServer,
     /// Clients move to other lines while a server with a journal is switched off.
     ClientsMoveWhileOff,
+    /// The configuration changes twice under running leases.
+    PoolsChange,
     /// A story that needs IPv6. These are not in [`Story::ALL`].
     Ipv6(Story6),
 }
 
 impl Story {
-    pub(crate) const ALL: [Story; 43] = [
+    pub(crate) const ALL: [Story; 44] = [
         Story::CrashBeforeOutcome,
         Story::ReturnFarBehind,
         Story::HastyFree,
@@ -157,6 +159,7 @@ impl Story {
         Story::OneOfPairBoots,
         Story::ResumedWithoutServer,
         Story::ClientsMoveWhileOff,
+        Story::PoolsChange,
     ];
 
     /// The stories of both families.
@@ -226,6 +229,7 @@ impl World {
             Story::OneOfPairBoots => self.one_of_pair_boots(),
             Story::ResumedWithoutServer => self.resumed_without_server(),
             Story::ClientsMoveWhileOff => self.clients_move_while_off(),
+            Story::PoolsChange => self.pools_change(),
             Story::Ipv6(story) => self.play_story6(story),
         };
         trace!(

@@ -116,13 +116,18 @@ impl Wait {
 
     /// Returns the wait that keeps this address back.
     pub fn of_address(view: &impl LedgerView, address: VpnAddress) -> Option<Wait> {
-        let (wait, globals) = (wait_of(view, address)?, view.globals());
+        Wait::of_ledger(view, address, wait_of(view, address)?)
+    }
+
+    fn of_ledger(view: &impl LedgerView, address: VpnAddress, wait: ledger::Wait) -> Option<Wait> {
+        let globals = view.globals();
         let binding = view.binding(address);
         let ipv6 = binding.and_then(|binding| binding.ipv6());
         let prefix = ipv6.map(|details| lease_text(details.prefix));
         let ip = prefix.clone().unwrap_or_else(|| address.ip.to_string());
         let vpn = vpn_of_number(globals, ipv6.map_or(address.vpn, |details| details.vpn()));
-        let is_reset = binding.is_some_and(|binding| binding.state == BindingState::Reset);
+        let is_hold = binding
+            .is_some_and(|it| matches!(it.state, BindingState::Expired | BindingState::Released));
         let (kind, flag, statement) = match wait.kind {
             ledger::WaitKind::UnseenLeases if globals.spaces.is_ipv6(address.vpn) => {
                 return Wait::for_unseen6(globals);
@@ -130,9 +135,13 @@ impl Wait {
             // [AV-S3] The operator must end the wait of the overlapping prefix.
             ledger::WaitKind::EndedLease if view.is_free(address) => {
                 let overlapping = overlapping_bindings(view, KeyRange::one(address));
-                return Wait::of_address(view, overlapping.max_by_key(|it| it.until)?.address);
+                let last = overlapping.max_by_key(|it| it.until)?;
+                return match last.state {
+                    BindingState::Active => Wait::of_ledger(view, last.address, wait),
+                    _ => Wait::of_address(view, last.address),
+                };
             }
-            ledger::WaitKind::EndedLease if ipv6.is_some() && !is_reset => {
+            ledger::WaitKind::EndedLease if ipv6.is_some() && is_hold => {
                 (WaitKind::Hold, " --now", "its line need not get it back")
             }
             ledger::WaitKind::EndedLease => {

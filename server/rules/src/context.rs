@@ -4,6 +4,7 @@ use crate::allocation::admission::DefaultLimit;
 use crate::allocation::left_address::LeftAddress;
 use crate::network_index::NetworkIndex;
 use crate::policy::classes::ClassSet;
+use crate::revocation::Revocation;
 use replication_ledger::{
     Globals, LedgerView, MemberId, Ownership, Prefix, Prefix6, Settings, Subnet, Subnet6,
     Timestamp, VpnAddress, VpnNumber,
@@ -68,6 +69,8 @@ pub struct Findings {
     pub default_limit: Option<DefaultLimit>,
     /// The address that the client has left.
     pub left_address: Option<LeftAddress>,
+    /// The DHCPv4 lease that the reply takes from the client.
+    pub revocation: Option<Revocation>,
     /// The first address of a pool in which only other servers have an address for the client.
     pub starved: Option<VpnAddress>,
 }
@@ -114,6 +117,11 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// Stores the address that the client has left.
     pub(crate) fn has_left(&self, left_address: LeftAddress) {
         self.findings.set(Findings { left_address: Some(left_address), ..self.findings.get() });
+    }
+
+    /// Stores the lease that the reply takes from the client.
+    pub(crate) fn revokes(&self, revocation: Option<Revocation>) {
+        self.findings.set(Findings { revocation, ..self.findings.get() });
     }
 
     /// Stores the pool in which only other servers have an address for the client.

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 /// The effect of a new configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfigPreview {
-    /// The ranges in which every active lease ends; ascending and disjoint.
+    /// The ranges in which no active lease is renewed any more; ascending and disjoint.
     pub ended: Vec<KeyRange>,
     /// The addresses that are reserved now and were not before. Their leases are renewed only for
     /// the clients of the reservations.

@@ -9,8 +9,9 @@ use crate::BindingState;
 use crate::hosts::reserved::reserved_for;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
-    Binding, ConfiguredKeys, EventId, HostTable, KeyRange, KeyUse, Layout, LeaseKey, MemberId,
-    Ownership, Prefix, Settings, Spaces, Version, VpnNumber, clear_parts, waits_for_unseen_in,
+    Binding, Command, ConfiguredKeys, EventId, HostTable, KeyRange, KeyUse, Layout, LeaseKey,
+    MemberId, Ownership, Prefix, Settings, Spaces, Version, VpnNumber, clear_parts,
+    waits_for_unseen_in,
 };
 use std::collections::BTreeSet;
 
@@ -57,14 +58,18 @@ pub(super) fn configure<T: LedgerTable>(
     let revision = settings.as_revision();
     (globals.settings, globals.spaces, globals.configured_keys) = (settings, spaces, keys);
     applying.table.keep_revision(revision);
+    // [AV-Q5] From version 8 on, these leases run until their clients are told or they expire.
+    // `Layout::admit` refuses their renewals.
+    if applying.table.globals().version < Command::REVOKE_SINCE {
+        for key in ends.running_leases(applying.table) {
+            let _ = applying.reset(key);
+        }
+    }
     for address in ends.reservations {
-        end_reservation(applying, address);
+        disown_reserved(applying, address);
     }
     for range in ends.ranges {
         retire(applying, range);
-    }
-    for key in ends.leases {
-        let _ = applying.reset(key);
     }
     if has_shorter_holds {
         applying.shorten_holds();
@@ -109,6 +114,19 @@ impl ConfigEnds {
             (pool_parts_that_end(before, after), addresses_that_end(view, after));
         ConfigEnds { reservations, ranges, leases }
     }
+
+    /// Returns the keys of the leases that are not renewed any more.
+    fn running_leases(&self, view: &impl LedgerView) -> Vec<LeaseKey> {
+        let in_ranges = self.ranges.iter().flat_map(|range| view.bindings_in(*range));
+        let in_ranges =
+            in_ranges.filter(|it| it.state == BindingState::Active).map(|it| it.address);
+        self.reservations
+            .iter()
+            .copied()
+            .chain(in_ranges)
+            .chain(self.leases.iter().copied())
+            .collect()
+    }
 }
 
 fn addresses_that_end(view: &impl LedgerView, after: Layout<'_>) -> Vec<LeaseKey> {
@@ -151,22 +169,17 @@ fn pool_parts_that_end(before: Layout<'_>, after: Layout<'_>) -> Vec<KeyRange> {
 // address without a binding: an isolated member may still give it to its old client.
 pub(super) fn end_reservation<T: LedgerTable>(applying: &mut Applying<'_, T>, address: LeaseKey) {
     let _ = applying.reset(address);
+    disown_reserved(applying, address);
+}
+
+fn disown_reserved<T: LedgerTable>(applying: &mut Applying<'_, T>, address: LeaseKey) {
     let ownership = Ownership::Disowned { last: None, index: applying.index };
     let one = KeyRange::one(address);
     applying.table.globals_mut().ownership.set(one, Some(ownership));
 }
 
-/// Ends the promises of a range that is in no pool any more, and takes the range from its owners.
+/// Takes a range that is in no pool any more from its owners, and ends its holds.
 fn retire<T: LedgerTable>(applying: &mut Applying<'_, T>, range: KeyRange) {
-    let active: Vec<LeaseKey> = applying
-        .table
-        .bindings_in(range)
-        .filter(|binding| binding.state == BindingState::Active)
-        .map(|binding| binding.address)
-        .collect();
-    for address in active {
-        let _ = applying.reset(address);
-    }
     applying.end_holds(range);
     disown_where(applying, range, |ownership| ownership != Ownership::Reserved);
 }

@@ -3,8 +3,8 @@
 
 use crate::hosts::reserved::reserved_for;
 use crate::{
-    Claim, ConfiguredKeys, Globals, HostTable, KeyRange, LeaseKey, LedgerView, Prefix6, Refusal,
-    ReservationKey, Reserved, Settings, Spaces, reserved_in,
+    Binding, Claim, ConfiguredKeys, Globals, HostTable, KeyRange, LeaseKey, LedgerView, Prefix6,
+    Refusal, ReservationKey, Reserved, Settings, Spaces, reserved_in,
 };
 
 /// The use of each key under one configuration and one set of hosts.
@@ -136,6 +136,12 @@ impl<'a> Layout<'a> {
             }
             reserved => Ok(reserved),
         }
+    }
+
+    /// False if the IPv4 lease of this binding has left its pool, or is reserved for another client.
+    pub fn admits_holder(self, binding: &Binding) -> bool {
+        let found = self.find(Claim::ipv4(binding.address, &binding.client, None));
+        found.is_ok_and(|reserved| reserved.is_none_or(|it| it.fits_holder(binding)))
     }
 
     /// Cuts a range into parts of one use each, in order.

@@ -81,3 +81,30 @@ fn the_address_of_a_revoked_infinite_lease_is_held_until_it_is_vacated() {
     let mut ended = cluster.table.events.iter().filter_map(|(_, event)| event.ended_holding());
     assert!(ended.next().is_some_and(|holding| holding.end < time(cluster.now)));
 }
+
+// proves [AV-Q5]
+#[test]
+fn a_lease_whose_pool_is_gone_runs_until_it_is_revoked_and_a_rollback_restores_it() {
+    let mut cluster = Cluster::new();
+    cluster.done(A, Command::RaiseVersion { version: Version(8) });
+    for (address, number) in [("10.0.0.1", 1), ("10.0.0.2", 2), ("10.0.0.3", 3)] {
+        assert!(is_bound(cluster.bind(A, address, number)));
+    }
+    cluster.configure(&["10.0.0.5-10.0.0.8"], &[("10.0.0.3", 4)]);
+    cluster.settle(&[A, B]);
+    cluster.housekeeping();
+    assert_eq!(cluster.state("10.0.0.1"), Some(BindingState::Active));
+    assert_eq!(cluster.bind(A, "10.0.0.1", 1), refused(Refusal::NoPool));
+    let reserved = bind_by("10.0.0.3", 4, Some(ReservationKey::Hardware(hardware(4))));
+    assert_eq!(cluster.command(A, reserved), refused(Refusal::HeldByAnother));
+    let base_index = cluster.index;
+    cluster.done(A, Command::Revoke { address: ip("10.0.0.2"), base_index });
+    assert_eq!(cluster.state("10.0.0.2"), Some(BindingState::Reset));
+
+    cluster.configure(&["10.0.0.1-10.0.0.8"], &[]);
+    pass(&mut cluster, 3);
+    assert!(is_bound(cluster.bind(B, "10.0.0.1", 1)));
+    assert_eq!(cluster.bind(A, "10.0.0.2", 9), refused(Refusal::NotYetFree));
+    let late = Command::Revoke { address: ip("10.0.0.1"), base_index };
+    assert_eq!(cluster.command(A, late), refused(Refusal::PromisedSince));
+}

@@ -95,7 +95,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 service.recent.relay_sources.add(source, at_millis);
                 last_relay = source;
             }
-            let findings = context.findings.take();
+            let (findings, is_answered) = (context.findings.take(), result.is_ok());
             if let (Some(limit), Err(_)) = (findings.default_limit, &result) {
                 counters.refused_by_default(limit);
                 output.limit_events.refused(limit, (&parsed).into(), Instant::now());
@@ -123,6 +123,10 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                     }
                     output.recent.extend(recent);
                 }
+            }
+            if let Some(revocation) = findings.revocation.filter(|_| is_answered) {
+                output.commands.push(revocation.command());
+                output.pending.add_revocation(service.dhcpd_log.is_some());
             }
         }
     });

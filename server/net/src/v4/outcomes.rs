@@ -31,6 +31,13 @@ pub(crate) struct Pending {
 }
 
 impl Pending {
+    /// Adds the place of a command that has no message and no log line of its own.
+    pub(crate) fn add_revocation(&mut self, has_log: bool) {
+        self.outcomes.push(PendingOutcome::Revocation);
+        self.messages.push(None);
+        self.lines.extend(has_log.then_some(None));
+    }
+
     pub(crate) fn take(&mut self) -> Pending {
         let (outcomes, messages) = (self.outcomes.split_off(0), self.messages.split_off(0));
         Pending {
@@ -54,6 +61,8 @@ pub(crate) enum PendingOutcome {
     },
     /// There is no reply.
     Record { declined: Option<VpnAddress> },
+    /// The DHCPNAK does not depend on this command.
+    Revocation,
 }
 
 /// Checks every outcome and puts the replies into the outbox.
@@ -120,6 +129,7 @@ fn add_reply<E>(
         PendingOutcome::Ack { pending, ack, ack_to, nak_to, from } => {
             (pending, ack, ack_to, nak_to, from)
         }
+        PendingOutcome::Revocation => return Ok(CommandResult::Recorded),
         PendingOutcome::Record { declined } => return report(*declined, &outcome.outcome),
     };
     // Now the ledger shows who has the address, so the offer is not needed.

@@ -119,7 +119,8 @@ fn a_change_says_which_leases_end() {
     };
     assert_eq!(check(&changed), expected);
     called.configure(&changed, 2);
-    assert_eq!(called.addresses("/v1/leases?state=reset").0.len(), 3);
+    // They end when their clients are told.
+    assert_eq!(called.addresses("/v1/leases?state=active").0.len(), 5);
 }
 
 #[test]

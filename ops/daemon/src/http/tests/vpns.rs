@@ -159,7 +159,7 @@ fn what_is_left_of_a_vpn_that_was_removed_is_still_found_by_its_name() {
     assert_eq!(called.leases(&by_number).0, [of(Some("red"))]);
     let (status, body) = called.get("/v1/leases/10.0.0.11?vpn=red");
     let lease: Lease = serde_json::from_str(&body).expect("it is a lease");
-    assert_eq!((status, lease.subnet, lease.state), (200, None, LeaseState::Reset));
+    assert_eq!((status, lease.subnet, lease.state), (200, None, LeaseState::Active));
     // The leases of the other VPNs are unchanged.
     let (_, body) = called.get("/v1/leases/10.0.0.11");
     assert!(body.contains("\"active\""), "{body}");

@@ -24,15 +24,16 @@ use crate::intent::Intent;
 use crate::policy::granted_times::{granted, granted_again};
 use crate::policy::parameters::Parameters;
 use crate::records::recent;
+use crate::revocation::Revocation;
 use crate::v4::answer::RequestState;
 use crate::v4::parsed_message::RelayOptions;
 use crate::v4::reply::ReplyPlan;
 use crate::v4::request::Request;
 use crate::v4::responsibility::{self, Addressee};
-use crate::v4::{other_key, subnet_selection};
+use crate::v4::{origin, other_key, subnet_selection};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Authoritative, Binding, BindingState, Command, LedgerView, Refusal, Subnet, VpnAddress,
+    Authoritative, Binding, BindingState, Command, Layout, LedgerView, Refusal, Subnet, VpnAddress,
 };
 use replication_member::Mode;
 use std::net::Ipv4Addr;
@@ -66,7 +67,24 @@ pub(super) fn request<'m, V: LedgerView>(
         return Err(DropReason::NotMyBucket);
     }
     other_key::recognize(request, context, offers);
-    verify(request, state, address, context, offers)
+    // A client that renews by unicast does not name its VPN. Its relay agent would do that, but has
+    // not seen the message.
+    let vpn = match state {
+        RequestState::Renewing => subnet_selection::vpn_of_holder(request, address, context),
+        _ => request.vpn,
+    };
+    let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
+    let binding = binding_of(request, address, context);
+    let intent = verify(request, state, (address, binding), context, offers)?;
+    // The reply for a lease that the configuration no longer permits is a DHCPNAK. If the promise
+    // succeeds after all, it makes the ledger refuse the revocation.
+    if let Some(binding) = binding
+        && !Layout::of(context.view).admits_holder(binding)
+        && origin::check_place(binding, request, context).is_ok()
+    {
+        context.revokes(Revocation::of(binding, context));
+    }
+    Ok(intent)
 }
 
 /// Returns the state of the client by table 4, and the address of the request.
@@ -189,19 +207,11 @@ fn select<'m, V: LedgerView>(
 fn verify<'m, V: LedgerView>(
     request: &mut Request<'m>,
     state: RequestState,
-    address: Ipv4Addr,
+    (address, binding): (VpnAddress, Option<&'m Binding>),
     context: &DecisionContext<'m, V>,
     offers: &Offers,
 ) -> Decided<'m> {
     let message = request.message;
-    // A client that renews by unicast does not name its VPN. Its relay agent would do that, but has
-    // not seen the message.
-    let vpn = match state {
-        RequestState::Renewing => subnet_selection::vpn_of_holder(request, address, context),
-        _ => request.vpn,
-    };
-    let address = VpnAddress { vpn: vpn.ok_or(DropReason::NoSubnet)?, ip: address };
-    let binding = binding_of(request, address, context);
     let relay = effective_relay(request, binding);
     let identifier = server_identifier(request, &relay, context);
     let settings = context.settings();

@@ -182,3 +182,26 @@ fn no_client_gets_the_address_of_a_member_or_of_the_relay_agent_of_another_link(
     fixture.configure(|it| it.ipv6.permitted_relays = vec![relay, lease("2001:db8:ff::/64")]);
     assert_eq!(fixture.reply(&host).leases(), []);
 }
+
+// proves [AV-Q5]
+#[test]
+fn a_prefix_whose_pool_is_gone_runs_until_its_router_is_told() {
+    // With and without another pool.
+    for prefix_pools in [vec![0], vec![]] {
+        let mut fixture = Fixture6::new().upgraded();
+        let routers = [1, 2].map(|number| router(number).behind(&number.to_string()));
+        let old = routers.each_ref().map(|router| fixture.obtain(router));
+        fixture.configure(|it| {
+            it.ipv6.prefix_pools[0] = PrefixPool::new("homes", lease("2001:db8:180::/52"), 56);
+            it.ipv6.subnets[0].prefix_pools.clone_from(&prefix_pools);
+        });
+        fixture.reply(&router(1).behind("forged").then(Type::RENEW, &old[0]));
+        assert_eq!(fixture.binding(old[0][0]).state, BindingState::Active);
+
+        let reply = fixture.reply(&routers[0].then(Type::RENEW, &old[0]));
+        assert_eq!((reply.revoked(), reply.leases().len()), (old[0].clone(), prefix_pools.len()));
+        assert_eq!(fixture.binding(old[0][0]).state, BindingState::Reset);
+        fixture.reply(&routers[1].then(Type::RELEASE, &old[1]));
+        assert_eq!(fixture.binding(old[1][0]).state, BindingState::Released);
+    }
+}
