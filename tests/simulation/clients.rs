@@ -268,7 +268,7 @@ impl World {
         let key = own.map_or(key, |binding| binding.client.clone());
         let known = self.nodes[me].table.binding(address);
         let base_index = known.map_or(0, |binding| binding.changed_index);
-        let mut command = match declines {
+        let command = match declines {
             true => Command::Decline {
                 address,
                 client: key,
@@ -277,21 +277,22 @@ impl World {
             },
             false => Command::Release { address, client: key, base_index },
         };
+        let mut commands = vec![command];
         if self.packets.is_some() {
             let sent = if declines { Sent::Decline(address.ip) } else { Sent::Release(address.ip) };
             let decided = match lease {
-                Leased::V4(_) => self.command_for(me, (client, vpn), sent),
-                Leased::V6(lease) => self.command_for6(me, client, lease, declines),
+                Leased::V4(_) => self.command_for(me, (client, vpn), sent).map(|it| vec![it]),
+                Leased::V6(lease) => self.commands_for6(me, client, lease, declines),
             };
             let Some(decided) = decided else { return };
-            command = decided;
+            commands = decided;
         }
         match mode {
             Mode::Quorum | Mode::Sole => {
-                self.propose_as(me, Proposer::Client(number), vec![command], Waiter::Nobody);
+                self.propose_as(me, Proposer::Client(number), commands, Waiter::Nobody);
             }
             Mode::Isolated => {
-                if let Some(recorded) = self.record(me, number, &mut command) {
+                if let Some(recorded) = self.record(me, number, &mut commands[0]) {
                     let (record, replaces) = (Box::new(recorded.record), recorded.replaces);
                     let now = self.now;
                     self.nodes[me].disk.write(Write::Journal { record, replaces }, now);

@@ -108,7 +108,10 @@ impl Run {
             story,
             has_hosts: is_set("SIMULATE_HOSTS"),
             has_packets: is_set("SIMULATE_PACKETS")
-                || story == Some(Story::Ipv6(Story6::RenewOfUnseenLease)),
+                || matches!(
+                    story,
+                    Some(Story::Ipv6(Story6::RenewOfUnseenLease | Story6::ReleaseArrivesTwice))
+                ),
             has_ipv6: is_set("SIMULATE_IPV6") || matches!(story, Some(Story::Ipv6(_))),
         }
     }

@@ -60,6 +60,9 @@ pub fn apply(table: &mut impl LedgerTable, index: u64, batch: Batch) -> Vec<Vec<
     import::drop_old_announcements(table);
     mclt::lower_largest(table);
     resume::forget_displaced(table);
+    if table.globals().recent_ends.has_expired(time.at) {
+        table.globals_mut().recent_ends.drop_expired(time.at);
+    }
     let checksum = Mixer(table.globals().checksum.value);
     let mut applying = Applying { table, index, now: time.at, checksum };
     let outcomes = batch.proposals.into_iter().map(|proposal| applying.proposal(proposal));
@@ -238,6 +241,11 @@ impl<T: LedgerTable> Applying<'_, T> {
                 let begin = self.table.globals().wall_clock.wall_of(self.now);
                 let holding = registration.into_holding(begin, sender);
                 self.table.record_event(Event::AddressRegistered(holding));
+                Ok(Outcome::Done { count: 1 })
+            }
+            Command::RecordEnd(exchange) => {
+                self.check_session(sender, session)?;
+                self.table.globals_mut().recent_ends.add(exchange, self.now);
                 Ok(Outcome::Done { count: 1 })
             }
             Command::SetSalt(salt) => {

@@ -66,6 +66,7 @@ pub use leases::limited_classes::{ClassNumber, LimitedClasses};
 pub use leases::line::{Line, LineCounts};
 pub use leases::ownership::{Ownership, OwnershipMap};
 pub use leases::past::{BindingKey, PastUnreadable, PastView};
+pub use leases::recent_ends::RecentEnds;
 pub use leases::reconfigured::reconfigured_keys;
 pub use leases::registration::Registration;
 pub use leases::reuse::{

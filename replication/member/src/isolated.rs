@@ -90,6 +90,7 @@ impl Isolated {
         self.globals.members.clone_from(&globals.members);
         self.globals.ownership.clone_from(&globals.ownership);
         self.globals.imports.clone_from(&globals.imports);
+        self.globals.recent_ends.clone_from(&globals.recent_ends);
         self.take_away(globals, journal);
     }
 

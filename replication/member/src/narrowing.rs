@@ -103,6 +103,7 @@ impl Narrowing {
             | Command::SetLegacyOutput(_)
             | Command::SetSalt(_)
             | Command::Register(_)
+            | Command::RecordEnd(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

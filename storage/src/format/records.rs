@@ -25,7 +25,7 @@ use replication_ledger::{
 use replication_ledger::{
     AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, Host6, IdentifyBy,
     LifetimeOverrides, Lifetimes, MacSource, OptionValue6, PoolRules6, Prefix6, PrefixPool, Range6,
-    RequestorSettings6, Reservation6, Settings6, Subnet6,
+    RecentEnds, RequestorSettings6, Reservation6, Settings6, Subnet6,
 };
 use std::collections::VecDeque;
 
@@ -37,6 +37,7 @@ fields! {
         since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated,
             23 resumed, 24 host_lease_seconds_max, 25 spaces, 26 configured_keys,
             27 host_valid_seconds_max;
+        since 8: 28 recent_ends;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
@@ -209,7 +210,8 @@ variants! {
             32 SetSalt(salt),
             33 Register(registration);
         since 8:
-            34 Revoke { address, base_index };
+            34 Revoke { address, base_index },
+            35 RecordEnd(exchange);
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
@@ -256,7 +258,7 @@ variants! {
 }
 
 // These have the same bytes in all versions. Most are written for each lease.
-plain! { Prefix6, Range6 }
+plain! { Prefix6, Range6, RecentEnds }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,

@@ -26,6 +26,8 @@ const RELAY: Ipv6Addr = Ipv6Addr::from_bits(LINK.to_bits() + 1);
 pub(crate) struct Replies {
     octets: HeldReplies,
     held: Vec<(PendingReply, Sent)>,
+    /// The newest Release or Decline.
+    last_end: Option<Sent>,
 }
 
 /// A message of a client.
@@ -150,20 +152,53 @@ impl World {
         }
     }
 
-    /// Returns the command for a Release or Decline, unless the member ends nothing.
-    pub(crate) fn command_for6(
+    /// Returns the commands for a Release or Decline, unless the member ends nothing.
+    pub(crate) fn commands_for6(
         &mut self,
         me: usize,
         client: usize,
         lease: Prefix6,
         declines: bool,
-    ) -> Option<Command> {
+    ) -> Option<Vec<Command>> {
         let message_type = if declines { MessageType::DECLINE } else { MessageType::RELEASE };
         let sent = self.message6(client, message_type, position_of(lease), Some(lease));
+        self.packets.as_mut()?.replies.last_end = Some(sent.clone());
         match self.receive6(me, &sent)? {
-            Decided::Propose(mut commands, _) => commands.pop(),
+            Decided::Propose(commands, _) => Some(commands),
             Decided::Reply(_) => None,
         }
+    }
+
+    // proves [AV-Q3]
+    /// A router releases its prefix and gets it again. Then another server gets a copy of the Release.
+    pub(super) fn release_arrives_twice(&mut self) -> Option<()> {
+        self.undisturbed(|world| {
+            let me = world.any_server()?;
+            let other = world.server_besides(me)?;
+            for client in 0..world.clients.len() {
+                let Some(lease) = world.held6(client, world.busy_vpn) else { continue };
+                let known = world.nodes[me].table.globals().recent_ends.clone();
+                world.packets.as_mut()?.replies.last_end = None;
+                world.client_gives_up(me, client, false);
+                let Some(copy) = world.packets.as_mut()?.replies.last_end.take() else { continue };
+                world.quiet_second();
+                let is_released = Leased::V6(lease)
+                    .binding(&world.nodes[other].table)
+                    .is_some_and(|it| it.state != BindingState::Active);
+                let is_recorded = world.nodes[other].table.globals().recent_ends != known;
+                if !(is_released && is_recorded && copy.ias[0].1 == Some(lease)) {
+                    continue;
+                }
+                world.solicit(me, world.nodes[me].standing.number, client, world.busy_vpn);
+                world.quiet_second();
+                if let Some(Decided::Propose(commands, _)) = world.receive6(other, &copy) {
+                    let proposer = Proposer::Client(world.nodes[other].standing.number);
+                    world.propose_as(other, proposer, commands, Waiter::Nobody);
+                }
+                world.quiet_second();
+            }
+            Some(())
+        })
     }
 
     /// Sends a Reply that has waited for these outcomes, if they permit it. After a refusal, the
@@ -175,7 +210,7 @@ impl World {
         outcomes: Vec<(GatedOutcome, Proof)>,
     ) {
         let (Some(packets), Some(number)) = (&self.packets, asker.held) else { return };
-        let (Replies { octets, held }, mut reply) = (&packets.replies, Vec::new());
+        let (Replies { octets, held, .. }, mut reply) = (&packets.replies, Vec::new());
         let (pending, sent) = (&held[number].0, held[number].1.clone());
         let (outcomes, proofs): (Vec<_>, Vec<_>) = outcomes.into_iter().unzip();
         let (outcomes, offers) = (&mut outcomes.into_iter().map(Some), &mut self.nodes[me].offers);
@@ -244,7 +279,8 @@ impl World {
     fn encode6(&self, to: usize, sent: &Sent) -> Vec<u8> {
         let (client, mut octets) = (&self.clients[sent.client], Vec::new());
         let message = |writer: &mut Writer<'_>| {
-            writer.header(sent.message_type, Default::default());
+            let [.., high, middle, low] = sent.at.to_be_bytes();
+            writer.header(sent.message_type, [high, middle, low]);
             writer.option(OptionCode::CLIENT_ID, &duid_of(sent.client));
             if !matches!(sent.message_type, MessageType::SOLICIT | MessageType::REBIND) {
                 writer.option(OptionCode::SERVER_ID, &self.nodes[to].table.globals().server_duid());

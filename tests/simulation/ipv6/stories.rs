@@ -27,10 +27,12 @@ pub(crate) enum Story6 {
     RenewOfUnseenLease,
     /// A survivor lacks IPv6 leases that last longer than any of IPv4.
     LongLifetimesLost,
+    /// A copy of a Release reaches another server after the client has got its lease again.
+    ReleaseArrivesTwice,
 }
 
 impl Story6 {
-    pub(crate) const ALL: [Story6; 9] = [
+    pub(crate) const ALL: [Story6; 10] = [
         Story6::LengthChanges,
         Story6::LengthChangesWhileAway,
         Story6::ImportOfNewLength,
@@ -40,6 +42,7 @@ impl Story6 {
         Story6::RestOfLifetime,
         Story6::RenewOfUnseenLease,
         Story6::LongLifetimesLost,
+        Story6::ReleaseArrivesTwice,
     ];
 }
 
@@ -56,6 +59,7 @@ impl World {
             Story6::RestOfLifetime => self.rest_of_lifetime(),
             Story6::RenewOfUnseenLease => self.renew_of_unseen_lease(),
             Story6::LongLifetimesLost => self.long_lifetimes_lost(),
+            Story6::ReleaseArrivesTwice => self.release_arrives_twice(),
         }
     }
 

@@ -3,8 +3,8 @@
 
 use crate::{
     AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, EventId, LeaseKey,
-    LogTime, MemberId, Octets, OwnershipMap, Resumed, Session, Settings, Spaces, Timestamp, Tokens,
-    Version, VpnNumber, WallClock,
+    LogTime, MemberId, Octets, OwnershipMap, RecentEnds, Resumed, Session, Settings, Spaces,
+    Timestamp, Tokens, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -138,6 +138,8 @@ pub struct Globals {
     pub spaces: Spaces,
     /// The IPv6 pools and reservations of `settings`, as keys.
     pub configured_keys: ConfiguredKeys,
+    /// The DHCPv6 exchanges that have ended leases recently.
+    pub recent_ends: RecentEnds,
 }
 
 impl Globals {

@@ -13,6 +13,7 @@ pub(crate) mod limited_classes;
 pub(crate) mod line;
 pub(crate) mod ownership;
 pub(crate) mod past;
+pub(crate) mod recent_ends;
 pub(crate) mod reconfigured;
 pub(crate) mod registration;
 pub(crate) mod reuse;

@@ -265,6 +265,8 @@ pub enum Command {
         /// [`crate::Binding::changed_index`] as the sender saw it. A newer promise does not end.
         base_index: u64,
     },
+    /// Adds the hash of a DHCPv6 Release or Decline to [`crate::RecentEnds`].
+    RecordEnd(u64),
 }
 
 impl Command {

@@ -113,6 +113,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::SetLegacyOutput(_)
         | Command::SetSalt(_)
         | Command::Register(_)
+        | Command::RecordEnd(_)
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,
         Command::RecordTokenUses(_) => Proposes::Members,

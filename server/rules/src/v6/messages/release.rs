@@ -10,7 +10,9 @@ use crate::v6::association::Association;
 use crate::v6::reply::{IaReply, ReplyPlan};
 use crate::v6::request::Request;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{Binding, BindingState, Command, Details6, LedgerView, Line, Prefix6};
+use replication_ledger::{
+    Binding, BindingState, Command, Details6, LedgerView, Line, Prefix6, RecentEnds, stable_hash_64,
+};
 use server_wire::v6::{IaLease, IaType, MessageType, StatusCode};
 
 /// Ends the leases. The Reply follows when their ends are durable.
@@ -23,6 +25,11 @@ pub(super) fn release<'m, V: LedgerView>(
 ) -> Decided<'m> {
     let (link, is_decline) = (request.link, request.message.message_type == MessageType::DECLINE);
     let (mut commands, mut unknown, mut ended) = (Vec::new(), Vec::new(), Vec::new());
+    let exchange = exchange_of(&request);
+    // [AV-Q3] One exchange ends a lease once. Its client may have got the lease again since.
+    if context.globals().recent_ends.contains(exchange, context.now) {
+        return Ok(Intent::Reply(success(request, unknown)));
+    }
     for ia in ias.iter().filter(|ia| ia.is_for_addresses() || !is_decline) {
         let search = Search { request: &request, ia, context, earlier: &[] };
         let mut is_known = false;
@@ -47,16 +54,33 @@ pub(super) fn release<'m, V: LedgerView>(
             unknown.push(IaReply::refusing(ia, StatusCode::NO_BINDING, DropReason::NoBinding));
         }
     }
-    let plan = ReplyPlan { status: Some(StatusCode::SUCCESS), ..ReplyPlan::new(request, unknown) };
+    let plan = success(request, unknown);
     match commands.len() {
         // The client repeats its message, which the member that knows the lease may have missed.
         0 if !context.mode.commits() => Err(DropReason::LeaseUncertain),
         0 => Ok(Intent::Reply(plan)),
-        len => Ok(Intent::Promise {
-            commands,
-            reply: LeaseReply { ended, ..LeaseReply::new(plan, len) },
-        }),
+        len => {
+            if context.mode.commits() && context.globals().version >= RecentEnds::SINCE {
+                commands.push(Command::RecordEnd(exchange));
+            }
+            let optional_len = commands.len() - len;
+            let reply = LeaseReply { optional_len, ended, ..LeaseReply::new(plan, len) };
+            Ok(Intent::Promise { commands, reply })
+        }
     }
+}
+
+fn success<'m>(request: Request<'m>, unknown: Vec<IaReply<'m>>) -> ReplyPlan<'m> {
+    ReplyPlan { status: Some(StatusCode::SUCCESS), ..ReplyPlan::new(request, unknown) }
+}
+
+/// Returns a hash that all copies and retransmissions of a message share. The leases are part of
+/// it, because some clients use one transaction ID for several messages.
+fn exchange_of(request: &Request<'_>) -> u64 {
+    let message = request.message;
+    let leases = message.ias().flat_map(|ia| ia.leases()).flat_map(|it| it.address.octets());
+    let head = message.transaction_id.into_iter().chain([message.message_type.0]);
+    stable_hash_64(head.chain(request.duid.iter().copied()).chain(leases))
 }
 
 /// Returns the running lease that this option gives up.

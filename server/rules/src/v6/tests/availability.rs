@@ -246,3 +246,22 @@ fn no_client_waits_for_an_address_that_the_other_server_cannot_give() {
     let reply = fixture.reply(&solicit);
     assert_eq!((reply.leases().len(), reply.summary.reason), (1, "no_address"));
 }
+
+// proves [AV-Q3]
+#[test]
+fn a_late_copy_of_a_release_does_not_end_the_next_lease() {
+    let mut fixture = Fixture6::new().upgraded();
+    let prefix = fixture.obtain(&router(1));
+    let release = router(1).then(Type::RELEASE, &prefix);
+    fixture.reply(&release);
+    assert_eq!(fixture.obtain(&router(1)), prefix);
+    for mode in [Mode::Isolated, Mode::Quorum] {
+        fixture.cluster.mode = mode;
+        assert_eq!(fixture.reply(&after_seconds(&release, 3)).statuses(), []);
+        assert_eq!(fixture.binding(prefix[0]).state, BindingState::Active);
+    }
+    // All messages of the fixture have the same transaction ID.
+    fixture.cluster.pass(61);
+    fixture.reply(&release);
+    assert_eq!(fixture.binding(prefix[0]).state, BindingState::Released);
+}
