@@ -75,6 +75,13 @@ groups:
           summary: "{{ $labels.instance }} will serve nobody in {{ $value | humanizeDuration }}"
           action: "Bring it into contact with a majority before that."
           page: docs/operate/monitoring.md#leaseholdisolatedserviceends
+      - alert: LeaseholdPartnerMayServe
+        expr: leasehold_partner_may_serve == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} started without its partner, which may be serving separately"
+          action: "Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop this one."
+          page: docs/operate/monitoring.md#leaseholdpartnermayserve
       - alert: LeaseholdJournalGrows
         expr: leasehold_journal_unmerged_records > 1000
         for: 1m

@@ -99,7 +99,17 @@ fn a_renew_of_a_free_prefix_tells_its_owner_that_the_partner_went_on() -> Result
     relay.send(&renew.with_ia(option::IA_PD, 2, &free))?;
     wait::until("sign", TIMEOUT, || {
         cluster.members[0].log().contains("unknown_lease").then_some(())
-    })
+    })?;
+    let server = &cluster.members[0];
+    wait::until("the gauge", TIMEOUT, || {
+        (server.metric("leasehold_partner_may_serve", &[]).ok()? == Some(1.0)).then_some(())
+    })?;
+    wait::until("no time limit", TIMEOUT, || {
+        let remaining = server.metric("leasehold_isolated_service_remaining_seconds", &[]).ok()?;
+        (remaining == Some(f64::INFINITY)).then_some(())
+    })?;
+    assert_eq!(relay.exchange(&known.renew(&reply), TIMEOUT)?.leases(), reply.leases());
+    Ok(())
 }
 
 #[test]

@@ -52,3 +52,18 @@ tests:
       - { series: 'up{job="leasehold-relay", instance="r"}', values: 1x30 }
     alert_rule_test:
       - { eval_time: 2m, alertname: LeaseholdNoServerServing, exp_alerts: [] }
+
+  - name: a sign that the partner serves separately is reported at once
+    interval: 15s
+    input_series:
+      - { series: 'leasehold_partner_may_serve{instance="a"}', values: 0 1 }
+      - { series: 'leasehold_partner_may_serve{instance="b"}', values: 0 0 }
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: LeaseholdPartnerMayServe
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations:
+              summary: a started without its partner, which may be serving separately
+              action: Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop this one.
+              page: docs/operate/monitoring.md#leaseholdpartnermayserve

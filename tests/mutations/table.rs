@@ -899,8 +899,8 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "SignIgnored",
         breaks: "AV-I7: a server goes on alone although its partner serves",
         file: "replication/member/src/lookout.rs",
-        text: "self.sign.is_none() && now",
-        by: "now",
+        text: "self.sign.is_none_or(Sign::is_from_client)",
+        by: "true",
         noticed: Noticed::Story("DownThenIsolated"),
     },
     Mutation {

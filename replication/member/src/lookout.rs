@@ -2,7 +2,8 @@
 //!
 //! Its partner may have been told partner-down meanwhile. That needs an operator's command, so it is
 //! much rarer than a power failure after which one server does not boot. The server therefore goes
-//! on, unless it sees a *sign* that its partner serves without it.
+//! on, unless the partner gives a *sign* that it serves without it. Any client can cause the other
+//! signs, so those only raise an alert, and restrict allocations in `server-rules`.
 
 use crate::authority::BootTime;
 use crate::limits;
@@ -21,6 +22,11 @@ pub enum Sign {
 }
 
 impl Sign {
+    /// True if a client's message is the only evidence.
+    pub fn is_from_client(self) -> bool {
+        matches!(self, Sign::OtherServerChosen | Sign::UnknownLease)
+    }
+
     /// Its name in events and in the API.
     pub fn as_str(self) -> &'static str {
         match self {
@@ -52,12 +58,14 @@ impl Lookout {
         (self.since, self.paired_at) = (now, None);
     }
 
-    /// Takes in a sign. Returns true if it is the first one.
+    /// Takes in a sign. Returns true if it is the first one, or the first from the partner itself.
     pub(crate) fn saw(&mut self, sign: Sign, now: BootTime) -> bool {
         let is_paired = |at| now.millis_since(at) < limits::PAIRED_MILLIS;
         // An isolated partner also makes offers, and its peer port may have a wrong certificate.
         let is_explained = sign != Sign::DhcpAddress && self.paired_at.is_some_and(is_paired);
-        if is_explained || self.sign.is_some() {
+        let is_known =
+            self.sign.is_some_and(|known| !known.is_from_client() || sign.is_from_client());
+        if is_explained || is_known {
             return false;
         }
         self.sign = Some(sign);
@@ -77,10 +85,11 @@ impl Lookout {
         self.sign
     }
 
-    /// True if the member has looked for long enough, and has seen no sign.
+    /// True if the member has looked for long enough, and has had no sign from its partner.
     // [AV-I7]
     pub(crate) fn is_clear(&self, now: BootTime) -> bool {
-        self.sign.is_none() && now.millis_since(self.since) >= limits::LOOK_MILLIS
+        self.sign.is_none_or(Sign::is_from_client)
+            && now.millis_since(self.since) >= limits::LOOK_MILLIS
     }
 }
 
@@ -98,6 +107,9 @@ mod tests {
 
         assert!(lookout.saw(Sign::OtherServerChosen, BootTime(12_000)));
         assert!(!lookout.saw(Sign::UnknownLease, BootTime(12_000)), "one event is enough");
+        assert!(lookout.is_clear(BootTime(12_000)), "no client stops a server");
+        assert!(lookout.saw(Sign::PeerPort, BootTime(12_000)));
+        assert!(!lookout.saw(Sign::UnknownLease, BootTime(12_000)));
         lookout.paused(BootTime(20_000));
         assert!(!lookout.is_clear(BootTime(90_000)));
 

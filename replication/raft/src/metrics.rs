@@ -52,6 +52,10 @@ pub const METRICS: &[(&str, &str)] = &[
         "For how much longer this member may promise without a quorum; infinite in a plain pair",
     ),
     (
+        "leasehold_partner_may_serve",
+        "1 while this server of a pair has a sign that its partner serves without it",
+    ),
+    (
         "leasehold_journal_merged_records_total",
         "Journal records of this member that came into the log, by what came of them",
     ),
@@ -105,6 +109,7 @@ pub(crate) fn show<RT: AsyncRuntime>(
         PromiseLimit::Over => 0.0,
     };
     metrics::gauge!("leasehold_isolated_service_remaining_seconds").set(remaining);
+    metrics::gauge!("leasehold_partner_may_serve").set(u8::from(published.member.sign().is_some()));
     let apart = clocks.wall().millis_since(Timestamp(0)) - now.0;
     for (peer, state) in published.member.peers().iter().filter(|(peer, _)| *peer != me) {
         let in_contact = published.member.peers().in_contact(peer, now).is_some();

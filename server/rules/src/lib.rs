@@ -43,6 +43,7 @@ mod fixture;
 pub mod fuzz;
 
 pub use allocation::admission::DefaultLimit;
+pub use allocation::doubts::Doubts;
 pub use allocation::infrastructure::routers;
 pub use allocation::left_address::LeftAddress;
 pub use allocation::offers::{OfferLimits, Offers};

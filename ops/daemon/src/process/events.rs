@@ -518,8 +518,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "partner_may_serve",
-        "This server of a pair has seen a `sign` that its partner serves without it, so it stops when \
-         its authority ends. `leasehold status` says what to do.",
+        "This server of a pair has seen a `sign` that its partner serves without it. After a sign from \
+         the partner, it stops at its time limit. Signs from clients only restrict new leases. \
+         `leasehold status` says what to do.",
     ),
     (
         "store_damaged",

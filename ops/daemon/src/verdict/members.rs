@@ -6,6 +6,7 @@ use ops_api::cluster::{Member, MemberMode, MemberRole};
 use ops_api::verdict::Severity::{Critical, Notice, Warning};
 use ops_api::verdict::{ProblemKind, ServiceProblem};
 use ops_config::value::display_duration;
+use replication_member::Sign;
 
 /// Clocks that differ by more are a problem, in seconds.
 const SKEW_SECONDS_MAX: f64 = 5.0;
@@ -106,6 +107,10 @@ fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) ->
     if let Some(sign) = evidence.findings.get(&member.id).and_then(|it| it.sign.as_ref()) {
         found.detail +=
             &format!(" It has seen a sign that its partner serves without it (`{sign}`).");
+        if [Sign::OtherServerChosen, Sign::UnknownLease].iter().any(|it| it.as_str() == sign) {
+            found.detail += " The sign came from a client, so leases are still renewed. Signs from \
+                             three lines suspend new allocations until a contact or a restart.";
+        }
         found.advice =
             "Mend the network to the partner, and run `leasehold cluster rejoin` here if \
                         that has gone on alone. If it is switched off: `leasehold cluster \

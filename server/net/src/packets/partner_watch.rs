@@ -34,7 +34,10 @@ pub(crate) fn watch<P: LeaseBackend>(
         let Some((query, partner)) = question else { continue };
         let Some((address, vrf)) = place_of(partner, service, sockets) else { continue };
         match ask(query, address, vrf) {
-            Ok(Some(PairWord::Paired)) => service.backend.observe(Observation::Paired),
+            Ok(Some(PairWord::Paired)) => {
+                with_context(service, |context, offers| offers.doubts.explain(context.now));
+                service.backend.observe(Observation::Paired);
+            }
             Ok(Some(PairWord::WentOn)) => {
                 service.backend.observe(Observation::Sign(Sign::DhcpAddress));
             }

@@ -192,7 +192,11 @@ pub(crate) fn with_context<P: LeaseBackend, R>(
             serving,
             findings,
         };
-        body(&context, &mut service.offers.lock())
+        let mut offers = service.offers.lock();
+        if !is_unconfirmed {
+            offers.doubts.clear();
+        }
+        body(&context, &mut offers)
     });
     (standing, result)
 }

@@ -78,7 +78,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             let (shared, parsed) = ((service, sockets, received_on), ParsedMessage::new(message));
             if context.is_unconfirmed && admitted.is_ok() {
                 let local = arrival(&datagram, received_on, parsed.message, context).local;
-                let sign = sign_in(&parsed, local, context);
+                let sign = sign_in(&parsed, local, context, &mut offers.doubts);
                 output.observe(service, sign.map(Observation::Sign));
             }
             let result = admitted.and_then(|message_type| {

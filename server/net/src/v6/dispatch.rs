@@ -197,7 +197,8 @@ impl<P: LeaseBackend> Batch<'_, P> {
             self.service.relay_targets.set(parsed.arrival.source, local);
         }
         if context.is_unconfirmed {
-            output.observe(self.service, sign_in(parsed, context).map(Observation::Sign));
+            let sign = sign_in(parsed, context, &mut self.offers.doubts);
+            output.observe(self.service, sign.map(Observation::Sign));
         }
         let rates = self.service.rates6.within(message_rates(parsed, context));
         let Err(reason) = output.rates.admit(parsed, message_type, rates) else {

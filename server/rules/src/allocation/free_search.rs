@@ -13,7 +13,7 @@ const SEARCH_STEPS_MAX: usize = 256;
 /// The number of runs of unused addresses that are compared after `cluster resume`.
 const RUNS_LEN_MAX: usize = 8;
 
-/// False if the address is offered to another client, or moves to another member.
+/// False if the address is offered to another client, moves to another member, or may be in use.
 pub(crate) fn is_available<V: LedgerView>(
     address: LeaseKey,
     client: &ClientKey,
@@ -23,6 +23,9 @@ pub(crate) fn is_available<V: LedgerView>(
     let DecisionContext { view, me, now, .. } = *context;
     let owned = view.is_free(address)
         && view.globals().ownership.of(address) == Some(Ownership::Owned(me.id));
+    if offers.doubts.bars(address) || owned && offers.doubts.suspends_allocations() {
+        return false;
+    }
     let leaves = || offers.leaving_with(address, now).is_some();
     match owned && (view.globals().gives_away(me.id) || leaves()) {
         // While a range moves, only addresses that were offered before are still promised.
@@ -72,6 +75,8 @@ impl<V: LedgerView, F: Fn(LeaseKey, &Offers) -> bool> FreeSearch<'_, '_, V, F> {
     fn is_unheld(&self, address: LeaseKey, offers: &Offers) -> bool {
         let now = self.context.now;
         offers.leaving_with(address, now).is_none()
+            && !offers.doubts.suspends_allocations()
+            && !offers.doubts.bars(address)
             && !offers.is_offered(address, now)
             && !offers.was_declined(address, self.client, now)
             && (self.fits)(address, offers)

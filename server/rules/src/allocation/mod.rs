@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 pub(crate) mod adoption;
 pub(crate) mod allocator;
+pub(crate) mod doubts;
 pub(crate) mod free_search;
 pub(crate) mod infrastructure;
 pub(crate) mod left_address;

@@ -3,6 +3,7 @@
 //! Each reason needs another action of the operator: add addresses, add a host, correct a class, or
 //! wait.
 
+use crate::allocation::offers::Offers;
 use crate::allocation::{admission, allocator};
 use crate::context::DecisionContext;
 use crate::limits::{POOLS_EXPLAINED_MAX, RANGES_EXPLAINED_MAX};
@@ -20,10 +21,11 @@ pub(crate) fn reason<'m, V: LedgerView>(
     request: &Request<'m>,
     link: Link<'m>,
     context: &DecisionContext<'m, V>,
+    offers: &Offers,
 ) -> DropReason {
     let (settings, me, relay) = (context.settings(), context.me.id, &request.relay);
     // This comes first, because a client whose reserved address waits needs one from a pool.
-    let of_pools = reason_of_pools(request, link, context);
+    let of_pools = reason_of_pools(request, link, context, offers);
     let reservations = context.index.reservations(settings, link.positions, request, relay);
     let of_host = request.host.map_or(&[][..], |host| &host.addresses);
     let reserved = reservations.map(|r| r.address).chain(of_host.iter().copied());
@@ -46,6 +48,7 @@ fn reason_of_pools<'m, V: LedgerView>(
     request: &Request<'m>,
     link: Link<'m>,
     context: &DecisionContext<'m, V>,
+    offers: &Offers,
 ) -> DropReason {
     if link.subnets().all(|subnet| subnet.pool_ranges().next().is_none()) {
         return DropReason::Refused(Refusal::NoPool);
@@ -59,13 +62,14 @@ fn reason_of_pools<'m, V: LedgerView>(
     let classes = request.inputs.classes;
     let usable = pools.filter(|(s, pool)| classes.may_use(s.pool_rules_of(pool.first)));
     let usable: Vec<VpnRange> = usable.map(|(_, pool)| pool).take(POOLS_EXPLAINED_MAX).collect();
-    reason_in(&usable, context)
+    reason_in(&usable, context, offers)
 }
 
 /// Returns the reason why there is nothing in the pools that a client's classes may use.
 pub(crate) fn reason_in<V: LedgerView>(
     usable: &[VpnRange],
     context: &DecisionContext<'_, V>,
+    offers: &Offers,
 ) -> DropReason {
     let (globals, me) = (context.globals(), context.me.id);
     if usable.is_empty() {
@@ -73,6 +77,9 @@ pub(crate) fn reason_in<V: LedgerView>(
     }
     if globals.gives_away(me) {
         return DropReason::Draining;
+    }
+    if offers.doubts.suspends_allocations() {
+        return DropReason::Refused(Refusal::NotWhileIsolated);
     }
     if waits_for_unseen_in(globals, usable[0].vpn) {
         return DropReason::Refused(Refusal::UnseenPromises);

@@ -13,6 +13,7 @@
 //! - One device could get a whole pool with invented client identifiers. So each circuit has at
 //!   most [`OFFERS_PER_CIRCUIT_MAX`] offers, and beyond that its own oldest offer is dropped.
 
+use crate::allocation::doubts::Doubts;
 use crate::limits::{OFFER_SECONDS, OFFERS_MAX, OFFERS_PER_CIRCUIT_MAX};
 use crate::sightings::Sightings;
 use crate::v4::parsed_message::RelayOptions;
@@ -71,6 +72,8 @@ pub struct Offers {
     pub reconfigures: Reconfigures,
     /// The IPv6 addresses that are not offered.
     pub infrastructure: Infrastructure,
+    /// The addresses that the partner may have given out without this server's knowledge.
+    pub doubts: Doubts,
 }
 
 #[derive(Debug)]

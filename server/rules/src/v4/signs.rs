@@ -1,14 +1,30 @@
 //! Finds signs that the partner of this server serves without it [AV-I7].
 
+use crate::allocation::doubts::Doubts;
 use crate::context::DecisionContext;
 use crate::v4::parsed_message::ParsedMessage;
-use replication_ledger::{BindingState, LedgerView, Ownership, VpnAddress};
+use replication_ledger::{BindingState, LedgerView, Line, Ownership, VpnAddress};
 use replication_member::Sign;
 use server_wire::MessageType;
 use std::net::Ipv4Addr;
 
-/// Returns the sign in the message of a client. `local` is the address to which it was sent.
+/// Returns the sign in the message of a client, and notes it in `doubts`. `local` is the address to
+/// which the message was sent.
 pub fn sign_in<V: LedgerView>(
+    parsed: &ParsedMessage<'_>,
+    local: Ipv4Addr,
+    context: &DecisionContext<'_, V>,
+    doubts: &mut Doubts,
+) -> Option<Sign> {
+    let (sign, message) = (find(parsed, local, context)?, parsed.message);
+    let ciaddr = Some(message.header.ciaddr).filter(|it| !it.is_unspecified());
+    let named = ciaddr.or_else(|| message.requested_ip_address()).map(VpnAddress::global);
+    let line = Line::new(message.header.giaddr, parsed.relay.remote_id, parsed.relay.circuit_id);
+    doubts.note(named, (line, parsed.hardware.octets()), context.now);
+    Some(sign)
+}
+
+fn find<V: LedgerView>(
     parsed: &ParsedMessage<'_>,
     local: Ipv4Addr,
     context: &DecisionContext<'_, V>,

@@ -4,21 +4,25 @@
 
 use super::parsed_message::ParsedMessage;
 use super::request::Request;
+use crate::allocation::doubts::Doubts;
 use crate::context::DecisionContext;
 use replication_ledger::{BindingState, ClientKey, Identity6, LedgerView, Ownership, Prefix6};
 use replication_member::Sign;
 use server_wire::v6::MessageType;
 
-/// Returns a sign if the client renews a lease that no member of this epoch can have promised.
+/// Returns a sign if the client renews a lease that no member of this epoch can have promised,
+/// and notes it in `doubts`.
 pub fn sign_in<'m, V: LedgerView>(
     parsed: &'m ParsedMessage<'m>,
     context: &DecisionContext<'m, V>,
+    doubts: &mut Doubts,
 ) -> Option<Sign> {
     let (message, view, globals) = (&parsed.packet.message, context.view, context.globals());
     if message.message_type != MessageType::RENEW || *message.server_id? != *globals.server_duid() {
         return None;
     }
-    let (duid, vpn) = (parsed.duid?, Request::new(parsed, context).ok()?.link.vpn);
+    let (duid, request) = (parsed.duid?, Request::new(parsed, context).ok()?);
+    let vpn = request.link.vpn;
     let contradicts = |lease: Prefix6| {
         let known = view.binding6(vpn, lease).and_then(|it| Some((it, it.ipv6()?)));
         match known {
@@ -34,6 +38,10 @@ pub fn sign_in<'m, V: LedgerView>(
             }),
         }
     };
-    let mut leases = message.ias().flat_map(|ia| ia.leases());
-    leases.any(|it| contradicts(Prefix6::new(it.address, it.length))).then_some(Sign::UnknownLease)
+    let leases = message.ias().flat_map(|ia| ia.leases());
+    let leases = leases.map(|it| Prefix6::new(it.address, it.length)).filter(|it| contradicts(*it));
+    let mut keys = leases.filter_map(|lease| globals.spaces.key_of(vpn, lease)).peekable();
+    keys.peek()?;
+    doubts.note(keys, (request.line(), duid), context.now);
+    Some(Sign::UnknownLease)
 }

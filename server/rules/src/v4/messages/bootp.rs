@@ -44,7 +44,7 @@ pub(super) fn bootp<'m, V: LedgerView>(
         return configure(request, link, context);
     }
     let choice = allocator::choose(request, link, context, offers)
-        .ok_or_else(|| no_address::reason(request, link, context))?;
+        .ok_or_else(|| no_address::reason(request, link, context, offers))?;
     let Choice { address, subnet, reservation } = choice;
     let settings = context.settings();
     let parameters = Parameters::for_request(request, settings, subnet, reservation, address.ip);

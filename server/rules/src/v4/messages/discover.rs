@@ -44,7 +44,7 @@ pub(super) fn discover<'m, V: LedgerView>(
         return Ok(offer_nothing(request, parameters, IPV6_ONLY, context));
     }
     let Some(choice) = allocator::choose(request, link, context, offers) else {
-        return without_address(request, link, context);
+        return without_address(request, link, context, offers);
     };
     let Choice { address, subnet, reservation } = choice;
     admission::within_limit(&choice, request, &request.relay, context, offers)?;
@@ -98,9 +98,10 @@ fn without_address<'m, V: LedgerView>(
     request: &Request<'m>,
     link: Link<'m>,
     context: &DecisionContext<'m, V>,
+    offers: &Offers,
 ) -> Decided<'m> {
     let parameters = place_of(request, link, context).ok_or(DropReason::NoAddress)?;
-    let reason = no_address::reason(request, link, context);
+    let reason = no_address::reason(request, link, context, offers);
     match prevents_auto_configuration(request.message, parameters.subnet) {
         true => Ok(offer_nothing(request, parameters, reason.as_str(), context)),
         false => Err(reason),

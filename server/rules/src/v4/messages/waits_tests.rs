@@ -5,8 +5,8 @@ use crate::fixture::{
 };
 use crate::{DropReason, ParsedMessage, answer_partner, ask_partner, quarantine, sign_in};
 use replication_ledger::{
-    BindingState, Command, LedgerView, LossyRecovery, MemberId, Ownership, PartnerDown, Version,
-    invariants,
+    BindingState, Command, LedgerView, LossyRecovery, MemberId, Ownership, PartnerDown, Refusal,
+    Version, invariants,
 };
 use replication_member::{Mode, Sign};
 use server_wire::{Message, PairQuery, PairWord};
@@ -196,12 +196,40 @@ fn a_server_without_contact_since_its_start_probes_and_reads_the_signs() {
         (Ask::rebinding(2, own), Some(Sign::UnknownLease)),
     ];
     for (position, (ask, sign)) in cases.into_iter().enumerate() {
-        let octets = ask.encode();
-        let message = Message::decode(&octets).expect("a message");
-        let found =
-            fixture.with_context(|it, _| sign_in(&ParsedMessage::new(&message), OUR_ID, it));
-        assert_eq!(found, sign, "case {position}");
+        assert_eq!(sign_of(&mut fixture, &ask), sign, "case {position}");
     }
+}
+
+fn sign_of(fixture: &mut Fixture, ask: &Ask) -> Option<Sign> {
+    let octets = ask.encode();
+    let message = Message::decode(&octets).expect("a message");
+    let parsed = ParsedMessage::new(&message);
+    fixture.with_context(|context, offers| sign_in(&parsed, OUR_ID, context, &mut offers.doubts))
+}
+
+// proves [AV-I7]
+#[test]
+fn a_sign_bars_its_address_and_signs_from_three_lines_suspend_only_new_allocations() {
+    let mut fixture = fixture();
+    let (known, free) = (fixture.obtain(1), ip("10.0.0.11"));
+    fixture.mode = Mode::Isolated;
+    let sign = |fixture: &mut Fixture, number, line: u8, address| {
+        let ask = Ask::rebinding(number, address).relay(&[2, 1, line]);
+        assert_eq!(sign_of(fixture, &ask), Some(Sign::UnknownLease));
+    };
+    for number in 20..30 {
+        sign(&mut fixture, number, number % 2, free);
+    }
+    assert_ne!(fixture.obtain(2), free, "ten clients on two lines");
+
+    sign(&mut fixture, 30, 7, known);
+    let seen = fixture.see(&Ask::discover(3));
+    assert!(matches!(seen, Seen::Dropped(DropReason::Refused(Refusal::NotWhileIsolated))));
+    assert!(matches!(fixture.see(&Ask::rebinding(1, known)), Seen::Promised { .. }));
+
+    fixture.offers.doubts.explain(fixture.now);
+    (40..50).for_each(|number| sign(&mut fixture, number, number, known));
+    fixture.obtain(3);
 }
 
 // proves [AV-I7]

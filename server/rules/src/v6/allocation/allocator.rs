@@ -168,7 +168,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                 .or_else(|| all.find_map(|pool| self.check_pool(pool).err()))
                 .unwrap_or(DropReason::Refused(Refusal::NoPool));
         }
-        match no_address::reason_in(&keys, context) {
+        match no_address::reason_in(&keys, context, offers) {
             DropReason::AddressesElsewhere
                 if self.ia.is_for_addresses() && !self.others_can_give(offers) =>
             {
