@@ -89,10 +89,10 @@ impl LedgerStore {
         let mut file = File::create(path).map_err(failed)?;
         file.write_all(MAGIC).map_err(failed)?;
         write_frame(&mut file, ORIGIN, &encoding::encode(origin)).map_err(failed)?;
-        match has_history {
+        self.note_damage(match has_history {
             true => self.archive().with(|it| self.write_snapshot(file, journaled, Some(it))),
             false => self.write_snapshot(file, journaled, None),
-        }
+        })
     }
 
     /// Replaces the whole state by that of a backup. The new state is durable when this returns.

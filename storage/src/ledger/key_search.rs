@@ -49,7 +49,7 @@ impl LedgerStore {
     /// [`StorageError::Write`] or [`StorageError::Read`], because Relay-IDs are found on disk.
     pub fn addresses_by(&self, key: IndexKey, value: &[u8]) -> Result<Vec<LeaseKey>, StorageError> {
         if key == IndexKey::RelayId {
-            return self.past()?.read_relay(value, None, usize::MAX);
+            return self.note_damage(self.past()?.read_relay(value, None, usize::MAX));
         }
         let index = self.view().globals().applied_index;
         let binding_now = |address| Ok(self.view().binding(address).cloned());

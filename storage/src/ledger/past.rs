@@ -145,7 +145,7 @@ impl PastView for Past {
     }
 
     fn binding(&self, address: LeaseKey) -> Result<Option<Binding>, PastUnreadable> {
-        self.read_binding(address).map_err(PastUnreadable::from)
+        Ok(self.store.note_damage(self.read_binding(address))?)
     }
 
     fn addresses(
@@ -154,11 +154,11 @@ impl PastView for Past {
         after: Option<LeaseKey>,
         limit: usize,
     ) -> Result<Vec<LeaseKey>, PastUnreadable> {
-        self.read_addresses(key, after, limit).map_err(PastUnreadable::from)
+        Ok(self.store.note_damage(self.read_addresses(key, after, limit))?)
     }
 
     fn knows(&self, key: &BindingKey) -> Result<bool, PastUnreadable> {
-        self.read_knows(key).map_err(PastUnreadable::from)
+        Ok(self.store.note_damage(self.read_knows(key))?)
     }
 }
 

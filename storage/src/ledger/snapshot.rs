@@ -81,7 +81,7 @@ impl LedgerStore {
     pub fn build_snapshot(&self, path: &Path) -> Result<SnapshotSummary, StorageError> {
         let file = File::create(path);
         let file = file.map_err(|e| StorageError::write("ledger", "snapshot file", e))?;
-        self.write_snapshot(file, &Journaled::default(), None)
+        self.note_damage(self.write_snapshot(file, &Journaled::default(), None))
     }
 
     /// Like [`LedgerStore::build_snapshot`], but writes after the present contents of `file`, and

@@ -38,7 +38,7 @@ use crate::ledger::snapshot::{Filling, SnapshotReader};
 use crate::table::Table;
 use crate::{StorageError, metrics};
 use parking_lot::{Condvar, MappedRwLockReadGuard, Mutex, RwLock, RwLockReadGuard};
-use replication_ledger::{Binding, EventId, LedgerView};
+use replication_ledger::{Binding, EventId, Globals, LedgerView};
 use rocksdb::{DB, IteratorMode, SstFileWriter, WriteBatch};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -71,6 +71,8 @@ struct Inner {
     identifiers_day: AtomicU64,
     flushed_index: AtomicU64,
     failure: Mutex<Option<StorageError>>,
+    /// Damage that a reader has found. The ledger in memory is still intact.
+    damage: Mutex<Option<StorageError>>,
     signal: Arc<Signal>,
 }
 
@@ -134,6 +136,7 @@ impl LedgerStore {
             identifiers_day: AtomicU64::new(0),
             flushed_index,
             failure: Mutex::new(None),
+            damage: Mutex::new(None),
             signal: Arc::default(),
         });
         let store = LedgerStore { inner };
@@ -145,14 +148,18 @@ impl LedgerStore {
     /// of each entry's proposals, and none for an entry that no member can read.
     ///
     /// # Errors
-    /// If this program is too old for an entry, or an earlier image failed. The member must then
-    /// stop serving.
+    /// If this program is too old for an entry, an earlier image failed, or a reader has found
+    /// damage that another member can repair. The member must then stop serving.
     pub fn apply_all(
         &self,
         entries: Vec<CommittedEntry>,
     ) -> Result<Vec<Vec<ProposalOutcome>>, StorageError> {
         if let Some(failure) = self.inner.failure.lock().clone() {
             return Err(failure);
+        }
+        let damage = self.inner.damage.lock().clone();
+        if let Some(damage) = damage.filter(|_| has_other_copy(self.view().globals())) {
+            return Err(self.failed(damage));
         }
         let mut outcomes = Vec::with_capacity(entries.len());
         let mut entries = entries.into_iter().peekable();
@@ -307,7 +314,21 @@ impl LedgerStore {
     ) -> Result<R, StorageError> {
         let database = self.inner.database.lock();
         self.write_image(&database)?;
-        read(&database.db)
+        self.note_damage(read(&database.db))
+    }
+
+    /// Returns the result of a read, and remembers it if it shows that the database is damaged.
+    // [AV-F1] The member then restarts, and the start repairs the database.
+    pub(crate) fn note_damage<R>(
+        &self,
+        result: Result<R, StorageError>,
+    ) -> Result<R, StorageError> {
+        if let Err(error @ StorageError::Read { database: DATABASE, .. }) = &result
+            && error.damage().is_some()
+        {
+            self.inner.damage.lock().get_or_insert_with(|| error.clone());
+        }
+        result
     }
 
     /// Replaces the ledger in memory and on disk by a snapshot.
@@ -345,6 +366,7 @@ impl LedgerStore {
         *self.inner.state.write() = state;
         database.generation = generation;
         std::mem::replace(&mut database.db, db).supersede();
+        *self.inner.damage.lock() = None;
         Ok(())
     }
 
@@ -426,6 +448,13 @@ impl LedgerStore {
         let database = self.inner.database.lock();
         self.write_image(&database).map(drop)
     }
+}
+
+/// True if two members are in contact, and none is being drained. Otherwise a repair could discard
+/// the only intact copy of the ledger, which is in memory.
+fn has_other_copy(globals: &Globals) -> bool {
+    let in_contact = globals.members.values().filter(|it| !it.removed && it.lost.is_none());
+    in_contact.count() > 1 && globals.draining.is_empty()
 }
 
 impl State {

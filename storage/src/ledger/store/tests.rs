@@ -333,3 +333,42 @@ fn a_foreign_directory_is_refused_with_its_path() {
     let error = LedgerStore::open(&file).err().map(|error| error.to_string());
     assert!(error.is_some_and(|text| text.contains("ledger")));
 }
+
+// proves [AV-F1]
+#[test]
+fn damage_that_a_reader_finds_stops_the_member_once_another_has_a_copy() {
+    type Reader = fn(&LedgerStore, &Path) -> bool;
+    let readers: [Reader; 2] = [
+        |store, folder| store.build_snapshot(&folder.join("snapshot")).is_ok(),
+        |store, _| {
+            use replication_ledger::PastView;
+            let past = store.past().expect("the header is intact");
+            let view = store.view();
+            view.bindings_from(LeaseKey::FIRST).all(|it| past.binding(it.address).is_ok())
+        },
+    ];
+    for is_readable in readers {
+        let dir = tempfile::tempdir().expect("a temporary directory");
+        let store = open(&dir);
+        store.apply_all(preamble()).expect("applied");
+        store
+            .apply_all(vec![entry(3, (1..999).map(|n| bind(n, n, 1)).collect())])
+            .expect("applied");
+        store.flush().expect("flushed");
+        let files = store.with_image(|db| Ok(db.live_files().expect("listed"))).expect("an image");
+        let file = files.iter().find(|it| it.column_family_name == schema::BINDINGS);
+        let name = file.expect("the bindings were flushed").name.trim_start_matches('/');
+        let generation = store.inner.database.lock().generation;
+        let path = generation_dir(dir.path(), generation).join(name);
+        let file = std::fs::File::options().write(true).open(path).expect("opened");
+        std::os::unix::fs::FileExt::write_all_at(&file, b"damage", 500).expect("written");
+
+        assert!(!is_readable(&store, dir.path()));
+        let (member, name, role) = (MemberId(2), "b".into(), Role::Server);
+        let enroll = Command::Enroll { member, name, role, server_identifier: None, key: None };
+        let contact = Command::ContactRestored { member, session: Session(1) };
+        store.apply_all(vec![entry(4, vec![enroll, contact])]).expect("a single server goes on");
+        let error = store.apply_all(vec![entry(5, Vec::new())]).expect_err("a pair repairs");
+        assert!(error.damage().is_some_and(|text| text.contains("Corruption")), "{error:?}");
+    }
+}
