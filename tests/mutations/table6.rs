@@ -148,4 +148,28 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         by: "objections.take(1).fold(None, Option::or)",
         noticed: Noticed::Story("RenewOfUnseenLease"),
     },
+    Mutation {
+        name: "HoldIsMerged",
+        breaks: "AV-T2: a merge turns a hold into a lease",
+        file: "replication/ledger/src/apply/merge.rs",
+        text: "if ignores_hold {",
+        by: "if !ignores_hold {",
+        noticed: Noticed::Test(&["--package", "replication-member", "does_not_turn_a_hold"]),
+    },
+    Mutation {
+        name: "ReleaseCopyEnds",
+        breaks: "AV-Q3: a late copy of a Release ends the next lease",
+        file: "server/rules/src/v6/messages/release.rs",
+        text: ".contains(exchange, context.now)",
+        by: ".contains(!exchange, context.now)",
+        noticed: Noticed::Story("ReleaseArrivesTwice"),
+    },
+    Mutation {
+        name: "RenamedOnAnyLine",
+        breaks: "AV-S2: after a change of identity, a clone takes the prefix of another line",
+        file: "server/rules/src/v6/allocation/search.rs",
+        text: "line().into_iter().any(differs)",
+        by: "line().into_iter().take(0).any(differs)",
+        noticed: Noticed::Test(&["--package", "server-rules", "no_cloned_router"]),
+    },
 ];
