@@ -605,10 +605,9 @@ impl World {
                     && record.until <= arrived_at
                     && arrived_at.millis_since(merge.sent_at) > LATE_MERGE_MILLIS;
                 // A clock that was set back hides for how long a lost member was off, so a promise
-                // that is over is handed over as one that runs (the same section).
+                // that is over is merged as one that runs (the same section).
                 let maker = &self.nodes[sequence.0];
                 let is_overlong = *merged == Merged::Conflict
-                    && maker.is_handing_over
                     && maker.clocks.was_set_back
                     && !self.oracle.holds(address, &client, self.now);
                 if !may_hide && !came_late && !is_overlong {
