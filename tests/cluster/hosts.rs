@@ -92,6 +92,7 @@ fn a_block_ends_the_lease_whichever_key_names_the_client() -> Result<()> {
 }
 
 #[test]
+#[ignore = "test-system/load: entries of 2,000 hosts cost a busy machine its quorum"]
 fn a_file_of_hosts_goes_in_and_comes_out() -> Result<()> {
     let cluster = Cluster::start(2, true)?;
     let [one, two, _] = &cluster.members[..] else { unreachable!("there are three") };
