@@ -7,8 +7,13 @@
 use crate::allocation::free_search::FreeSearch;
 use crate::allocation::offers::Offers;
 use crate::limits::{WINDOW_KEYS_MIN, WISHED_POOL_LEN_MAX};
-use replication_ledger::{KeyRange, LeaseKey, LedgerView, MemberId, Ownership};
+use replication_ledger::{
+    BindingState, KeyRange, LeaseKey, LedgerView, MemberId, Ownership, Timestamp,
+};
 use std::net::Ipv4Addr;
+
+/// The most records that [`freed_since`] reads for one client.
+const RECORDS_READ_MAX: usize = 256;
 
 /// Returns the next free key of a pool, and moves the allocator behind it.
 pub(super) fn next_free<V: LedgerView>(
@@ -18,8 +23,9 @@ pub(super) fn next_free<V: LedgerView>(
 ) -> Option<LeaseKey> {
     let (view, me) = (search.context.view, search.context.me.id);
     // [AV-W5]
-    if view.globals().resumed_in(pool.vpn).is_some()
-        && let Some(key) = search.least_likely_used(pool, offers)
+    if let Some(resumed) = view.globals().resumed_in(pool.vpn)
+        && let Some(key) = freed_since(resumed.at, pool, search, offers)
+            .or_else(|| search.least_likely_used(pool, offers))
     {
         return Some(key);
     }
@@ -39,6 +45,28 @@ pub(super) fn next_free<V: LedgerView>(
     })?;
     offers.set_cursor(pool.first_address(), key.number().wrapping_add(1).into());
     Some(key)
+}
+
+/// Returns a free key whose last lease was granted after `since`. After `cluster resume`, each client
+/// would otherwise leave a new record. The search continues behind the records that it read last.
+fn freed_since<V: LedgerView>(
+    since: Timestamp,
+    pool: KeyRange,
+    search: &FreeSearch<'_, '_, V, impl Fn(LeaseKey, &Offers) -> bool>,
+    offers: &mut Offers,
+) -> Option<LeaseKey> {
+    let view = search.context.view;
+    let cursor = offers.cursor(pool.first_address()).clamp(pool.first, pool.last);
+    let records = view.bindings_in(pool.part(cursor, pool.last)).chain(view.bindings_in(pool));
+    let mut last = None;
+    let found = records.take(RECORDS_READ_MAX).find(|record| {
+        let key = *last.insert(record.address);
+        record.state == BindingState::Free
+            && record.cltt > since
+            && search.free_from(KeyRange::one(key), key.ip, offers).next().is_some()
+    });
+    offers.set_cursor(pool.first_address(), last?.number().wrapping_add(1).into());
+    found.map(|record| record.address)
 }
 
 /// True if a client may choose this key. Otherwise one client could make a record for every key of a

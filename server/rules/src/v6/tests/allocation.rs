@@ -205,3 +205,19 @@ fn a_prefix_whose_pool_is_gone_runs_until_its_router_is_told() {
         assert_eq!(fixture.binding(old[1][0]).state, BindingState::Released);
     }
 }
+
+// proves [AV-W5]
+#[test]
+fn passing_clients_leave_few_records_after_a_resumption() {
+    let mut fixture = Fixture6::new();
+    let base_index = fixture.cluster.table.globals().applied_index;
+    fixture.succeed(Command::Resume { base_index });
+    fixture.cluster.pass(1);
+    for number in 0..50 {
+        let client = Ask::solicit(number).only(NA);
+        let address = fixture.obtain(&client);
+        fixture.reply(&client.then(Type::RELEASE, &address));
+        fixture.free(address[0]);
+    }
+    assert_eq!(fixture.cluster.table.bindings_from(LeaseKey::FIRST).count(), 1);
+}
