@@ -18,8 +18,8 @@
 use super::dhcp_state::state_while_free;
 use crate::leasequery::scope::Scope;
 use replication_ledger::{
-    Binding, BindingKey, LedgerView, MemberId, PastUnreadable, PastView, Reserved, VpnAddress,
-    VpnNumber, VpnRange,
+    Binding, BindingKey, BindingState, Layout, LedgerView, MemberId, PastUnreadable, PastView,
+    Reserved, VpnAddress, VpnNumber, VpnRange,
 };
 use server_wire::DhcpState;
 use std::net::Ipv4Addr;
@@ -258,6 +258,7 @@ impl ConfiguredWalk {
 /// Returns every configured address of these VPNs in ascending order, with its state at member
 /// `me`.
 // [B-17] These are pools, reservations and addresses of hosts. Each address is in one range.
+// [AV-Q5] A lease whose pool is gone counts while it runs.
 pub(crate) fn configured_ranges(
     view: &impl LedgerView,
     me: MemberId,
@@ -269,7 +270,7 @@ pub(crate) fn configured_ranges(
     let of_hosts = view.hosts().addresses().filter(|a| Reserved::of(view, *a).is_some());
     let reserved = reserved.chain(of_hosts).map(VpnRange::one);
     let ranges = settings.pools().chain(reserved).filter(|range| scope.holds(range.vpn));
-    let mut ranges: Vec<VpnRange> = ranges.collect();
+    let mut ranges: Vec<VpnRange> = ranges.chain(leases_outside_pools(view, scope)).collect();
     ranges.sort_unstable();
     let mut uniform_ranges: Vec<UniformRange> = Vec::with_capacity(ranges.len());
     let (mut vpn, mut next) = (VpnNumber::GLOBAL, 0u64);
@@ -300,6 +301,26 @@ pub(crate) fn configured_ranges(
         }
     }
     uniform_ranges
+}
+
+/// Returns the active IPv4 leases that are in no pool. It reads one record of each pool.
+fn leases_outside_pools(view: &impl LedgerView, scope: Scope) -> Vec<VpnRange> {
+    let (mut found, mut next) = (Vec::new(), Some(VpnAddress::FIRST));
+    while let Some(first) = next {
+        let skipped = view.bindings_from(first).find_map(|binding| {
+            let address = binding.address;
+            if !binding.is_ipv4() || !scope.holds(address.vpn) {
+                return Some(VpnAddress::new(address.vpn, u32::MAX));
+            }
+            let pool = Layout::of(view).pool_of(address);
+            if pool.is_none() && binding.state == BindingState::Active {
+                found.push(VpnRange::one(address));
+            }
+            pool.map(|pool| pool.last_address())
+        });
+        next = skipped.and_then(|last| last.to_bits().checked_add(1)).map(VpnAddress::from_bits);
+    }
+    found
 }
 
 /// Appends a range, or extends the last one if the state is the same.

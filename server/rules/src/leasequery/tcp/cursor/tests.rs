@@ -103,7 +103,8 @@ proptest! {
         let cursor = Cursor::of_ranges(began.past(), ranges, only_records);
         let written = walked(cursor, &mut table, &changes, room);
         let is_pooled = |place: &u32| pools.iter().any(|(first, last)| (*first..=*last).contains(place));
-        let is_configured = |place: &u32| is_pooled(place) || reserved.contains(place);
+        let is_leased = |place: &u32| began.binding(at(*place)).is_some_and(|it| it.state == BindingState::Active);
+        let is_configured = |place: &u32| is_pooled(place) || reserved.contains(place) || is_leased(place);
         let requested = (0..400).filter(|place| scope.holds(at(*place).vpn));
         let configured: BTreeSet<u32> = requested.filter(is_configured).collect();
         let expected: Vec<_> = configured
