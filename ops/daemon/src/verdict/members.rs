@@ -24,9 +24,10 @@ const SILENT: [(&str, &str, &str); 8] = [
     ("disk_slow", "serves nobody, because its disk does not finish writes", "Check the disk."),
     (
         "disk_failed",
-        "serves nobody, because its disk refuses writes",
-        "If the disk is full, make room: it then serves again. Otherwise repair the disk and \
-         restart the service.",
+        "is not serving because of a disk error or a damaged file",
+        "Read the event `disk_failed` in its log. It repairs a damaged file by itself within a \
+         minute, and resumes when a full disk has room. Otherwise repair the disk and restart the \
+         service.",
     ),
     ("replaced", "was replaced: the cluster went on without it", REJOIN),
     ("state_differs", "has other data than all others, so it serves nobody", REJOIN),

@@ -71,7 +71,7 @@ fn each_state_of_a_member_is_named() {
         ],
     );
     let failed = || json!({ "mode": "silent", "reason": "disk failed" });
-    let refuses = "m1 serves nobody, because its disk refuses writes";
+    let refuses = "m1 is not serving because of a disk error or a damaged file";
     check(
         usual(),
         [failed(), gone()],
