@@ -4,7 +4,7 @@ use super::leased::Leased;
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::commands::wait;
 use crate::terminal::confirmation::confirm;
-use anyhow::{Context, Result};
+use anyhow::{Result, anyhow};
 use clap::Args;
 use ops_api::leases::{LEASES_PATH, LeasePage, LeaseState};
 use ops_api::leases6::{LEASES6_PATH, Lease6Page, VACATE6_PATH, Vacate6};
@@ -70,7 +70,9 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
     confirm(*yes, &format!("The client of {of} gets no message. {risk}"))?;
     let deleted = api.delete(&ip.path(vpn));
     match lease.and_then(|lease| lease.wait) {
-        Some(wait) if wait.is_of_one_lease() => deleted.context(wait::text(&wait))?,
+        Some(wait) if wait.is_of_one_lease() => {
+            deleted.map_err(|error| anyhow!("{error:#}\n{}", wait::text(&wait)))?;
+        }
         _ => deleted?,
     }
     println!("{of} is released");
