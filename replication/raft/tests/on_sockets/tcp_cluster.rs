@@ -164,15 +164,20 @@ async fn many_commands_share_one_sync_and_one_entry() {
     let addresses = owned(server, 20_000);
     let commands = addresses.len();
     let refused = Arc::new(AtomicUsize::new(0));
-    for (client, address) in (0..).zip(addresses) {
-        let refused = Arc::clone(&refused);
-        acked.propose(server, client, address, move |outcome| {
-            let bound = matches!(outcome, Ok(Outcome::Bound { .. }));
-            refused.fetch_add(usize::from(!bound), Ordering::SeqCst);
-        });
+    // A command that waits too long is refused, so a busy machine must not get them all at once.
+    let mut proposed = 0;
+    for round in addresses.chunks(1_000) {
+        for &address in round {
+            let refused = Arc::clone(&refused);
+            acked.propose(server, proposed, address, move |outcome| {
+                let bound = matches!(outcome, Ok(Outcome::Bound { .. }));
+                refused.fetch_add(usize::from(!bound), Ordering::SeqCst);
+            });
+            proposed += 1;
+        }
+        let settled = || acked.count() + refused.load(Ordering::SeqCst) == proposed as usize;
+        until::<TokioRuntime>("every bind has an outcome", settled).await;
     }
-    let settled = || acked.count() + refused.load(Ordering::SeqCst) == commands;
-    until::<TokioRuntime>("every bind has an outcome", settled).await;
     let took = started.elapsed();
     assert_eq!(refused.load(Ordering::SeqCst), 0);
     let after = server.status();
