@@ -372,6 +372,17 @@ impl TransportError {
             if source.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
+    /// True if the peer closed the connection without giving a reason.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        use std::io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+        match self {
+            TransportError::Connect { source, .. } | TransportError::Broken { source } => {
+                matches!(source.kind(), UnexpectedEof | ConnectionReset | BrokenPipe)
+            }
+            error => matches!(error, TransportError::Closed),
+        }
+    }
+
     /// True if the error proves that the peer runs and may still make promises.
     pub(crate) fn came_from_peer(&self) -> bool {
         use TransportError::{Broken, Connect, Malformed, Peer, Refused, Unwelcome};

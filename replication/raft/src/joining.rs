@@ -162,11 +162,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let expected = Expected::Cluster(token.authority);
         let lane: LaneClient<RT> =
             LaneClient::new(Arc::clone(&transport), introduce, Lane::Join, expected, address);
+        let unreachable =
+            |source| ReplicationError::Unreachable { address: address.to_owned(), source };
+        lane.open(limits::JOIN_CONNECT_ATTEMPTS).await.map_err(unreachable)?;
         let answer = lane.call(kind::JOIN, body, limits::LEADER_REQUEST_TIMEOUT).await;
-        let answer = answer.map_err(|source| ReplicationError::Unreachable {
-            address: address.to_owned(),
-            source,
-        })?;
+        let answer = answer.map_err(unreachable)?;
         let Admission { lineage, issued, cluster_key } = decode_result(answer, Admission::read)?;
         transport.adopt(issued)?;
         if let Some(key) = cluster_key {

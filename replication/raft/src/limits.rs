@@ -80,6 +80,8 @@ pub const CONNECTION_QUEUE_FRAMES: usize = 256;
 pub const REFUSAL_LOG_MILLIS: i64 = 60_000;
 /// Timeout for a new connection to another member with its TLS handshake, and again for the hellos.
 pub const CONNECT_DEADLINE: Duration = Duration::from_millis(700);
+/// Number of connections that a new member tries if the other side closes them before the hello.
+pub const JOIN_CONNECT_ATTEMPTS: u32 = 3;
 /// Timeout for a follower's confirmation of entries. After it, the leader opens a new connection.
 /// It is long enough for a slow disk.
 pub const APPEND_DEADLINE: Duration = Duration::from_secs(3);

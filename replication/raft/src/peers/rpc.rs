@@ -144,6 +144,18 @@ impl<RT: AsyncRuntime> LaneClient<RT> {
         }
     }
 
+    /// Opens the connection, in up to `attempts` tries. The peer closes a connection whose TLS
+    /// handshake or hello takes too long. No request has been sent by then, so another try is safe.
+    pub(crate) async fn open(&self, attempts: u32) -> Result<(), TransportError> {
+        for _ in 1..attempts {
+            match self.channel().await {
+                Err(error) if error.is_cut_off() => {}
+                opened => return opened.map(drop),
+            }
+        }
+        self.channel().await.map(drop)
+    }
+
     /// Sends a request and waits for its answer. If the caller stops waiting, the answer is
     /// dropped.
     pub(crate) async fn call(

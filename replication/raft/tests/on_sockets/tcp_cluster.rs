@@ -153,6 +153,59 @@ async fn leadership_is_handed_over_and_members_leave() {
     assert!(refused, "the last server stays: {last:?}");
 }
 
+/// Starts a proxy for `target` whose first connection ends without a hello: at once, or when
+/// `target` stops waiting for the end of the TLS handshake. Returns the address of the proxy.
+async fn proxy_that_drops_the_first_hello(target: String, at_once: bool) -> String {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::{TcpListener, TcpStream};
+
+    let listener = TcpListener::bind(LOOPBACK).await.expect("listens");
+    let address = listener.local_addr().expect("has an address").to_string();
+    tokio::spawn(async move {
+        let mut is_first = true;
+        while let Ok((mut near, _)) = listener.accept().await {
+            let mut far = TcpStream::connect(&target).await.expect("connects");
+            if std::mem::take(&mut is_first) {
+                // Only the first TLS record of the client is passed on.
+                let mut record = vec![0; 5];
+                near.read_exact(&mut record).await.expect("a record header");
+                record.resize(5 + usize::from(u16::from_be_bytes([record[3], record[4]])), 0);
+                near.read_exact(&mut record[5..]).await.expect("a ClientHello");
+                if at_once {
+                    continue;
+                }
+                far.write_all(&record).await.expect("writes");
+                let (mut from_near, mut to_near) = near.split();
+                let mut nowhere = tokio::io::sink();
+                tokio::select! {
+                    _ = tokio::io::copy(&mut far, &mut to_near) => (),
+                    _ = tokio::io::copy(&mut from_near, &mut nowhere) => (),
+                }
+            } else {
+                tokio::spawn(async move {
+                    drop(tokio::io::copy_bidirectional(&mut near, &mut far).await);
+                });
+            }
+        }
+    });
+    address
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_join_survives_a_connection_that_ends_before_the_hello() {
+    let _machine = crate::ONE_AT_A_TIME.lock().await;
+    for at_once in [true, false] {
+        let (members, _directories) = crate::cluster(&[Role::Server]).await;
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let second = start_on_disk(2, Role::Server, LOOPBACK, directory.path()).await;
+        let proxy =
+            proxy_that_drops_the_first_hello(members[0].peer_address().to_owned(), at_once).await;
+        let token = members[0].mint_join_token().expect("belongs to a cluster");
+        second.join(&proxy, &token).await.expect("joins");
+        in_quorum(&second).await;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn many_commands_share_one_sync_and_one_entry() {
     let _machine = crate::ONE_AT_A_TIME.lock().await;
