@@ -75,7 +75,7 @@ class Browser:
                 return result
             time.sleep(0.05)
         page = self.driver.find_element(By.TAG_NAME, "body").text
-        raise AssertionError(f"not seen within {TIMEOUT} s: {what}. The page says:\n{page}")
+        raise AssertionError(f"the page says:\n{page}\nNot seen within {TIMEOUT} s: {what}")
 
     def see(self, text):
         """Waits until the page has this text."""

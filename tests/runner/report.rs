@@ -73,7 +73,12 @@ impl Report {
         if !report.has_failures() {
             let counts_nothing = report.passed == 0 && report.skipped.is_empty();
             match error {
-                Some(error) => report.failed.push(format!("{job}: {error}")),
+                Some(error) => {
+                    // CI may show only the summary.
+                    let last = log.lines().rfind(|line| !line.trim().is_empty());
+                    let last = last.map(|line| format!(", after: {line}")).unwrap_or_default();
+                    report.failed.push(format!("{job}: {error}{last}"));
+                }
                 None if counts_nothing && must_count => {
                     report.failed.push(format!("{job}: ran no test"))
                 }
@@ -161,7 +166,8 @@ mod tests {
 
     #[test]
     fn a_crash_and_an_empty_selection_are_failures() {
-        assert!(Report::read("job", "ok    a", Some("signal: 9".into()), false).has_failures());
+        let crash = Report::read("job", "ok    a\nstep b\n\n", Some("signal: 9".into()), false);
+        assert_eq!(crash.failed, ["job: signal: 9, after: step b"]);
         assert!(
             Report::read("job", "test result: ok. 0 passed; 0 failed;", None, true).has_failures()
         );
