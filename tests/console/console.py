@@ -25,7 +25,9 @@ class Cluster:
         # If root starts the demo beside `leasehold-relay`, its clients are on a link instead of behind modems.
         self.folder = tempfile.TemporaryDirectory()
         program = shutil.copy2(program, self.folder.name)
-        self.demo = subprocess.Popen([program, "demo", "--clients", "50"], stdout=subprocess.PIPE, text=True)
+        # Its data is in memory: a disk that stalls for a second would cost the cluster its quorum.
+        in_memory = {**os.environ, "TMPDIR": "/dev/shm"}
+        self.demo = subprocess.Popen([program, "demo", "--clients", "50"], stdout=subprocess.PIPE, text=True, env=in_memory)
         said = ""
         for line in self.demo.stdout:
             said += line

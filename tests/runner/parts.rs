@@ -195,6 +195,8 @@ pub(crate) const PARTS: &[Part] = &[
         )],
         packages: &["console"],
         needs_root: false,
+        // The disk load of other parts costs the cluster its quorum, and it then refuses changes.
+        alone: true,
         ..SYSTEM
     },
     Part {
