@@ -175,11 +175,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         &self,
         request: VoteRequest<Types<RT>>,
     ) -> Result<VoteResponse<Types<RT>>, ReplicationError> {
-        if !request.leadership_transfer && self.is_loyal() {
-            let own = self.raft.pre_vote(request).await.map_err(stopped)?;
+        let own = self.raft.pre_vote(request.clone()).await.map_err(stopped)?;
+        if request.leadership_transfer_from.is_none() && self.is_loyal() {
             return Ok(VoteResponse { vote_granted: false, ..own });
         }
-        // With this flag, openraft leaves out its own lease of the leader, and nothing else.
-        self.raft.vote(VoteRequest { leadership_transfer: true, ..request }).await.map_err(stopped)
+        // For a transfer from its present leader, openraft ignores its own lease of that leader.
+        let request = VoteRequest { leadership_transfer_from: Some(own.vote), ..request };
+        self.raft.vote(request).await.map_err(stopped)
     }
 }

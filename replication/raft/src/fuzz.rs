@@ -87,10 +87,7 @@ const MESSAGES: &[Recode] = &[
     },
     |body| decode_report(body).map(|report| encode_report(&report)),
     |body| LeaderRequest::decode(body).map(|request| request.encode()),
-    |body| {
-        let response = messages::decode_append_response::<TokioRuntime>(body)?;
-        Ok(messages::encode_append_response(&response))
-    },
+    |body| messages::AppendResponse::decode(body).map(messages::AppendResponse::encode),
     |body| {
         let result = messages::decode_stream_result::<TokioRuntime>(body)?;
         Ok(messages::encode_stream_result(&result))

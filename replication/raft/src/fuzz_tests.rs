@@ -10,8 +10,7 @@ use crate::peers::transport::{Frame, Lane, Lineage, kind};
 use crate::proposals::encoded_proposal::encode_proposal;
 use crate::recovery::hand_over::HandOverRequest;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, TransferLeaderRequest,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 use replication_ledger::{
     Checksum, ClientKey, Command, Details, Fingerprint, HardwareAddress, JournalKind,
@@ -127,8 +126,8 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
     let lineage = hello().lineage.expect("a member has one");
     let merge = Command::Merge(Box::new(merge()));
     let hand_over = HandOverRequest::new(9, lineage, MemberId(1), Version::FIRST, &[merge]);
-    let response = AppendEntriesResponse::<Types<TokioRuntime>>::PartialSuccess(last);
-    let conflict = Err(StreamAppendError::Conflict(log_id()));
+    let response = messages::AppendResponse::Partly(last);
+    let conflict = Err(AppendError::Conflict { log_id: log_id(), hint: None });
     let granted = VoteResponse::<Types<TokioRuntime>>::new(vote, last, true);
     let refused = Err(ReplicationError::Refused { refusal: Refusal::LastServer });
     vec![
@@ -138,7 +137,7 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
         ("transfer", messages::encode_transfer(&transfer)),
         ("report", encode_report(&report())),
         ("leader_request", LeaderRequest::Admit(join.clone()).encode()),
-        ("append_response", messages::encode_append_response(&response)),
+        ("append_response", response.encode()),
         ("stream_result", messages::encode_stream_result::<TokioRuntime>(&conflict)),
         ("vote_response", messages::encode_vote_response(&granted)),
         ("transfer_response", messages::encode_transfer_response::<TokioRuntime>(&Ok(()))),

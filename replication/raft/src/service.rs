@@ -5,7 +5,7 @@
 //! vote that needs the disk does not delay a heartbeat.
 
 use crate::consensus::codec::{self, Reader};
-use crate::consensus::messages;
+use crate::consensus::messages::{self, AppendResponse};
 use crate::consensus::plausible::{check_entries, check_sender};
 use crate::consensus::state_machine::{SnapshotSpool, StateMachineStore};
 use crate::consensus::types::{Snapshot, Types};
@@ -189,7 +189,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 check_entries(&request).map_err(text)?;
                 self.heard_leader(sender, &request.vote);
                 let answer = self.raft.append_entries(request).await;
-                Ok(messages::encode_append_response(&answer.map_err(text)?))
+                Ok(AppendResponse::of(answer.map_err(text)?).encode())
             }
             kind::REACH => self.answer_reach(sender, body).await,
             kind::QUESTION => self.answer_question(body).await,

@@ -1,14 +1,16 @@
 //! The encoding of openraft's requests and answers.
 
 use crate::consensus::codec::{self, Reader, Writer};
-use crate::consensus::types::{LogId, Types};
+use crate::consensus::plausible::check_term;
+use crate::consensus::types::{LogId, Types, Vote};
 use crate::error::Malformed;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
+use openraft::vote::RaftLeaderId;
 
 const DONE: u8 = 0;
 const PARTLY: u8 = 1;
@@ -36,50 +38,83 @@ pub(crate) fn read_append<RT: AsyncRuntime>(
     reader.finish(AppendEntriesRequest { vote, prev_log_id, entries, leader_commit })
 }
 
-pub(crate) fn encode_append_response<RT: AsyncRuntime>(
-    response: &AppendEntriesResponse<Types<RT>>,
-) -> Bytes {
-    codec::encode(|writer| match response {
-        AppendEntriesResponse::Success => {
-            writer.u8(DONE);
-        }
-        AppendEntriesResponse::PartialSuccess(log_id) => {
-            writer.u8(PARTLY).option_log_id(log_id.as_ref());
-        }
-        AppendEntriesResponse::Conflict => {
-            writer.u8(CONFLICT);
-        }
-        AppendEntriesResponse::HigherVote(vote) => {
-            writer.u8(HIGHER_VOTE).vote(vote);
-        }
-    })
+/// The answer to a heartbeat. Unlike openraft's result, it does not repeat the log ids of the request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AppendResponse {
+    Done,
+    /// The follower has taken the entries up to this one.
+    Partly(Option<LogId>),
+    Conflict,
+    HigherVote(Vote),
 }
 
-pub(crate) fn decode_append_response<RT: AsyncRuntime>(
-    body: Bytes,
-) -> Result<AppendEntriesResponse<Types<RT>>, Malformed> {
-    let mut reader = Reader::new("append response", body);
-    let response = match reader.u8()? {
-        DONE => AppendEntriesResponse::Success,
-        PARTLY => AppendEntriesResponse::PartialSuccess(reader.option(Reader::log_id)?),
-        CONFLICT => AppendEntriesResponse::Conflict,
-        HIGHER_VOTE => AppendEntriesResponse::HigherVote(reader.vote()?),
-        _ => return Err(reader.malformed()),
-    };
-    reader.finish(response)
+impl AppendResponse {
+    pub(crate) fn of<RT: AsyncRuntime>(result: AppendResult<Types<RT>>) -> AppendResponse {
+        match result {
+            Ok(_) => AppendResponse::Done,
+            Err(AppendError::Conflict { .. }) => AppendResponse::Conflict,
+            Err(AppendError::HigherVote(vote)) => AppendResponse::HigherVote(vote),
+        }
+    }
+
+    /// Returns openraft's result for the request that this answers.
+    ///
+    /// # Errors
+    /// If no honest follower gives this answer to the request.
+    pub(crate) fn into_result<RT: AsyncRuntime>(
+        self,
+        request: &AppendEntriesRequest<Types<RT>>,
+    ) -> Result<AppendResult<Types<RT>>, Malformed> {
+        let before = request.prev_log_id;
+        let last = request.entries.last().map(|entry| entry.log_id).or(before);
+        match (self, before) {
+            (AppendResponse::Done, _) => Ok(Ok(last)),
+            (AppendResponse::Partly(taken), _) if (before..=last).contains(&taken) => Ok(Ok(taken)),
+            (AppendResponse::Conflict, Some(log_id)) => {
+                Ok(Err(AppendError::Conflict { log_id, hint: None }))
+            }
+            (AppendResponse::HigherVote(vote), _) => {
+                check_term(&vote, request.vote.leader_id.term())?;
+                Ok(Err(AppendError::HigherVote(vote)))
+            }
+            _ => Err(Malformed { what: "append response: it does not fit its request" }),
+        }
+    }
+
+    pub(crate) fn encode(self) -> Bytes {
+        codec::encode(|writer| {
+            match &self {
+                AppendResponse::Done => writer.u8(DONE),
+                AppendResponse::Partly(log_id) => writer.u8(PARTLY).option_log_id(log_id.as_ref()),
+                AppendResponse::Conflict => writer.u8(CONFLICT),
+                AppendResponse::HigherVote(vote) => writer.u8(HIGHER_VOTE).vote(vote),
+            };
+        })
+    }
+
+    pub(crate) fn decode(body: Bytes) -> Result<AppendResponse, Malformed> {
+        let mut reader = Reader::new("append response", body);
+        let response = match reader.u8()? {
+            DONE => AppendResponse::Done,
+            PARTLY => AppendResponse::Partly(reader.option(Reader::log_id)?),
+            CONFLICT => AppendResponse::Conflict,
+            HIGHER_VOTE => AppendResponse::HigherVote(reader.vote()?),
+            _ => return Err(reader.malformed()),
+        };
+        reader.finish(response)
+    }
 }
 
-pub(crate) fn encode_stream_result<RT: AsyncRuntime>(
-    result: &StreamAppendResult<Types<RT>>,
-) -> Bytes {
+/// Encodes a result without the hint of a conflict, which released members cannot read.
+pub(crate) fn encode_stream_result<RT: AsyncRuntime>(result: &AppendResult<Types<RT>>) -> Bytes {
     codec::encode(|writer| match result {
         Ok(log_id) => {
             writer.u8(DONE).option_log_id(log_id.as_ref());
         }
-        Err(StreamAppendError::Conflict(log_id)) => {
+        Err(AppendError::Conflict { log_id, hint: _ }) => {
             writer.u8(CONFLICT).log_id(log_id);
         }
-        Err(StreamAppendError::HigherVote(vote)) => {
+        Err(AppendError::HigherVote(vote)) => {
             writer.u8(HIGHER_VOTE).vote(vote);
         }
     })
@@ -87,12 +122,12 @@ pub(crate) fn encode_stream_result<RT: AsyncRuntime>(
 
 pub(crate) fn decode_stream_result<RT: AsyncRuntime>(
     body: Bytes,
-) -> Result<StreamAppendResult<Types<RT>>, Malformed> {
+) -> Result<AppendResult<Types<RT>>, Malformed> {
     let mut reader = Reader::new("append stream response", body);
     let result = match reader.u8()? {
         DONE => Ok(reader.option(Reader::log_id)?),
-        CONFLICT => Err(StreamAppendError::Conflict(reader.log_id()?)),
-        HIGHER_VOTE => Err(StreamAppendError::HigherVote(reader.vote()?)),
+        CONFLICT => Err(AppendError::Conflict { log_id: reader.log_id()?, hint: None }),
+        HIGHER_VOTE => Err(AppendError::HigherVote(reader.vote()?)),
         _ => return Err(reader.malformed()),
     };
     reader.finish(result)
@@ -101,7 +136,7 @@ pub(crate) fn decode_stream_result<RT: AsyncRuntime>(
 pub(crate) fn encode_vote_request<RT: AsyncRuntime>(request: &VoteRequest<Types<RT>>) -> Bytes {
     codec::encode(|writer| {
         writer.vote(&request.vote).option_log_id(request.last_log_id.as_ref());
-        writer.bool(request.leadership_transfer);
+        writer.bool(request.leadership_transfer_from.is_some());
     })
 }
 
@@ -110,7 +145,8 @@ pub(crate) fn decode_vote_request<RT: AsyncRuntime>(
 ) -> Result<VoteRequest<Types<RT>>, Malformed> {
     let mut reader = Reader::new("vote request", body);
     let mut request = VoteRequest::new(reader.vote()?, reader.option(Reader::log_id)?);
-    request.leadership_transfer = reader.bool()?;
+    // The message does not name the leader that hands over. `answer_vote` sets it.
+    request.leadership_transfer_from = reader.bool()?.then_some(request.vote);
     reader.finish(request)
 }
 
@@ -185,4 +221,27 @@ pub(crate) fn decode_transfer_response<RT: AsyncRuntime>(
         _ => return Err(reader.malformed()),
     };
     reader.finish(response)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::TokioRuntime;
+    use crate::consensus::types::CommittedLeaderId;
+
+    #[test]
+    fn the_answer_to_a_heartbeat_must_fit_it() {
+        let id = |index| Some(LogId::new(CommittedLeaderId::new(3), index));
+        let result = |response: AppendResponse, prev_log_id| {
+            let (vote, entries) = (Vote::new_committed(3, 1), Vec::new());
+            let request = AppendEntriesRequest { vote, prev_log_id, entries, leader_commit: None };
+            response.into_result::<TokioRuntime>(&request).ok()
+        };
+        assert_eq!(result(AppendResponse::Done, id(7)), Some(Ok(id(7))));
+        assert!(matches!(result(AppendResponse::Conflict, id(7)), Some(Err(_))));
+        // openraft would stop the process for each of these.
+        assert_eq!(result(AppendResponse::Partly(id(6)), id(7)), None);
+        assert_eq!(result(AppendResponse::Partly(id(8)), id(7)), None);
+        assert_eq!(result(AppendResponse::Conflict, None), None);
+    }
 }

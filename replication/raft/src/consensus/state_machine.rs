@@ -191,7 +191,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> StateMachine<RT, S> {
         let bytes_len: usize = entries.iter().map(CommittedEntry::bytes_len).sum();
         let outcomes = if bytes_len > APPLY_BYTES_MAX {
             let store = Arc::clone(&self.store);
-            blocking::<RT, _>(move || store.apply_all(entries)).await?
+            RT::spawn_blocking(move || store.apply_all(entries)).await?
         } else {
             self.store.apply_all(entries)
         };
@@ -285,7 +285,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> RaftStateMachine<Types<RT>> for Sta
         snapshot: SnapshotData,
     ) -> Result<(), io::Error> {
         let store = Arc::clone(&self.store);
-        blocking::<RT, _>(move || store.restore(snapshot)).await?.map_err(io::Error::other)?;
+        RT::spawn_blocking(move || store.restore(snapshot)).await?.map_err(io::Error::other)?;
         *self.applied.lock() = meta.clone();
         self.tail.applied(meta.last_log_id.map_or(0, |id| id.index));
         self.change_listeners.changed();
@@ -324,30 +324,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> RaftSnapshotBuilder<Types<RT>>
         let stored = codec::decode_mark(self.store.mark()).map_err(io::Error::other)?;
         let meta = if stored.last_log_id < applied.last_log_id { stored } else { applied };
         let store = Arc::clone(&self.store);
-        blocking::<RT, _>(move || store.flush()).await?.map_err(io::Error::other)?;
+        RT::spawn_blocking(move || store.flush()).await?.map_err(io::Error::other)?;
         // The image has every entry up to `meta`, and perhaps later ones.
         Ok(Snapshot { meta, snapshot: self.store.snapshot() })
     }
-}
-
-/// Runs blocking work outside the async tasks. A simulated runtime has no threads for that. It runs
-/// the work at once, because its disks do not block.
-pub(crate) async fn blocking<RT: AsyncRuntime, T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> io::Result<T> {
-    let work = Arc::new(Mutex::new(Some(work)));
-    let take = {
-        let work = Arc::clone(&work);
-        move || work.lock().take().map(|work| work())
-    };
-    let done = match RT::spawn_blocking(take).await {
-        Err(error) if error.kind() == io::ErrorKind::Unsupported => {
-            let work = work.lock().take();
-            work.map(|work| work())
-        }
-        done => done?,
-    };
-    done.ok_or_else(|| io::Error::other("blocking work was taken twice"))
 }
 
 #[cfg(test)]

@@ -22,6 +22,8 @@ impl<RT: AsyncRuntime> openraft::RaftTypeConfig for Types<RT> {
     type Term = u64;
     type LeaderId = LeaderId;
     type Vote = Vote;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<u64, MemberAddress>;
     type Payload = Payload;
     type Entry = Entry;
     type AsyncRuntime = RT;
@@ -45,7 +47,7 @@ pub(crate) type Vote = openraft::Vote<LeaderId>;
 /// Term and index of an entry.
 pub(crate) type LogId = openraft::LogId<CommittedLeaderId>;
 /// A blank, a batch, or a membership.
-pub(crate) type Payload = openraft::EntryPayload<EncodedBatch, u64, MemberAddress>;
+pub(crate) type Payload = openraft::EntryPayload<EncodedBatch, Membership>;
 /// One log entry.
 pub(crate) type Entry = openraft::Entry<CommittedLeaderId, Payload>;
 /// Voters and learners with their addresses.
@@ -57,12 +59,11 @@ pub(crate) fn voter_sets(membership: &Membership) -> Vec<BTreeSet<MemberId>> {
 }
 
 /// A membership, and the id of the entry that set it.
-pub(crate) type StoredMembership =
-    openraft::StoredMembership<CommittedLeaderId, u64, MemberAddress>;
+pub(crate) type StoredMembership = openraft::StoredMembership<CommittedLeaderId, Membership>;
 /// The last entry and the membership that a snapshot contains.
-pub(crate) type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId, u64, MemberAddress>;
+pub(crate) type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId, Membership>;
 /// A snapshot with its position.
-pub(crate) type Snapshot = openraft::Snapshot<CommittedLeaderId, u64, MemberAddress, SnapshotData>;
+pub(crate) type Snapshot = openraft::Snapshot<CommittedLeaderId, Membership, SnapshotData>;
 /// The bytes of a snapshot.
 pub type SnapshotData = Box<dyn SnapshotChunks>;
 /// The metrics that openraft publishes.

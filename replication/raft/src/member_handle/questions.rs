@@ -9,7 +9,7 @@
 //! member makes only [`limits::QUESTIONS_MAX`] at a time.
 
 use super::MemberHandle;
-use crate::consensus::state_machine::{StateMachineStore, blocking};
+use crate::consensus::state_machine::StateMachineStore;
 use crate::context::Context;
 use crate::limits;
 use crate::peers::transport::{Lane, kind};
@@ -46,7 +46,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let answerer = answerer.ok_or("it does not serve clients yet")?;
         let place = self.questions.places.try_acquire();
         let _place = place.map_err(|_| "it answers other questions; ask again")?;
-        blocking::<RT, _>(move || answerer(question)).await.map_err(|error| error.to_string())
+        RT::spawn_blocking(move || answerer(question)).await.map_err(|error| error.to_string())
     }
 
     async fn ask(&self, server: MemberId, question: Bytes) -> Result<Bytes, String> {

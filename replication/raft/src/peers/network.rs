@@ -8,9 +8,8 @@
 //! one begins. If two streams alternated, their entries would be handled out of order.
 
 use crate::consensus::codec;
-use crate::consensus::messages;
+use crate::consensus::messages::{self, AppendResponse};
 use crate::consensus::plausible::{check_confirmed, check_term};
-use crate::consensus::state_machine::blocking;
 use crate::consensus::types::{MemberAddress, Snapshot, SnapshotData, Types, Vote};
 use crate::error::TransportError;
 use crate::limits;
@@ -25,8 +24,8 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2, stream_append_sequential};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-    StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::vote::RaftLeaderId;
 use openraft::{AsyncRuntime, Instant, OptionalSend, RPCTypes};
@@ -169,7 +168,7 @@ impl<RT: AsyncRuntime> RaftNetworkFactory<Types<RT>> for Peers<RT> {
 }
 
 type RpcError<RT> = RPCError<Types<RT>>;
-type StreamItem<RT> = Result<StreamAppendResult<Types<RT>>, RpcError<RT>>;
+type StreamItem<RT> = Result<AppendResult<Types<RT>>, RpcError<RT>>;
 
 impl<RT: AsyncRuntime> Network<RT> {
     async fn control(
@@ -217,7 +216,7 @@ impl<RT: AsyncRuntime> Network<RT> {
         call(kind::SNAPSHOT_BEGIN, Bytes::new()).await?;
         let mut prepared = false;
         loop {
-            let read = blocking::<RT, _>(move || {
+            let read = RT::spawn_blocking(move || {
                 let prepare = if prepared { Ok(()) } else { snapshot.prepare().map(drop) };
                 let chunk = prepare.and_then(|()| snapshot.next_chunk());
                 (snapshot, chunk)
@@ -249,21 +248,12 @@ impl<RT: AsyncRuntime> RaftNetworkV2<Types<RT>> for Network<RT> {
         &mut self,
         rpc: AppendEntriesRequest<Types<RT>>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types<RT>>, RpcError<RT>> {
+    ) -> Result<AppendResult<Types<RT>>, RpcError<RT>> {
         let body = codec::encode(|writer| messages::write_append(writer, &rpc));
         // The next heartbeat waits for this one. A follower with a slow disk must get it all the same.
         let deadline = Duration::from_millis(limits::HEARTBEAT_INTERVAL_MS);
         let answer = self.control(kind::APPEND, RPCTypes::AppendEntries, body, deadline).await?;
-        let answer = messages::decode_append_response::<RT>(answer).and_then(|answer| {
-            match &answer {
-                AppendEntriesResponse::HigherVote(vote) => check_term(vote, term_of(&rpc.vote))?,
-                AppendEntriesResponse::PartialSuccess(confirmed) => {
-                    check_confirmed(confirmed.as_ref(), last_index(&rpc))?;
-                }
-                AppendEntriesResponse::Success | AppendEntriesResponse::Conflict => {}
-            }
-            Ok(answer)
-        });
+        let answer = AppendResponse::decode(answer).and_then(|answer| answer.into_result(&rpc));
         answer.map_err(|error| RPCError::Network(NetworkError::new(&error)))
     }
 
@@ -443,8 +433,8 @@ where
         let result = messages::decode_stream_result::<RT>(answer).and_then(|result| {
             match &result {
                 Ok(confirmed) => check_confirmed(confirmed.as_ref(), last_index)?,
-                Err(StreamAppendError::HigherVote(vote)) => check_term(vote, term)?,
-                Err(StreamAppendError::Conflict(_)) => {}
+                Err(AppendError::HigherVote(vote)) => check_term(vote, term)?,
+                Err(AppendError::Conflict { .. }) => {}
             }
             Ok(result)
         });

@@ -1,9 +1,9 @@
 //! Members that have lost their log and their ledger, and come back under their old id.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::*;
 use crate::support::*;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{LedgerView, MemberId, Outcome, Role};
 use replication_member::Mode;
 use replication_raft::transport::memory::MemoryNetwork;

@@ -1,9 +1,9 @@
 //! Members at the limits of distance: a round trip of 200 ms, 1 % loss and 1 Mbit/s.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::*;
 use crate::support::*;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use parking_lot::Mutex;
 use replication_ledger::{Bind, Command, LedgerView, MemberId, Outcome, Role, Settings};
 use replication_member::Mode;

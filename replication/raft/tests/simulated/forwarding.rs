@@ -1,10 +1,10 @@
 //! Proposals on their way from a follower to the leader.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{address, group};
 use crate::support::*;
 use futures_util::future::join;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{MemberId, Outcome, Role};
 use replication_raft::transport::memory::MemoryNetwork;
 use std::sync::Arc;

@@ -1,10 +1,10 @@
 //! Members without a quorum: their promises are kept, get into the log later, and no other client
 //! gets their addresses.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::*;
 use crate::support::*;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{
     AutoPartnerDown, Bind, Command, LeaseKey, LedgerView, MemberId, Outcome, Refusal, Role,
     Settings,

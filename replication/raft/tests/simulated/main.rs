@@ -1,4 +1,4 @@
-//! Members over a simulated network, under virtual time, on a runtime whose order a seed draws.
+//! Members over a simulated network, under virtual time, on a deterministic runtime.
 
 mod damage;
 mod distance;

@@ -1,9 +1,9 @@
 //! Each server answers from its own memory, and the member that is asked returns all answers.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{address, group};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{MemberId, Role};
 use replication_raft::transport::memory::MemoryNetwork;
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! Only a member to which the others can connect becomes a voter.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{Machine, SimMember, address, group};
 use crate::support::*;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{MemberId, Outcome, Role};
 use replication_raft::transport::memory::MemoryNetwork;
 use replication_raft::{MemberStatus, ReplicationError};

@@ -3,10 +3,10 @@
 //! Safety: no promise that a client has received is lost. Progress: when all cuts are healed, all
 //! members return to quorum mode and hold the same ledger.
 
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::*;
 use crate::support::*;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use parking_lot::Mutex;
 use replication_ledger::{LeaseKey, LedgerView, Role};
 use replication_member::Mode;

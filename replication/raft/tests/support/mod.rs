@@ -3,6 +3,7 @@
 
 #![allow(dead_code, unreachable_pub, reason = "each suite uses a part of it")]
 
+pub mod runtime;
 pub mod simulated;
 
 use openraft::AsyncRuntime;

@@ -3,9 +3,9 @@
 
 #![allow(dead_code, unreachable_pub, reason = "each suite uses a part of it")]
 
+use super::runtime::{SimRuntime, elapsed};
 use super::{configure, in_quorum, join, options, owned, until};
 use openraft::AsyncRuntime;
-use openraft_rt_sim::{SimInstant, SimRuntime};
 use replication_ledger::Role;
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
 use replication_raft::{
@@ -31,9 +31,7 @@ impl Clock for SimClock {
     }
 
     fn boot_nanos(&self) -> u64 {
-        // While the runtime is being dropped there is no time, and none is needed.
-        let elapsed = SimInstant::try_now().map_or(Duration::ZERO, |now| now.elapsed_since_start());
-        u64::try_from(elapsed.as_nanos()).expect("a simulation is short")
+        u64::try_from(elapsed().as_nanos()).expect("a simulation is short")
     }
 
     fn boot_id(&self) -> u128 {

@@ -1,9 +1,9 @@
 //! The faults of a run. The seed draws one after the other, and some time passes after each.
 
 use super::world::{AHEAD_MILLIS_MAX, Clocks, World};
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{SimMember, address};
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{LedgerView, MemberId};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -3,9 +3,9 @@
 
 use super::oracle::BEGUN_AT_MILLIS;
 use crate::support::options;
+use crate::support::runtime::{SimRuntime, elapsed};
 use crate::support::simulated::{Counter, SimMember, address};
 use openraft::AsyncRuntime;
-use openraft_rt_sim::{SimInstant, SimRuntime};
 use replication_ledger::Role;
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
 use replication_raft::{Clock, Entropy, MemberHandle, MemberResources, MemoryLedger};
@@ -33,9 +33,7 @@ struct BootClock {
 }
 
 fn true_nanos() -> u64 {
-    // While the runtime is being dropped there is no time, and none is needed.
-    let now = SimInstant::try_now().map_or(Duration::ZERO, SimInstant::elapsed_since_start);
-    u64::try_from(now.as_nanos()).expect("a simulation is short")
+    u64::try_from(elapsed().as_nanos()).expect("a simulation is short")
 }
 
 impl Clock for BootClock {

@@ -35,8 +35,8 @@ mod world;
 
 use self::oracle::{Counts, Oracle};
 use self::world::World;
+use crate::support::runtime::SimRuntime;
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Instant;
 

@@ -5,7 +5,7 @@
 //! gives it up, or when it runs out. That time is counted from the request, as in RFC 2131 section
 //! 4.4.1.
 
-use openraft_rt_sim::SimInstant;
+use crate::support::runtime::elapsed;
 use parking_lot::Mutex;
 use replication_ledger::{
     BindingState, Globals, LeaseKey, LedgerView, ReferenceTable, Timestamp, VpnNumber,
@@ -18,8 +18,7 @@ pub(crate) const BEGUN_AT_MILLIS: u64 = 1_700_000_000_000;
 
 /// Milliseconds of true time since the run began.
 pub(crate) fn true_millis() -> u64 {
-    let now = SimInstant::try_now().map_or_else(Default::default, SimInstant::elapsed_since_start);
-    u64::try_from(now.as_millis()).expect("a simulation is short")
+    u64::try_from(elapsed().as_millis()).expect("a simulation is short")
 }
 
 /// A promise that a client has received.

@@ -3,8 +3,8 @@
 
 use super::machine::Machine;
 use super::world::World;
+use crate::support::runtime::SimRuntime;
 use crate::support::{TIMEOUT, in_quorum, until};
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::Role;
 use replication_member::{Mode, SilentReason};
 

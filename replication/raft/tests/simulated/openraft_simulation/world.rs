@@ -4,10 +4,10 @@
 use super::clients::{Clients, pools};
 use super::machine::{Machine, Surroundings};
 use super::oracle::{Oracle, Promise};
+use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{Draws, SimMember, address};
 use crate::support::{FIRST, TIMEOUT, in_quorum, join, owned, red, until};
 use openraft::AsyncRuntime;
-use openraft_rt_sim::SimRuntime;
 use replication_ledger::{
     Binding, Command, KeyRange, LeaseKey, LedgerView, MemberId, Outcome, Prefix, ReferenceTable,
     Role, Settings, Subnet, Vpn,
