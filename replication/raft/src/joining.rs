@@ -18,7 +18,7 @@ use crate::consensus::codec::{Reader, Writer};
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::MemberAddress;
 use crate::context::{Context, stopped};
-use crate::error::{ClusterId, Malformed, ReplicationError};
+use crate::error::{ClusterId, Malformed, ReplicationError, TransportError};
 use crate::limits;
 use crate::operations::write_error;
 use crate::peers::identity::Origin;
@@ -32,7 +32,7 @@ use crate::peers::transport::{Expected, Lane, Lineage, ShownCertificate, kind};
 use crate::secrets::ClusterKey;
 use bytes::Bytes;
 use openraft::{AsyncRuntime, ChangeMembers};
-use replication_ledger::{Command, LedgerView, MemberId, Refusal, Role};
+use replication_ledger::{Command, Fingerprint, LedgerView, MemberId, Refusal, Role};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -158,13 +158,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             key: None,
         };
         let body = encode_join(token.secret, &newcomer);
-        let introduce = Arc::clone(identity) as Arc<dyn Introduce>;
-        let expected = Expected::Cluster(token.authority);
-        let lane: LaneClient<RT> =
-            LaneClient::new(Arc::clone(&transport), introduce, Lane::Join, expected, address);
         let unreachable =
             |source| ReplicationError::Unreachable { address: address.to_owned(), source };
-        lane.open(limits::JOIN_CONNECT_ATTEMPTS).await.map_err(unreachable)?;
+        let lane = self.open_join_lane(address, token.authority).await.map_err(unreachable)?;
         let answer = lane.call(kind::JOIN, body, limits::LEADER_REQUEST_TIMEOUT).await;
         let answer = answer.map_err(unreachable)?;
         let Admission { lineage, issued, cluster_key } = decode_result(answer, Admission::read)?;
@@ -174,6 +170,18 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
         identity.adopt(lineage, Origin::Joined).await?;
         Ok(lineage.cluster)
+    }
+
+    /// Connects to the join lane of a member whose certificate is from this authority.
+    pub(crate) async fn open_join_lane(
+        &self,
+        address: &str,
+        authority: Option<Fingerprint>,
+    ) -> Result<LaneClient<RT>, TransportError> {
+        let introduce = Arc::clone(&self.identity) as Arc<dyn Introduce>;
+        let (transport, expected) = (self.peers.transport(), Expected::Cluster(authority));
+        let lane = LaneClient::new(transport, introduce, Lane::Join, expected, address);
+        lane.open(limits::JOIN_CONNECT_ATTEMPTS).await.map(|()| lane)
     }
 
     /// Answers a new member with what it needs to take part, or with the reason for a refusal.

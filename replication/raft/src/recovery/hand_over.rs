@@ -36,8 +36,7 @@ use crate::marks::{self, HAND_OVER, REPLACED};
 use crate::peers::identity::put_durably;
 use crate::peers::join_token::JoinToken;
 use crate::peers::leader_request::{decode_result, encode_result};
-use crate::peers::rpc::{Introduce, LaneClient};
-use crate::peers::transport::{Expected, Lane, Lineage, ShownCertificate, kind};
+use crate::peers::transport::{Lineage, ShownCertificate, kind};
 use crate::proposals::journal::read_journal;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
@@ -48,7 +47,6 @@ use replication_member::{
     Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over, limits as member_limits,
     plan_hand_over, plan_merges,
 };
-use std::sync::Arc;
 use storage::{StorageError, encoding};
 use tokio::sync::oneshot;
 
@@ -75,18 +73,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         token: JoinToken,
     ) -> Result<HandedOver, ReplicationError> {
         let lineage = self.identity.lineage().ok_or(ReplicationError::NotInitialized)?;
-        let introduce = Arc::clone(&self.identity) as Arc<dyn Introduce>;
-        let transport = self.peers.transport();
-        let expected = Expected::Cluster(token.authority);
-        let lane: LaneClient<RT> =
-            LaneClient::new(transport, introduce, Lane::Join, expected, address);
+        let unreachable =
+            |source| ReplicationError::Unreachable { address: address.to_owned(), source };
+        let lane = self.open_join_lane(address, token.authority).await.map_err(unreachable)?;
         let ask = async |commands: &[Command]| {
             let version = self.identity.version.get();
             let request = HandOverRequest::new(token.secret, lineage, self.me(), version, commands);
             let answer =
                 lane.call(kind::RETURN, request.encode(), limits::LEADER_REQUEST_TIMEOUT).await;
-            let unreachable =
-                |source| ReplicationError::Unreachable { address: address.to_owned(), source };
             decode_result(answer.map_err(unreachable)?, |reader| {
                 let (merged_sequence, epoch_index) = (reader.u64()?, reader.u64()?);
                 let (known_index, needs_log) = (reader.u64()?, reader.bool()?);

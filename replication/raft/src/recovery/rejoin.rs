@@ -12,13 +12,11 @@ use crate::peers::join_token::JoinToken;
 use crate::peers::leader_request::{
     LeaderRequest, decode_id_request, decode_result, encode_id_request, encode_result,
 };
-use crate::peers::rpc::{Introduce, LaneClient};
-use crate::peers::transport::{Expected, Lane, ShownCertificate, kind};
+use crate::peers::transport::{ShownCertificate, kind};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::{LedgerView, MemberId};
 use replication_member::{Mode, SilentReason};
-use std::sync::Arc;
 use std::time::Duration;
 
 /// The highest id that member.toml accepts.
@@ -78,18 +76,15 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         address: &str,
         token: JoinToken,
     ) -> Result<MemberId, ReplicationError> {
-        let introduce = Arc::clone(&self.identity) as Arc<dyn Introduce>;
-        let expected = Expected::Cluster(token.authority);
-        let lane: LaneClient<RT> =
-            LaneClient::new(self.peers.transport(), introduce, Lane::Join, expected, address);
+        let unreachable =
+            |source| ReplicationError::Unreachable { address: address.to_owned(), source };
+        let lane = self.open_join_lane(address, token.authority).await.map_err(unreachable)?;
         let body = encode_id_request(token.secret, self.me());
         match lane.call(kind::FREE_ID, body, limits::LEADER_REQUEST_TIMEOUT).await {
             Ok(answer) => decode_result(answer, |reader| reader.u64().map(MemberId)),
             // Release 0.1.0 closes the connection, because it does not know the request.
             Err(TransportError::Closed) => Err(ReplicationError::NoIdChosen),
-            Err(source) => {
-                Err(ReplicationError::Unreachable { address: address.to_owned(), source })
-            }
+            Err(source) => Err(unreachable(source)),
         }
     }
 

@@ -21,8 +21,7 @@ use crate::error::{Malformed, TransportError};
 use crate::limits;
 use crate::marks::{self, FORMER, FormerMembers, NOTICE};
 use crate::peers::credentials::{Credentials, is_signed};
-use crate::peers::rpc::{Introduce, LaneClient};
-use crate::peers::transport::{Expected, Lane, Lineage, kind};
+use crate::peers::transport::{Lineage, kind};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::MemberId;
@@ -105,11 +104,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 
     /// Returns true if this notice has replaced the member at this address.
     async fn send_notice(&self, notice: &Bytes, address: &str) -> Result<bool, TransportError> {
-        let introduce = Arc::clone(&self.identity) as Arc<dyn Introduce>;
-        let transport = self.peers.transport();
-        let expected = Expected::Cluster(transport.authority());
-        let lane: LaneClient<RT> =
-            LaneClient::new(transport, introduce, Lane::Join, expected, address);
+        let lane = self.open_join_lane(address, self.peers.transport().authority()).await?;
         let answer = lane.call(kind::NOTICE, notice.clone(), limits::LAST_CALL_TIMEOUT).await?;
         Ok(Reader::new("answer to a notice", answer).bool()?)
     }
