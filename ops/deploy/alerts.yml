@@ -82,6 +82,13 @@ groups:
           summary: "{{ $labels.instance }} started without its partner, which may be serving separately"
           action: "Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop this one."
           page: docs/operate/monitoring.md#leaseholdpartnermayserve
+      - alert: LeaseholdSecondCluster
+        expr: leasehold_second_cluster == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has met a separate copy of its cluster that keeps running"
+          action: "Run `leasehold status` on it, and switch off the side that should not serve."
+          page: docs/operate/monitoring.md#leaseholdsecondcluster
       - alert: LeaseholdJournalGrows
         expr: leasehold_journal_unmerged_records > 1000
         for: 1m

@@ -93,7 +93,7 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     let done = restore(&new, &["--yes"])?;
     ensure!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     let said = String::from_utf8_lossy(&done.stdout).into_owned();
-    ensure!(said.contains("epoch 1"), "{said}");
+    ensure!(said.contains("epoch 1000"), "{said}");
     refused(&restore(&new, &["--yes"])?, &["not empty"])?;
 
     cluster.members[2].start()?;
@@ -164,6 +164,17 @@ fn members_that_start_after_a_restore_are_told_and_hand_over() -> Result<()> {
     for place in [0, 1] {
         cluster.members[place].start()?;
     }
+    // [AV-E3] A restore that is still waiting may be a drill.
+    for member in &cluster.members[..3] {
+        wait::until("the alert", wait::TIMEOUT, || {
+            (member.metric("leasehold_second_cluster", &[]).ok()? == Some(1.0)).then_some(())
+        })
+        .with_context(|| member.last_words())?;
+    }
+    Client::new(1).obtain(&cluster.relay(1, 0)?)?;
+    let shown = cluster.members[0].command(&["status"])?.stdout;
+    ensure!(String::from_utf8(shown)?.contains("A second cluster is running"));
+    wait::success(|| cluster.members[2].succeed(&["cluster", "resume", "--yes"]).map(drop))?;
     for place in [0, 1] {
         let member = &cluster.members[place];
         wait::until("replaced member", wait::TIMEOUT, || {

@@ -53,6 +53,21 @@ tests:
     alert_rule_test:
       - { eval_time: 2m, alertname: LeaseholdNoServerServing, exp_alerts: [] }
 
+  - name: a second cluster is reported at once
+    interval: 15s
+    input_series:
+      - { series: 'leasehold_second_cluster{instance="a"}', values: 0 1 }
+      - { series: 'leasehold_second_cluster{instance="b"}', values: 0 0 }
+    alert_rule_test:
+      - eval_time: 15s
+        alertname: LeaseholdSecondCluster
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations:
+              summary: a has met a separate copy of its cluster that keeps running
+              action: Run `leasehold status` on it, and switch off the side that should not serve.
+              page: docs/operate/monitoring.md#leaseholdsecondcluster
+
   - name: a sign that the partner serves separately is reported at once
     interval: 15s
     input_series:

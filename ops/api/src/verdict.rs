@@ -101,12 +101,14 @@ open_enum! {
         Certificate = "certificate",
         /// A server lacks `[dhcp]` or `[dhcp6]`, and the configuration has subnets of that family.
         MissingFamily = "missing_family",
+        /// A member keeps running on the other side of a restore or a partner-down.
+        SecondCluster = "second_cluster",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 17] = [
+    pub const ALL: [ProblemKind; 18] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -124,5 +126,6 @@ impl ProblemKind {
         ProblemKind::Buffer,
         ProblemKind::Certificate,
         ProblemKind::MissingFamily,
+        ProblemKind::SecondCluster,
     ];
 }

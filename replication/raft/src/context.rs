@@ -15,6 +15,7 @@ use crate::proposals::gate::ProposalGate;
 use crate::proposals::journal::IsolatedPromises;
 use crate::proposals::sending::Sending;
 use crate::published::{Publication, Published};
+use crate::recovery::second_cluster::Meetings;
 use crate::service::OpenLanes;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{AsyncRuntime, ServerState};
@@ -55,6 +56,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     /// The releases of other members, each with the run of the process that has named it.
     pub(crate) releases: Mutex<BTreeMap<MemberId, (u128, String)>>,
     pub(crate) slow_links: Mutex<SlowLinks>,
+    pub(crate) meetings: Mutex<Option<Meetings>>,
     /// The last sign of life of another leader.
     pub(crate) heard: Mutex<Option<Heard<RT>>>,
 }

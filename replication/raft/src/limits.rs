@@ -55,6 +55,10 @@ pub const QUESTIONS_MAX: usize = 4;
 pub const REPORT_INTERVAL: Duration = Duration::from_millis(100);
 /// How often a survivor tries to reach the members that it asserted to be down, in milliseconds.
 pub const FORMER_REPORT_MILLIS: i64 = 2_000;
+/// Another lineage counts as a second cluster once it has answered or called for this long.
+pub const SECOND_CLUSTER_AFTER_MILLIS: i64 = 5_000;
+/// A second cluster counts as stopped after this time without an answer or a call.
+pub const SECOND_CLUSTER_GONE_MILLIS: i64 = 10_000;
 /// Timeout for the answer to a report.
 pub const REPORT_TIMEOUT: Duration = Duration::from_millis(400);
 

@@ -189,6 +189,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.publication.load().member.sign()
     }
 
+    /// Returns a member that keeps running in another lineage of this cluster [AV-E3].
+    pub fn second_cluster(&self) -> Option<MemberId> {
+        self.context.second_cluster()
+    }
+
     /// Tells the member what the packet path has seen. Each call causes a turn of the driver.
     pub fn observe(&self, observation: Observation) {
         self.context.notify(Event::Observed(observation));

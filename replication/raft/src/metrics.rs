@@ -56,6 +56,10 @@ pub const METRICS: &[(&str, &str)] = &[
         "1 while this server of a pair has a sign that its partner serves without it",
     ),
     (
+        "leasehold_second_cluster",
+        "1 while a member from the other side of a restore or a partner-down keeps running",
+    ),
+    (
         "leasehold_journal_merged_records_total",
         "Journal records of this member that came into the log, by what came of them",
     ),
@@ -124,6 +128,10 @@ pub(crate) fn show<RT: AsyncRuntime>(
         metrics::gauge!("leasehold_peer_clock_skew_seconds", "peer" => label)
             .set(state.clock_skew_millis(apart) as f64 / 1000.0);
     }
+}
+
+pub(crate) fn second_cluster(is_running: bool) {
+    metrics::gauge!("leasehold_second_cluster").set(u8::from(is_running));
 }
 
 pub(crate) fn proposal_refused(fault: ProposalFault) {

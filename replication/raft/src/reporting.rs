@@ -6,6 +6,7 @@ use crate::context::Context;
 use crate::error::{HandshakeRefusal, TransportError};
 use crate::limits;
 use crate::marks::{self, FORMER, FormerMembers};
+use crate::metrics;
 use crate::peers::network::Peer;
 use crate::peers::report_bytes::{decode_answer, decode_report, encode_answer, encode_report};
 use crate::peers::transport::{Lane, kind};
@@ -36,6 +37,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let now = self.clocks.boot();
             if now >= former_due {
                 former_due = now.plus_millis(limits::FORMER_REPORT_MILLIS);
+                metrics::second_cluster(self.second_cluster().is_some());
                 others.extend(former.iter().map(|(id, node)| (MemberId(*id), node.clone())));
             }
             for (member, node) in others {
@@ -102,6 +104,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Ok(Ok(_)) => tracing::warn!(event = "peer_report_of_another", %member),
             Ok(Err(malformed)) => tracing::warn!(event = "peer_report_malformed", %malformed),
             Err(error) if error.is_refused() => self.notify(Event::PeerDown(member)),
+            Err(TransportError::Refused(
+                HandshakeRefusal::WrongLineage
+                | HandshakeRefusal::NotEnrolled
+                | HandshakeRefusal::WrongCertificate,
+            )) if self.identity.has_removed(member) => self.met_other_lineage(member),
             Err(TransportError::Refused(refusal)) => self.refused_by_peer(refusal),
             // The member is there but refuses reports. A new connection begins with a hello, and
             // its answer states the reason.

@@ -57,6 +57,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         };
         if let Err(refusal) = self.identity.judge(&hello, connection.certificate.as_ref()) {
             self.refused(refusal, Some(&hello));
+            let is_told_to_stop = refusal == HandshakeRefusal::Replaced;
+            if !is_told_to_stop
+                && self.identity.is_other_lineage(&hello, connection.certificate.as_ref())
+            {
+                self.met_other_lineage(hello.member);
+            }
             // Sending fails if the peer has closed the connection.
             return drop(refuse(&connection, refusal).await);
         }

@@ -607,6 +607,11 @@ pub const EVENTS: &[(&str, &str)] = &[
          replaced, for the reason given. Stop it: it may give out the same addresses.",
     ),
     (
+        "second_cluster_runs",
+        "This `member` runs on the other side of a restore or a partner-down, and neither side has \
+         stopped. Switch one side off: both may give out the same addresses.",
+    ),
+    (
         "peer_report_malformed",
         "A message from another member could not be read. Check that both run neighbouring \
          releases.",

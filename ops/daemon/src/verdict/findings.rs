@@ -75,6 +75,8 @@ pub(crate) struct Findings {
     pub(super) refused_reply: Option<(IpAddr, String)>,
     /// The sign because of which it does not go on alone.
     pub(super) sign: Option<String>,
+    /// A member that keeps running in another lineage.
+    pub(super) second_cluster: Option<u64>,
 }
 
 /// A client whose newest message got no reply.
@@ -116,6 +118,7 @@ impl PacketPath {
             is_buffer_small: overflow.is_some_and(|it| it.is_buffer_small),
             refused_reply: refused.map(|it| (it.to, it.error.to_string())),
             sign: running.member.sign().map(|sign| sign.as_str().to_owned()),
+            second_cluster: running.member.second_cluster().map(|member| member.0),
         };
         // These values always have a JSON form.
         serde_json::to_vec(&findings).unwrap_or_default()

@@ -61,7 +61,22 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         all.map(move |problem| ServiceProblem { member: Some(member.id), ..problem })
     };
     let certificates = cluster.certificates.iter().filter_map(|it| certificate(it, evidence));
-    cluster.members.iter().flat_map(of_member).chain(certificates).collect()
+    let of_members = cluster.members.iter().flat_map(of_member);
+    second_cluster(evidence).into_iter().chain(of_members).chain(certificates).collect()
+}
+
+fn second_cluster(evidence: &Evidence) -> Option<ServiceProblem> {
+    let other = evidence.findings.values().find_map(|findings| findings.second_cluster)?;
+    Some(problem(
+        ProblemKind::SecondCluster,
+        Critical,
+        format!("Member {other} runs as a separate copy of this cluster"),
+        "A restore or a partner-down has split the cluster, and neither side has stopped. Both may \
+         give out the same addresses.",
+        "Switch off the side that should not serve, such as the member of a restore drill. To keep \
+         a restored member that is still waiting, run `leasehold cluster resume` there, which stops \
+         the old members.",
+    ))
 }
 
 fn mode(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {

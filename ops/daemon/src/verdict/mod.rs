@@ -73,6 +73,7 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
         _ if cluster.config_revision == 0 => (false, "Nobody is served yet".to_owned()),
         [] if evidence.servers().all(|server| server.contact) => (false, "Nobody is served".into()),
         [] => (false, "No server in contact serves clients".to_owned()),
+        _ if has(ProblemKind::SecondCluster) => (false, "A second cluster is running".to_owned()),
         _ if lacks_family || lacking.into_iter().any(has) => {
             (false, "Some clients get no address".to_owned())
         }

@@ -11,6 +11,7 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use ops_api::cluster::{CLUSTER_PATH, Cluster, HandedOver, MemberMode};
 use ops_api::rejoin::{REJOIN_PATH, Rejoin, RejoinStep};
+use ops_api::verdict::{PROBLEMS_PATH, ProblemKind, Verdict};
 use replication_member::SilentReason;
 use std::num::NonZeroU32;
 use std::time::{Duration, Instant};
@@ -47,6 +48,7 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
     }
     let member = before.member;
     if has_quorum(&before) {
+        refuse_beside_second_cluster(target)?;
         println!("member {member} takes part in its cluster; there is nothing to do");
         return Ok(());
     }
@@ -68,6 +70,16 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
     }
     let (peer, token) = (arguments.peer.clone(), secret_input::from_stdin("join token")?);
     enter(target, &Rejoin { peer, token, id: arguments.id })
+}
+
+fn refuse_beside_second_cluster(target: &AdminTarget) -> Result<()> {
+    // Release 0.1.0 has no list of problems.
+    let verdict = AdminClient::new(target)?.get::<Verdict>(PROBLEMS_PATH);
+    let mut problems = verdict.into_iter().flat_map(|verdict| verdict.items);
+    match problems.find(|problem| problem.kind == ProblemKind::SecondCluster) {
+        Some(problem) => bail!("nothing was changed. {}. {}", problem.title, problem.advice),
+        None => Ok(()),
+    }
 }
 
 /// Takes a member into a cluster, under a new id if it needs one.

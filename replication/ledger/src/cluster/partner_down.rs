@@ -139,7 +139,7 @@ pub(crate) fn promised_in_this_epoch(globals: &Globals, binding: &Binding) -> bo
 
 /// True if the survivor may renew only promises of this epoch. Its authority had run out, so others
 /// may have promised its addresses, and these promises may still run.
-pub(crate) fn renews_only_its_own(globals: &Globals, vpn: VpnNumber) -> bool {
+pub fn renews_only_its_own(globals: &Globals, vpn: VpnNumber) -> bool {
     let over = |lossy: LossyRecovery| lossy.authority_over;
     waits_for_unseen_in(globals, vpn) && globals.assertion.and_then(|a| a.lossy).is_some_and(over)
 }

@@ -253,6 +253,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             last_refusal: Mutex::default(),
             releases: Mutex::default(),
             slow_links: Mutex::default(),
+            meetings: Mutex::default(),
             heard: Mutex::default(),
         });
         drop(RT::spawn(Arc::clone(&context).serve(listener)));

@@ -293,6 +293,17 @@ impl Identity {
         Ok(())
     }
 
+    /// True if the hello is from a certified member of this cluster in another lineage.
+    pub(crate) fn is_other_lineage(
+        &self,
+        theirs: &Hello,
+        certificate: Option<&ShownCertificate>,
+    ) -> bool {
+        let refusal = self.compare(theirs).err();
+        certificate.is_none_or(|certificate| certificate.is_for(theirs.member))
+            && matches!(refusal, Some(HandshakeRefusal::Replaced | HandshakeRefusal::WrongLineage))
+    }
+
     fn compare(&self, theirs: &Hello) -> Result<(), HandshakeRefusal> {
         match (self.lineage(), theirs.lineage) {
             (Some(ours), Some(theirs)) if ours == theirs => Ok(()),

@@ -5,3 +5,4 @@ pub(crate) mod new_epoch;
 pub(crate) mod rejoin;
 pub(crate) mod restore;
 pub(crate) mod restore_notice;
+pub(crate) mod second_cluster;

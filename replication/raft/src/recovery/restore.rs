@@ -57,6 +57,10 @@ use tokio::runtime;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
+/// A restore raises the epoch by so much that it outranks every partner-down since its backup.
+// [AV-E3]
+const RESTORE_EPOCH_STEP: u64 = 1_000;
+
 /// The member of the restored cluster, and the length of the wait.
 #[derive(Clone)]
 pub struct Restoration {
@@ -136,6 +140,8 @@ struct Predecessor {
     keys: Option<(MemberId, ClusterKeys)>,
     /// True if the ledger lacks no promise.
     is_complete: bool,
+    /// The difference between the new epoch and that of the ledger.
+    epoch_step: u64,
 }
 
 /// Turns a data directory into that of the only member of a cluster that is restored from a backup.
@@ -153,7 +159,8 @@ pub fn restore(
     let keys = keys.map(ClusterKeys::decode).transpose()?.map(|keys| (MemberId(member), keys));
     let store = LedgerStore::open(data_dir)?;
     store.restore_backup(backup)?;
-    let predecessor = Predecessor { cluster: ClusterId(cluster), keys, is_complete: false };
+    let (cluster, epoch_step) = (ClusterId(cluster), RESTORE_EPOCH_STEP);
+    let predecessor = Predecessor { cluster, keys, is_complete: false, epoch_step };
     continue_cluster(data_dir, store, predecessor, restoration)
 }
 
@@ -175,14 +182,15 @@ pub fn migrate(
     let (mut entries, version) = (Entries::after(&store)?, *encoding::readable().end());
     entries.apply(&store, restoration, Command::RaiseVersion { version })?;
     entries.apply(&store, restoration, Command::SetLegacyOutput(true))?;
-    continue_cluster(data_dir, store, Predecessor { cluster, keys: None, is_complete }, restoration)
+    let predecessor = Predecessor { cluster, keys: None, is_complete, epoch_step: 1 };
+    continue_cluster(data_dir, store, predecessor, restoration)
 }
 
 /// Begins the new epoch on a filled ledger, and writes the member's log.
 fn continue_cluster(
     data_dir: &Path,
     store: LedgerStore,
-    Predecessor { cluster, keys, is_complete }: Predecessor,
+    Predecessor { cluster, keys, is_complete, epoch_step }: Predecessor,
     restoration: &Restoration,
 ) -> Result<Restored, ReplicationError> {
     let member = restoration.member;
@@ -196,7 +204,8 @@ fn continue_cluster(
     }
     let former = former_members(&store)?;
     refuse_if_one_answers(&*restoration.transport, &former)?;
-    let last = Entries::after(&store)?.begin_epoch(&store, restoration, is_complete)?;
+    let epoch = store.view().globals().epoch.saturating_add(epoch_step);
+    let last = Entries::after(&store)?.begin_epoch(&store, restoration, epoch, is_complete)?;
     store.flush()?;
     let globals = store.view().globals().clone();
     drop(store);
@@ -244,6 +253,7 @@ impl Entries {
         mut self,
         store: &LedgerStore,
         restoration: &Restoration,
+        epoch: u64,
         is_complete: bool,
     ) -> Result<LogId, ReplicationError> {
         let Restoration { member, name, address, server_identifier, .. } = restoration;
@@ -270,7 +280,7 @@ impl Entries {
             plan_assertion(&*view, &*view, *member, &[], &[], (!is_complete).then_some(lossy))
         };
         let assertion = assertion.map_err(|refusal| ReplicationError::Refused { refusal })?;
-        let assertion = PartnerDown { known_index, ..assertion };
+        let assertion = PartnerDown { epoch, known_index, ..assertion };
         self.apply(store, restoration, Command::AssertPartnerDown(Box::new(assertion)))?;
         if restoration.resume {
             let version = *encoding::readable().end();

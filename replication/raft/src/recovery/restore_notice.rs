@@ -4,15 +4,17 @@
 //! restored member. They would go on as a second cluster, with the same addresses.
 //!
 //! A backup has the key of the member that wrote it. The restore signs the new lineage with that
-//! key. The restored member sends this *notice* to the members in the backup, again and again. A
-//! member that accepts a notice sends it to the members that it knows, and is replaced from then
-//! on. It returns as after a partner-down (`hand_over.rs`).
+//! key. Once the restored member serves clients, it sends this *notice* to the members in the
+//! backup, again and again. A member that accepts a notice is replaced from then on. It keeps
+//! sending the notice to the members that it knows, because the backup may lack some of them. It
+//! returns as after a partner-down (`hand_over.rs`).
 //!
 //! Only the key of a server counts that the ledger of the receiver has enrolled and not removed. So
 //! nobody can stop a cluster with the keys of a removed server.
 //!
 //! Nobody accepts the notice if the writer of the backup was removed since, or if the operator's
-//! own authority issues the certificates. Then the operator must stop the former members.
+//! own authority issues the certificates. Then the operator must stop the former members
+//! (`second_cluster.rs`).
 
 use crate::consensus::codec::{self, Reader};
 use crate::consensus::state_machine::StateMachineStore;
@@ -24,7 +26,7 @@ use crate::peers::credentials::{Credentials, is_signed};
 use crate::peers::transport::{Lineage, kind};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
-use replication_ledger::MemberId;
+use replication_ledger::{LedgerView, MemberId, VpnNumber, renews_only_its_own};
 use replication_member::{Event, ReplacedReason};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -76,15 +78,15 @@ fn signed_octets(lineage: Lineage) -> Bytes {
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
-    /// Task: sends the notice of a restored cluster to its former members.
+    /// Task: sends the notice of a restore to the members that it replaces.
     pub(crate) async fn notify_former_members(self: Arc<Self>) {
-        let notice = self.log.mark(NOTICE).ok().flatten().filter(|notice| !notice.is_empty());
-        let Some(notice) = notice else { return };
         let former: Option<FormerMembers> = marks::read(&*self.log, FORMER).ok().flatten();
         let former = former.unwrap_or_default();
         let mut refused = BTreeSet::new();
         while !self.lifecycle.is_stopping() {
-            for (member, node) in &former {
+            for (member, node) in &self.recipients(&former) {
+                let notice = self.log.mark(NOTICE).ok().flatten();
+                let Some(notice) = notice.filter(|notice| !notice.is_empty()) else { break };
                 let address = &node.address;
                 match self.send_notice(&notice, address).await {
                     Ok(true) => tracing::warn!(event = "former_member_replaced", member, address),
@@ -102,6 +104,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
     }
 
+    /// Returns the members that get the notice now.
+    // [AV-E3] A restore that serves no client may be a drill, so it stops nobody.
+    fn recipients(&self, former: &FormerMembers) -> FormerMembers {
+        if self.is_replaced() {
+            return self.others().into_iter().map(|(member, node)| (member.0, node)).collect();
+        }
+        let is_waiting = renews_only_its_own(self.ledger.view().globals(), VpnNumber::GLOBAL);
+        if is_waiting { FormerMembers::new() } else { former.clone() }
+    }
+
     /// Returns true if this notice has replaced the member at this address.
     async fn send_notice(&self, notice: &Bytes, address: &str) -> Result<bool, TransportError> {
         let lane = self.open_join_lane(address, self.peers.transport().authority()).await?;
@@ -110,20 +122,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     /// Accepts the notice that this member's cluster was restored, or says why not.
-    pub(crate) fn receive_notice(self: &Arc<Self>, body: Bytes) -> Result<Bytes, String> {
+    pub(crate) fn receive_notice(&self, body: Bytes) -> Result<Bytes, String> {
         let notice = Notice::decode(body.clone()).map_err(|error| error.to_string())?;
         if !self.check_notice(&notice)? {
             return Ok(Bytes::from_static(&[0]));
         }
-        for (_, node) in self.others() {
-            let (this, body) = (Arc::clone(self), body.clone());
-            drop(RT::spawn(async move {
-                // Members that this one does not reach get the notice from the restored member.
-                drop(this.send_notice(&body, &node.address).await);
-            }));
-        }
+        let stored = self.log.put_mark(NOTICE, body, Some(Box::new(|_| ())));
         self.notify(Event::Refused(ReplacedReason::NewerEpoch));
-        Ok(Bytes::from_static(&[1]))
+        stored.map(|()| Bytes::from_static(&[1])).map_err(|error| error.to_string())
     }
 
     /// Returns true if the notice replaces this member, and false if this member belongs to the new

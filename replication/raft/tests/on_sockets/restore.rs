@@ -71,7 +71,7 @@ async fn a_restored_cluster_keeps_its_promises_and_makes_no_new_ones() {
     for (name, renew_known) in [("strict", false), ("trusting", true)] {
         let (path, restored) = restored_in(name, restoration(9, renew_known)).await;
         let restored = restored.expect("restores");
-        assert_eq!((restored.cluster.0, restored.epoch), (origin.cluster, 1));
+        assert_eq!((restored.cluster.0, restored.epoch), (origin.cluster, 1000));
         let longest = Timestamp::from_seconds(4_000_000_000).plus_seconds(7200);
         assert!(restored.wait_until >= longest, "{:?}", restored.wait_until);
         let member = start_on_disk(9, Role::Server, LOOPBACK, &path).await;
