@@ -25,6 +25,7 @@ mod knot;
 mod late_address;
 mod lease_file;
 mod lease_file6;
+mod lineages;
 mod maintenance;
 mod many_addresses;
 mod member_ids;

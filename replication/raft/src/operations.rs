@@ -198,6 +198,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 LeaderRequest::Drain(member) => self.drain(*member).await,
                 LeaderRequest::Undrain(member) => self.undrain(*member).await,
                 LeaderRequest::Move(member, address) => self.change_address(*member, address).await,
+                LeaderRequest::AddFormer(member, name) => self.add_former(*member, name).await,
             }
         };
         match RT::timeout(limits::LEADER_REQUEST_TIMEOUT, performed).await {

@@ -80,6 +80,8 @@ pub(crate) enum LeaderRequest {
     Undrain(MemberId),
     /// A member has another address since its last start.
     Move(MemberId, MemberAddress),
+    /// Records a removed member with this id and name, whose promises can then be merged.
+    AddFormer(MemberId, String),
 }
 
 impl LeaderRequest {
@@ -101,6 +103,9 @@ impl LeaderRequest {
             LeaderRequest::Move(member, address) => {
                 writer.u8(5).u64(member.0).member_address(address);
             }
+            LeaderRequest::AddFormer(member, name) => {
+                writer.u8(6).u64(member.0).text(name);
+            }
         })
     }
 
@@ -113,6 +118,7 @@ impl LeaderRequest {
             3 => LeaderRequest::Drain(MemberId(reader.u64()?)),
             4 => LeaderRequest::Undrain(MemberId(reader.u64()?)),
             5 => LeaderRequest::Move(MemberId(reader.u64()?), reader.member_address()?),
+            6 => LeaderRequest::AddFormer(MemberId(reader.u64()?), reader.text()?),
             _ => return Err(reader.malformed()),
         };
         reader.finish(operation)
@@ -135,6 +141,7 @@ impl LeaderRequest {
             LeaderRequest::Drain(_) => "draining the member",
             LeaderRequest::Undrain(_) => "bringing the member back",
             LeaderRequest::Move(..) => "changing the address of the member",
+            LeaderRequest::AddFormer(..) => "recording the former member",
         }
     }
 }

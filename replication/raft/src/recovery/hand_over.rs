@@ -187,10 +187,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             return Err(ReplicationError::NoSuchMember { member });
         }
         let is_same_epoch = request.lineage == own;
-        if is_same_epoch {
-            self.retire(member, shown).await?;
-        }
-        let commands = merges.into_iter().map(|merge| Command::Merge(Box::new(merge)));
+        let member = match is_same_epoch {
+            true => self.retire(member, shown).await.map(|()| member)?,
+            false => self.id_of_former(member, epoch, shown).await?,
+        };
+        let commands = merges.into_iter().map(|merge| {
+            let record = JournalRecord { member, ..merge.record };
+            Command::Merge(Box::new(Merge { record, ..merge }))
+        });
         let mut conflicts = 0;
         for outcome in self.propose_and_wait(commands.collect()).await {
             match outcome {
@@ -201,10 +205,6 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
         let view = self.ledger.view();
         let globals = view.globals();
-        let known = globals.members.get(&member).is_some_and(|known| known.removed);
-        if !known {
-            return Err(ReplicationError::NoSuchMember { member });
-        }
         if is_same_epoch {
             // This epoch has every committed entry, so it lacks only the journal.
             let merged_sequence = merged_sequence(globals, member);

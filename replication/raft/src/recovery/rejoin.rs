@@ -15,8 +15,9 @@ use crate::peers::leader_request::{
 use crate::peers::transport::{ShownCertificate, kind};
 use bytes::Bytes;
 use openraft::AsyncRuntime;
-use replication_ledger::{LedgerView, MemberId};
+use replication_ledger::{Command, LedgerView, MemberId, MemberRecord, Outcome, Role};
 use replication_member::{Mode, SilentReason};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The highest id that member.toml accepts.
@@ -41,9 +42,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         member: MemberId,
         shown: Option<&ShownCertificate>,
     ) -> Result<(), ReplicationError> {
-        let is_removed =
-            || self.ledger.view().globals().members.get(&member).is_some_and(|it| it.removed);
-        if is_removed() && self.peer(member).is_none() {
+        if self.is_removed(member) && self.peer(member).is_none() {
             return Ok(());
         }
         if !self.identity.has_proved(member, shown) {
@@ -56,14 +55,74 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if runs || member == self.me() {
             return Err(ReplicationError::NotReplaced);
         }
-        let request = LeaderRequest::Remove(member);
+        self.remove_by(LeaderRequest::Remove(member), member).await
+    }
+
+    /// Returns the id under which this epoch merges the promises of a member of an older one. A
+    /// restored ledger lacks the members that joined after the backup, and may have reused their ids.
+    // [AV-E3]
+    pub(super) async fn id_of_former(
+        &self,
+        member: MemberId,
+        epoch: u64,
+        shown: Option<&ShownCertificate>,
+    ) -> Result<MemberId, ReplicationError> {
+        let name = format!("member {member} of epoch {epoch}");
+        let id = {
+            let view = self.ledger.view();
+            let known = &view.globals().members;
+            let is_same = |it: &MemberRecord| {
+                let keys = it.key.zip(shown.and_then(ShownCertificate::key));
+                it.removed && keys.is_none_or(|(enrolled, shown)| enrolled == shown)
+            };
+            if let Some((id, _)) = known.iter().find(|(_, it)| it.removed && it.name == name) {
+                return Ok(*id);
+            }
+            match known.get(&member) {
+                Some(record) if is_same(record) => return Ok(member),
+                Some(_) => unused_id(known, member)?,
+                None => member,
+            }
+        };
+        self.remove_by(LeaderRequest::AddFormer(id, name), id).await.map(|()| id)
+    }
+
+    /// Leader: enrolls a member and removes it in the same entry. It is recorded as a witness,
+    /// because it owns no addresses here, so nothing waits for it.
+    pub(crate) async fn add_former(
+        &self,
+        member: MemberId,
+        name: &str,
+    ) -> Result<(), ReplicationError> {
+        if let Some(known) = self.ledger.view().globals().members.get(&member) {
+            let is_done = known.removed && known.name == name;
+            return if is_done { Ok(()) } else { Err(ReplicationError::MemberIdUsed { member }) };
+        }
+        let (name, role) = (name.to_owned(), Role::Witness);
+        let enroll = Command::Enroll { member, name, role, server_identifier: None, key: None };
+        match self.propose_and_wait(vec![enroll, Command::Remove { member }]).await[..] {
+            [Ok(Outcome::Done { .. }), _] => Ok(()),
+            _ => Err(ReplicationError::NoQuorum { what: "recording the former member" }),
+        }
+    }
+
+    fn is_removed(&self, member: MemberId) -> bool {
+        self.ledger.view().globals().members.get(&member).is_some_and(|it| it.removed)
+    }
+
+    /// Sends a request that removes a member, and waits until this member has applied that.
+    async fn remove_by(
+        &self,
+        request: LeaderRequest,
+        member: MemberId,
+    ) -> Result<(), ReplicationError> {
         let no_quorum = ReplicationError::NoQuorum { what: request.what() };
-        if !published.mode(&self.clocks).commits() {
+        if !self.published().mode(&self.clocks).commits() {
             return Err(no_quorum);
         }
         self.ask_leader(request).await?;
         let applied = async {
-            while !is_removed() {
+            while !self.is_removed(member) {
                 RT::sleep(PAUSE).await;
             }
         };
@@ -102,11 +161,17 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     fn choose_id(&self, body: Bytes) -> Result<MemberId, ReplicationError> {
         let (token, present) = decode_id_request(body)?;
         self.check_token(token)?;
-        let view = self.ledger.view();
-        let known = &view.globals().members;
-        // After a restore, a gap may be the id of a member that joined later than the backup.
-        let highest = known.keys().max().map_or(present, |highest| present.max(*highest));
-        let mut ids = (highest.0.saturating_add(1)..=ID_MAX).chain(1..=ID_MAX).map(MemberId);
-        ids.find(|id| *id != present && !known.contains_key(id)).ok_or(ReplicationError::NoIdChosen)
+        unused_id(&self.ledger.view().globals().members, present)
     }
+}
+
+/// Returns an id that is neither known nor the `present` one.
+fn unused_id(
+    known: &BTreeMap<MemberId, MemberRecord>,
+    present: MemberId,
+) -> Result<MemberId, ReplicationError> {
+    // After a restore, a gap may be the id of a member that joined later than the backup.
+    let highest = known.keys().max().map_or(present, |highest| present.max(*highest));
+    let mut ids = (highest.0.saturating_add(1)..=ID_MAX).chain(1..=ID_MAX).map(MemberId);
+    ids.find(|id| *id != present && !known.contains_key(id)).ok_or(ReplicationError::NoIdChosen)
 }

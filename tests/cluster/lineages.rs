@@ -1,0 +1,94 @@
+//! Members that meet a restored cluster, after changes that its backup lacks
+//! (docs/develop/promises.md, E3).
+
+use std::fs;
+use std::net::Ipv4Addr;
+
+use anyhow::{Context, Result, ensure};
+use tests::client::Client;
+use tests::cluster::{Cluster, NETWORK, has_its_share, status};
+use tests::member::MemberProcess;
+use tests::wait::{self, TIMEOUT};
+
+use crate::rejoin::done;
+
+/// Makes a backup at the first member, and returns the arguments that name it.
+fn back_up(cluster: &Cluster) -> Result<[String; 3]> {
+    let [file, password] =
+        ["backup", "password"].map(|name| cluster.folder().join(name).display().to_string());
+    fs::write(&password, "of this backup\n")?;
+    cluster.members[0].succeed(&["cluster", "backup", &file, "--password-file", &password])?;
+    Ok([file, "--password-file".to_owned(), password])
+}
+
+fn is_replaced(member: &MemberProcess) -> Result<()> {
+    let is_replaced = || (status(member).ok()?["reason"] == "replaced").then_some(());
+    wait::until("the notice", TIMEOUT, is_replaced).with_context(|| member.last_words())
+}
+
+/// Returns a pair whose second member has joined after the backup, and an unused third machine.
+fn grown_after_backup() -> Result<(Cluster, [String; 3])> {
+    let mut cluster = Cluster::unformed(3, false)?;
+    cluster.members[0].start()?;
+    cluster.members[0].succeed(&["cluster", "init"])?;
+    cluster.apply(NETWORK)?;
+    let backup = back_up(&cluster)?;
+    cluster.members[1].start()?;
+    cluster.join(&cluster.members[1], &cluster.join_token()?)?;
+    cluster.wait_ready()?;
+    has_its_share(&cluster.members[1], 2)?;
+    Ok((cluster, backup))
+}
+
+fn restore(member: &mut MemberProcess, backup: &[String]) -> Result<()> {
+    let config = member.config_path().display().to_string();
+    let mut arguments = vec!["cluster", "restore", "--config", &config, "--resume", "--yes"];
+    arguments.extend(backup.iter().map(String::as_str));
+    member.succeed(&arguments)?;
+    member.start()
+}
+
+/// Lets a member rejoin the restored one, and checks that this has the lease of an address then.
+fn hands_over(cluster: &Cluster, place: usize, address: Ipv4Addr) -> Result<()> {
+    let restored = &cluster.members[2];
+    let token = restored.succeed(&["cluster", "token"])?;
+    let rejoin = ["cluster", "rejoin", "--peer", &restored.addresses.peer.to_string()];
+    done(&cluster.members[place].command_with_input(&rejoin, &token)?, &["has joined"])?;
+    ensure!(restored.leases()?.leases.iter().any(|lease| lease.ip == address));
+    Ok(())
+}
+
+// proves [AV-E3]
+#[test]
+fn a_restore_outranks_a_partner_down_after_its_backup() -> Result<()> {
+    let (mut cluster, backup) = grown_after_backup()?;
+    cluster.members[1].kill()?;
+    wait::success(|| cluster.members[0].succeed(&["cluster", "partner-down", "--yes"]).map(drop))?;
+    wait::until("the new epoch", TIMEOUT, || {
+        (status(&cluster.members[0]).ok()?["mode"] == "sole").then_some(())
+    })?;
+    let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    cluster.members[0].kill()?;
+    restore(&mut cluster.members[2], &backup)?;
+    cluster.members[0].start()?;
+    is_replaced(&cluster.members[0])?;
+    hands_over(&cluster, 0, address)
+}
+
+// proves [AV-E3]
+#[test]
+fn a_member_that_the_backup_lacks_stops_and_hands_over_although_its_id_is_reused() -> Result<()> {
+    let (mut cluster, backup) = grown_after_backup()?;
+    let address = Client::new(1).obtain(&cluster.relay(1, 1)?)?.yiaddr;
+    cluster.members[..2].iter_mut().try_for_each(MemberProcess::kill)?;
+    let config = cluster.members[2].config_path();
+    let text = fs::read_to_string(&config)?;
+    ensure!(text.contains("id = 3"), "{text}");
+    fs::write(&config, text.replace("id = 3", "id = 2"))?;
+    restore(&mut cluster.members[2], &backup)?;
+    for member in &mut cluster.members[..2] {
+        member.start()?;
+        is_replaced(member)?;
+    }
+    hands_over(&cluster, 1, address)
+}
