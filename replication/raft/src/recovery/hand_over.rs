@@ -29,7 +29,7 @@
 use super::new_epoch::apply_up_to;
 use crate::consensus::codec::{self, Reader};
 use crate::consensus::state_machine::StateMachineStore;
-use crate::context::Context;
+use crate::context::{Context, stopped};
 use crate::error::{Malformed, ReplicationError};
 use crate::limits;
 use crate::marks::{self, HAND_OVER, REPLACED};
@@ -41,7 +41,8 @@ use crate::proposals::journal::read_journal;
 use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::{
-    Command, JournalRecord, LedgerView, MemberId, Merge, Merged, Outcome, Version, merged_sequence,
+    Command, JournalRecord, LedgerView, MemberId, Merge, Merged, Outcome, Salt, Version,
+    merged_sequence,
 };
 use replication_member::{
     Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over, limits as member_limits,
@@ -191,6 +192,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             true => self.retire(member, shown).await.map(|()| member)?,
             false => self.id_of_former(member, epoch, shown).await?,
         };
+        // A backup from before the first IPv6 configuration has no salt, and a merge adds a space.
+        let has_ipv6 = merges.iter().any(|merge| merge.record.details.v6().is_some());
+        let needs_salt = {
+            let view = self.ledger.view();
+            view.globals().spaces.needs_salt() && view.globals().version > Version::FIRST
+        };
+        if has_ipv6 && needs_salt {
+            let salt = Salt(self.entropy.draw().map_err(stopped)?);
+            self.commit_one(Command::SetSalt(salt), "merging the records").await?;
+        }
         let commands = merges.into_iter().map(|merge| {
             let record = JournalRecord { member, ..merge.record };
             Command::Merge(Box::new(Merge { record, ..merge }))
