@@ -218,6 +218,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
             Command::Merge(record) => self.merge(*record),
             Command::AssertPartnerDown(assertion) => self.assert_partner_down(*assertion),
+            Command::AssertLostEntries => {
+                self.check_session(sender, session)?;
+                Ok(self.assert_lost_entries(sender))
+            }
             Command::Drain { member, draining } => self.drain(member, draining),
             Command::RaiseVersion { version } => Ok(self.raise_version(version)),
             Command::AnnounceImport(ranges) => self.announce_import(ranges),

@@ -37,8 +37,11 @@ pub enum Event {
     PeerDown(MemberId),
     /// Another member refused this one permanently.
     Refused(ReplacedReason),
-    /// The replaced log has every entry again that was committed before its damage.
-    CaughtUp,
+    /// The replaced log has every committed entry again that any voter still has.
+    CaughtUp {
+        /// A majority of the voters was damaged, so committed entries may be lost.
+        is_lossy: bool,
+    },
     /// This session number is durable.
     SessionStored(Session),
     /// The outcomes of commands that this member proposed; `None` if they are unknown.

@@ -93,6 +93,8 @@ pub struct Member {
     repair: Option<Repair>,
     /// The log may lack entries that were committed before this start.
     lacks_entries: bool,
+    /// No voter may have those entries any more.
+    is_lossy: bool,
 
     authority: Authority,
     lookout: Lookout,
@@ -163,6 +165,7 @@ impl Member {
             replaced: start.replaced,
             repair: start.repair,
             lacks_entries: start.repair.is_some_and(Repair::is_unproven),
+            is_lossy: false,
             authority: Authority::start(boot_id, run, boot, wall, start.authority),
             lookout: Lookout::new(boot),
             goes_on_alone: false,
@@ -281,7 +284,7 @@ impl Member {
                     actions.push(Action::StoreReplaced(reason));
                 }
             }
-            Event::CaughtUp => self.lacks_entries = false,
+            Event::CaughtUp { is_lossy } => (self.lacks_entries, self.is_lossy) = (false, is_lossy),
             Event::SessionStored(session) => {
                 if session == self.session && self.phase == Phase::Renewing {
                     self.has_session = true;

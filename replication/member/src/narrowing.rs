@@ -85,9 +85,8 @@ impl Narrowing {
             Command::ContactLost { member } | Command::Remove { member } => {
                 self.lost.insert(*member);
             }
-            // The only voter of the new epoch commits this command at once. While it is still
-            // unconfirmed, the state of every address is uncertain.
-            Command::AssertPartnerDown(_) => self.nothing = true,
+            // While one of these is unconfirmed, the state of every address is uncertain.
+            Command::AssertPartnerDown(_) | Command::AssertLostEntries => self.nothing = true,
             // An unconfirmed return restores nothing. The other commands do not concern addresses.
             Command::ContactRestored { .. }
             | Command::Enroll { .. }

@@ -188,7 +188,7 @@ fn a_member_with_a_replaced_log_returns_only_when_it_has_caught_up() {
         voter.handle(Event::Tick);
         assert_eq!(voter.member.phase(), Phase::Waiting);
     }
-    let actions = voter.handle(Event::CaughtUp);
+    let actions = voter.handle(Event::CaughtUp { is_lossy: false });
     let Action::Propose(_, commands) = &actions[place(&actions, is_return)] else { unreachable!() };
     voter.commit(commands.clone());
     let actions = voter.serve();
@@ -214,7 +214,7 @@ fn a_member_that_lost_journal_records_settles_nothing_for_one_mclt() {
     let mut voter = OnlyVoter::start(Role::Server, Some(Repair::after_damage(None, true)));
     voter.raft.committed_index = 1;
     voter.member.handle(
-        Event::CaughtUp,
+        Event::CaughtUp { is_lossy: false },
         &Facts { has_cluster: false, ..facts(0, 0, &voter.raft, voter.disk) },
         &voter.table,
     );

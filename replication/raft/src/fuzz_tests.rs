@@ -147,6 +147,7 @@ fn bodies() -> Vec<(&'static str, Bytes)> {
         ("hand_over", hand_over.encode()),
         ("notice", codec::encode(notice)),
         ("id_request", encode_id_request(9, MemberId(1))),
+        ("repair_answer", RepairAnswer::default().encode()),
     ]
 }
 

@@ -39,8 +39,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     async fn serve_connection(self: Arc<Self>, mut connection: Connection) {
-        // [AV-F2]
-        if self.is_out() || self.identity.guard.is_unknown() {
+        if self.is_out() {
             return;
         }
         let welcomed = RT::timeout(
@@ -55,6 +54,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Ok(Err(error)) => return tracing::debug!(event = "peer_hello_failed", %error),
             Err(_) => return,
         };
+        // [AV-F2] It talks only to members that are repairing their logs, too.
+        let may_ask = hello.lane == Lane::Control && hello.is_repairing();
+        if self.identity.guard.is_unknown() && !may_ask {
+            return;
+        }
         if let Err(refusal) = self.identity.judge(&hello, connection.certificate.as_ref()) {
             self.refused(refusal, Some(&hello));
             let is_told_to_stop = refusal == HandshakeRefusal::Replaced;
@@ -163,6 +167,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     async fn serve_requests(self: Arc<Self>, sender: MemberId, mut connection: Connection) {
         let mut last_heartbeat: Option<RT::Instant> = None;
         while let Some(frame) = self.next_timed_frame(sender, &mut connection).await {
+            // [AV-F2]
+            if self.identity.guard.is_unknown() && frame.kind != kind::REPAIR {
+                continue;
+            }
             if frame.kind == kind::FORWARD_ONE_WAY {
                 let Ok(proposals) = encoded_proposal::decode_forwarded(frame.body) else { return };
                 self.take_proposals(sender, proposals);
@@ -198,6 +206,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 Ok(AppendResponse::of(answer.map_err(text)?).encode())
             }
             kind::REACH => self.answer_reach(sender, body).await,
+            kind::REPAIR => self.answer_repair().await.map_err(text),
             kind::QUESTION => self.answer_question(body).await,
             kind::VOTE => {
                 let request = messages::decode_vote_request(body).map_err(text)?;

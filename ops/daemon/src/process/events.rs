@@ -568,6 +568,11 @@ pub const EVENTS: &[(&str, &str)] = &[
         "The log was damaged, and no other member could complete it. Leases and changes after \
          `complete_until` (seconds since 1970) may be lost. New clients wait for the longest lease time.",
     ),
+    (
+        "majority_damaged",
+        "A majority of the members had damaged logs, so the newest leases and changes may be lost. \
+         Known leases are renewed. New clients wait for the longest lease time, or for `cluster resume`.",
+    ),
     ("store_repaired", "The member has rebuilt its damaged files, and keeps no addresses back."),
     (
         "new_epoch_prepared",

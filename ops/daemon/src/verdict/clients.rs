@@ -59,12 +59,12 @@ fn wait(wait: &Wait) -> Option<ServiceProblem> {
         WaitKind::UnseenLeases => (
             ProblemKind::UnseenLeases,
             Critical,
-            "Leases may be missing since a restore or a partner-down",
+            "Leases may be missing since a restore, a partner-down or damage to a log",
         ),
         WaitKind::UnseenLeases6 => (
             ProblemKind::UnseenLeases,
             Critical,
-            "IPv6 leases may be missing since a restore or a partner-down",
+            "IPv6 leases may be missing since a restore, a partner-down or damage to a log",
         ),
         WaitKind::LostServer => (ProblemKind::Wait, Warning, "Addresses wait for a lost server"),
         WaitKind::LostJournal => (ProblemKind::Wait, Warning, "Addresses wait for lost leases"),

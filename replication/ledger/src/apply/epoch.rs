@@ -7,9 +7,9 @@ use crate::cluster::partner_down::{
 };
 use crate::view::LedgerTable;
 use crate::{
-    Assertion, Binding, BindingState, ContactLoss, Event, Globals, KeyRange, MemberId, Outcome,
-    Ownership, PartnerDown, REPLY_SECONDS, Refusal, Role, Timestamp, Version, valid_seconds_max,
-    waits_for_unseen_in,
+    Assertion, Binding, BindingState, ContactLoss, Event, Globals, KeyRange, LossyRecovery,
+    MemberId, Outcome, Ownership, PartnerDown, REPLY_SECONDS, Refusal, Role, Timestamp, Version,
+    valid_seconds_max, waits_for_unseen_in,
 };
 
 /// Checks whether the client of this binding, or its last client, may still get the address.
@@ -56,7 +56,33 @@ impl<T: LedgerTable> Applying<'_, T> {
             }
         }
         globals.buckets = globals.buckets.shared_by(&[assertion.survivor]);
-        let wait_until = match assertion.lossy {
+        let PartnerDown { survivor, known_index, set_aside, ended, lossy, .. } = assertion;
+        self.begin_wait(survivor, known_index, lossy);
+        self.table.record_event(Event::PartnerDown(survivor));
+        set_aside.into_iter().for_each(|range| self.set_aside(range));
+        for address in ended {
+            // A refusal means that the promise has already ended.
+            let _ = self.reset(address);
+        }
+        Ok(Outcome::Done { count: 1 })
+    }
+
+    // [AV-F4] Any free address may have been promised in the lost entries.
+    pub(super) fn assert_lost_entries(&mut self, sender: MemberId) -> Outcome {
+        let lossy = LossyRecovery { lease_seconds_max: 0, authority_over: false };
+        self.begin_wait(sender, self.index, Some(lossy));
+        let ownership = self.table.globals().ownership.iter();
+        let owned = ownership.filter(|(_, ownership)| matches!(ownership, Ownership::Owned(_)));
+        let owned: Vec<KeyRange> = owned.map(|(range, _)| range).collect();
+        owned.into_iter().for_each(|range| self.set_aside(range));
+        Outcome::Done { count: 1 }
+    }
+
+    /// Records an assertion, with the wait for promises that may be missing.
+    fn begin_wait(&mut self, survivor: MemberId, known_index: u64, lossy: Option<LossyRecovery>) {
+        let (index, at) = (self.index, self.now);
+        let globals = self.table.globals_mut();
+        let wait_until = match lossy {
             Some(lossy) => {
                 let lease = lossy.lease_seconds_max.max(lease_seconds_max(globals));
                 let lease = lease.max(globals.settings.mclt_max_seconds);
@@ -65,13 +91,12 @@ impl<T: LedgerTable> Applying<'_, T> {
             None => at,
         };
         // [AV-S8]
-        let ipv6_wait_until = match assertion.lossy.and(valid_seconds_max(globals)) {
+        let ipv6_wait_until = match lossy.and(valid_seconds_max(globals)) {
             Some(valid) => at
                 .lease_end(valid.saturating_add(globals.settings.margin_seconds))
                 .plus_seconds(REPLY_SECONDS),
             None => Timestamp(0),
         };
-        let PartnerDown { survivor, known_index, set_aside, ended, lossy, .. } = assertion;
         let lacks_entries = lossy.is_some();
         let asserted = Assertion {
             at,
@@ -84,13 +109,6 @@ impl<T: LedgerTable> Applying<'_, T> {
             ipv6_wait_until,
         };
         globals.assertion = Some(asserted.follows(globals.assertion, at));
-        self.table.record_event(Event::PartnerDown(survivor));
-        set_aside.into_iter().for_each(|range| self.set_aside(range));
-        for address in ended {
-            // A refusal means that the promise has already ended.
-            let _ = self.reset(address);
-        }
-        Ok(Outcome::Done { count: 1 })
     }
 
     /// Disowns a range until every server has settled this entry or has no authority left.

@@ -55,7 +55,7 @@ pub struct LossyRecovery {
     pub authority_over: bool,
 }
 
-/// The partner-down assertion with which this epoch began.
+/// The newest assertion of a partner-down or of lost entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Assertion {
     /// The moment of the assertion, by the log's time; that of an earlier one while its wait lasts.

@@ -267,11 +267,15 @@ pub enum Command {
     },
     /// Adds the hash of a DHCPv6 Release or Decline to [`crate::RecentEnds`].
     RecordEnd(u64),
+    /// Begins the waits of a lossy recovery, because a majority of the voters had damaged logs.
+    AssertLostEntries,
 }
 
 impl Command {
     /// The version from which a configuration revokes no lease, and [`Command::Revoke`] exists.
     pub const REVOKE_SINCE: Version = Version(8);
+    /// The version from which [`Command::AssertLostEntries`] exists.
+    pub const LOST_ENTRIES_SINCE: Version = Version(8);
 
     /// True if the command configures IPv6, so that [`Command::SetSalt`] should precede it.
     pub fn configures_ipv6(&self) -> bool {

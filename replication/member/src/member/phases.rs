@@ -227,6 +227,10 @@ impl Member {
                 let returned = Command::ContactRestored { member: self.me, session: self.session };
                 let mut commands = vec![returned];
                 commands.extend(self.repair.iter().flat_map(|it| it.with_return(self.me, globals)));
+                // [AV-F4]
+                if self.is_lossy && self.is_unproven() {
+                    commands.push(Command::AssertLostEntries);
+                }
                 self.way_back = Some(self.propose(commands, actions));
                 self.asked_at = Some(self.authority.send_time(now));
             }

@@ -335,7 +335,11 @@ impl Introduce for Identity {
             role: self.role,
             session: Session(self.session.load(Ordering::Acquire)),
             // [AV-F2] A member that knows of its loss limits itself, and must not be refused for it.
-            durable_index: if self.guard.is_whole() { self.durable_index() } else { u64::MAX },
+            durable_index: if self.guard.is_whole() {
+                self.durable_index()
+            } else {
+                Hello::REPAIRING
+            },
         }
     }
 

@@ -3,7 +3,7 @@
 //! | damage | with other voters | as the only voter |
 //! |---|---|---|
 //! | log, in entries that the ledger has | a new log with all the rest | the same |
-//! | log, anywhere else | the others send the entries again | a lossy recovery |
+//! | log, anywhere else | the others send the entries again; lossy if a majority is damaged | a lossy recovery |
 //! | ledger, and the log was never purged | the log is applied again | the same |
 //! | ledger | the leader sends a snapshot | no start: only a backup helps |
 //!
@@ -14,3 +14,4 @@ pub(crate) mod guard;
 pub(crate) mod plan;
 mod rebuild;
 pub(crate) mod stores;
+pub(crate) mod survey;

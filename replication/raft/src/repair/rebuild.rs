@@ -9,26 +9,28 @@
 //!    newest of theirs.
 //! 3. When it has applied that much, its own log decides again.
 //!
-//! No leader is needed for this, so it works in a pair. The question is a pre-vote that cannot be
-//! granted: it changes nothing, and members of every release answer it with their term and their
-//! last entry.
+//! No leader is needed for this, so it works in a pair. Voters with replaced logs answer, too. If they
+//! are a majority, the first server that returns asserts that entries are lost (`survey.rs`).
 
 use super::guard::Completeness;
 use super::plan::vote_for_nobody;
-use crate::consensus::messages;
+use super::survey::{Answer, Known, Survey};
 use crate::consensus::plausible::check_term;
 use crate::consensus::state_machine::StateMachineStore;
-use crate::consensus::types::{LogId, MemberAddress, Types, Vote};
-use crate::context::Context;
-use crate::error::TransportError;
+use crate::consensus::types::{MemberAddress, Types, Vote};
+use crate::consensus::{codec, messages};
+use crate::context::{Context, stopped};
+use crate::error::{ReplicationError, TransportError};
 use crate::limits;
 use crate::marks::{self, VOTERS, Voters};
 use crate::peers::transport::{Lane, kind};
+use bytes::Bytes;
 use futures_util::future::join_all;
 use openraft::AsyncRuntime;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::raft::{VoteRequest, VoteResponse};
 use openraft::vote::RaftLeaderId;
+use replication_ledger::{LedgerView, Role};
 use replication_member::Event;
 use std::sync::Arc;
 
@@ -37,17 +39,8 @@ const WARNING_MILLIS: i64 = 30_000;
 /// Time until the first such warning, in milliseconds. The voters may be starting, too.
 const FIRST_WARNING_MILLIS: i64 = 5_000;
 
-/// The term of a member, and the last entry of its log.
-#[derive(Clone, Copy, Default)]
-struct Known {
-    term: u64,
-    last: Option<LogId>,
-}
-
-impl Known {
-    fn of<RT: AsyncRuntime>(answer: &VoteResponse<Types<RT>>) -> Known {
-        Known { term: answer.vote.leader_id.term(), last: answer.last_log_id }
-    }
+fn term_and_last_entry<RT: AsyncRuntime>(response: &VoteResponse<Types<RT>>) -> Answer {
+    Answer { term: response.vote.leader_id.term(), last: response.last_log_id, ..Answer::default() }
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
@@ -55,7 +48,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// next repair needs.
     pub(crate) async fn rebuild_log(self: Arc<Self>, voters: Option<Voters>) {
         if !self.identity.guard.is_whole() {
-            self.catch_up(&voters.clone().unwrap_or_default()).await;
+            self.catch_up(voters.clone().unwrap_or_default()).await;
         }
         if self.identity.guard.is_whole() {
             self.keep_voters(voters).await;
@@ -63,11 +56,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     // [AV-F2]
-    async fn catch_up(&self, voters: &Voters) {
-        let guard = &self.identity.guard;
+    async fn catch_up(&self, voters: Voters) {
+        let (guard, is_server) = (&self.identity.guard, self.role() == Role::Server);
+        let (mut survey, mut is_lossy) = (Survey::new(self.me().0, is_server, voters), false);
         let mut warning_due = self.clocks.boot().plus_millis(FIRST_WARNING_MILLIS);
         while !self.lifecycle.is_stopping() && !self.is_out() {
-            match (self.ask_all(voters).await, guard.get()) {
+            let known = self.ask_all(&mut survey).await;
+            is_lossy = known.as_ref().map_or(is_lossy, |known| known.is_lossy);
+            match (known, guard.get()) {
                 // An entry that was not committed may be gone by now. Each round of answers is safe.
                 (Ok(known), Completeness::Below(needed)) => {
                     guard.set(Completeness::Below(needed.min(known.last)));
@@ -84,45 +80,60 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let may_lead = self.may_lead().await;
             let applied = self.metrics().last_applied;
             let is_durable = applied.is_some_and(|id| self.identity.durable_index() >= id.index);
-            if may_lead && is_durable && guard.admits(applied) {
+            // [AV-F4] A witness counts as damaged until a server has asserted the loss.
+            if may_lead && is_durable && guard.admits(applied) && (is_server || !is_lossy) {
+                if is_lossy {
+                    tracing::error!(event = "majority_damaged");
+                }
                 guard.set(Completeness::Whole);
-                return self.notify(Event::CaughtUp);
+                return self.notify(Event::CaughtUp { is_lossy });
             }
             RT::sleep(limits::REPORT_INTERVAL).await;
         }
     }
 
-    /// Returns the highest term and the newest entry of the voters, or those that did not answer.
-    async fn ask_all(&self, voters: &Voters) -> Result<Known, Vec<u64>> {
-        let answers = join_all(voters.iter().map(|(id, node)| self.ask_voter(*id, node))).await;
-        let (mut all, mut silent) = (Known::default(), Vec::new());
-        for (id, answer) in voters.keys().zip(answers) {
-            match answer {
-                Some(one) => {
-                    all = Known { term: all.term.max(one.term), last: all.last.max(one.last) }
-                }
-                None => silent.push(*id),
-            }
-        }
-        if silent.is_empty() { Ok(all) } else { Err(silent) }
+    async fn ask_all(&self, survey: &mut Survey) -> Result<Known, Vec<u64>> {
+        let ask = async |(id, node): (&u64, _)| Some((*id, self.ask_voter(*id, node).await?));
+        let answers = join_all(survey.voters().iter().map(ask)).await;
+        survey.round(&answers.into_iter().flatten().collect(), self.identity.version.get())
     }
 
-    async fn ask_voter(&self, member: u64, node: &MemberAddress) -> Option<Known> {
+    async fn ask_voter(&self, member: u64, node: &MemberAddress) -> Option<Answer> {
         let peer = self.peers.peer(member, &node.address);
-        let body = messages::encode_vote_request(&self.question());
-        match peer.lane(Lane::Control).call(kind::PRE_VOTE, body, limits::LAST_CALL_TIMEOUT).await {
-            Ok(answer) => {
-                let answer = messages::decode_vote_response::<RT>(answer).ok()?;
-                check_term(&answer.vote, self.term()).ok().map(|()| Known::of(&answer))
+        let (lane, timeout) = (peer.lane(Lane::Control), limits::LAST_CALL_TIMEOUT);
+        let answer = match lane.call(kind::REPAIR, Bytes::new(), timeout).await {
+            Ok(answer) => Answer::decode(answer).ok()?,
+            // Releases before 0.3.0 do not know the request, but answer a pre-vote.
+            Err(TransportError::Peer { .. }) => {
+                let body = messages::encode_vote_request(&self.question());
+                let answer = lane.call(kind::PRE_VOTE, body, timeout).await.ok()?;
+                term_and_last_entry(&messages::decode_vote_response::<RT>(answer).ok()?)
             }
             Err(TransportError::Refused(refusal)) => {
                 self.refused_by_peer(refusal);
-                None
+                return None;
             }
-            Err(_) => None,
-        }
+            Err(_) => return None,
+        };
+        check_term(&Vote::new(answer.term, member), self.term()).ok().map(|()| answer)
     }
 
+    /// Answers another member whose log was replaced.
+    pub(crate) async fn answer_repair(&self) -> Result<Bytes, ReplicationError> {
+        // It is read first: a member that has returned since has all that the rest names.
+        let is_damaged = self.published().member.is_unproven();
+        let own = self.own_state().await.ok_or_else(|| stopped("Raft has ended"))?;
+        let applied = codec::decode_mark(self.ledger.mark())?.last_membership;
+        let membership = applied.log_id().map(|_| applied.membership().clone());
+        let view = self.ledger.view();
+        let globals = view.globals();
+        let removed = globals.members.iter().filter(|(_, member)| member.removed);
+        let removed = removed.map(|(id, _)| id.0).filter(|id| applied.get_node(id).is_none());
+        let (version, removed) = (globals.version.0, removed.collect());
+        Ok(Answer { is_damaged, version, membership, removed, ..own }.encode())
+    }
+
+    /// Returns a pre-vote that cannot be granted. It changes nothing.
     fn question(&self) -> VoteRequest<Types<RT>> {
         VoteRequest::new(Vote::new(0, self.me().0), None)
     }
@@ -134,8 +145,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     /// Returns `None` if openraft has stopped.
-    async fn own_state(&self) -> Option<Known> {
-        self.raft.pre_vote(self.question()).await.ok().map(|answer| Known::of(&answer))
+    async fn own_state(&self) -> Option<Answer> {
+        self.raft.pre_vote(self.question()).await.ok().as_ref().map(term_and_last_entry)
     }
 
     /// Raises the own term to this one. Returns true when that is durable.

@@ -4,7 +4,7 @@ use crate::support::runtime::SimRuntime;
 use crate::support::simulated::*;
 use crate::support::*;
 use openraft::AsyncRuntime;
-use replication_ledger::{LedgerView, MemberId, Outcome, Role};
+use replication_ledger::{LedgerView, MemberId, Outcome, Refusal, Role, waits_for_unseen};
 use replication_member::Mode;
 use replication_raft::transport::memory::MemoryNetwork;
 use std::sync::Arc;
@@ -93,6 +93,53 @@ fn a_damaged_member_makes_no_quorum_with_one_that_lacks_entries() {
             stop(&machines).await;
         });
     }
+}
+
+// proves [AV-F4]
+#[test]
+fn a_damaged_majority_repairs_itself_and_waits_for_what_it_may_have_lost() {
+    for (seed, victims) in (1..).zip([[0, 1], [1, 2], [2, 0]]) {
+        SimRuntime::with_seed(seed).block_on(async {
+            let network = Arc::new(MemoryNetwork::default());
+            let roles = [Role::Server, Role::Server, Role::Witness];
+            let (mut machines, acked) = (group(&network, &roles).await, AckedPromises::default());
+            promise(&machines[0].member, &acked, 10).await;
+            all_have(&machines, &acked).await;
+            let free = owned(&machines[1].member, 1)[0];
+            [(1, 2), (1, 3), (2, 3)].into_iter().for_each(|(one, other)| cut(&network, one, other));
+            for victim in victims {
+                machines[victim].lose_stores().await;
+            }
+            network.heal_all();
+            all_have(&machines, &acked).await;
+            for machine in &machines[..2] {
+                assert!(waits_for_unseen(machine.member.view().globals()), "{victims:?}");
+                let outcome = machine.member.propose(bind(99, free)).await;
+                assert_eq!(outcome, Ok(Outcome::Refused(Refusal::Disowned)));
+            }
+            stop(&machines).await;
+        });
+    }
+}
+
+// proves [AV-F2]
+#[test]
+fn a_repair_does_not_wait_for_a_voter_that_was_removed_meanwhile() {
+    SimRuntime::with_seed(5).block_on(async {
+        let network = Arc::new(MemoryNetwork::default());
+        let roles = [Role::Server, Role::Server, Role::Witness, Role::Server];
+        let (mut machines, acked) = (group(&network, &roles).await, AckedPromises::default());
+        all_have(&machines, &acked).await;
+        [1, 3, 4].into_iter().for_each(|other| cut(&network, 2, other));
+        SimRuntime::sleep(Duration::from_secs(5)).await;
+        machines[0].member.remove(MemberId(3)).await.expect("the others are a majority");
+        drop(machines.remove(2).member.abandon().await);
+        machines[1].lose_stores().await;
+        network.heal_all();
+        all_have(&machines, &acked).await;
+        assert!(!waits_for_unseen(machines[1].member.view().globals()));
+        stop(&machines).await;
+    });
 }
 
 // proves [AV-F3]

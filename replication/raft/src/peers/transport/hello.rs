@@ -43,6 +43,13 @@ pub struct Hello {
 }
 
 impl Hello {
+    /// The durable index of a sender whose log was replaced, and may lack entries.
+    pub(crate) const REPAIRING: u64 = u64::MAX;
+
+    pub(crate) fn is_repairing(&self) -> bool {
+        self.durable_index == Hello::REPAIRING
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
         codec::encode(|writer| {
             let (first, last) = self.versions;

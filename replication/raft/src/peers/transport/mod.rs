@@ -86,6 +86,8 @@ pub mod kind {
     pub const NOTICE: u8 = 37;
     /// A request for a member id that was never used, with a token.
     pub const FREE_ID: u8 = 44;
+    /// The question of a member with a repaired log: what the receiver's log has.
+    pub const REPAIR: u8 = 45;
     /// A question that the receiver answers from its own memory.
     pub const QUESTION: u8 = 38;
     /// Proposals for the leader, to which it sends no answer.
