@@ -7,7 +7,7 @@ use std::process::Output;
 
 use anyhow::{Result, ensure};
 use tests::client::Client;
-use tests::cluster::{Cluster, has_its_share, seen, status};
+use tests::cluster::{Cluster, NETWORK, has_its_share, seen, status};
 use tests::member::MemberProcess;
 use tests::wait::{self, TIMEOUT};
 
@@ -70,6 +70,25 @@ fn is_back(cluster: &Cluster, id: u64, address: Ipv4Addr) -> Result<()> {
         ensure!(has_it, "{} lacks {address}", member.name);
     }
     Client::new(99).obtain(&cluster.relay(1, 1)?).map(drop)
+}
+
+// proves [AV-R2] [AV-F2]
+#[test]
+fn a_member_whose_repair_waits_for_a_voter_rejoins() -> Result<()> {
+    let mut cluster = Cluster::unformed(5, false)?.started(NETWORK)?;
+    let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    cluster.wait_level()?;
+    for place in [1, 4] {
+        cluster.members[place].kill()?;
+    }
+    fs::remove_file(cluster.members[1].data_dir().join("log/CURRENT"))?;
+    cluster.members[1].start()?;
+    let shown = String::from_utf8(cluster.members[1].command(&["status"])?.stdout)?;
+    ensure!(shown.contains("rebuild_waits") && shown.contains("cluster rejoin"), "{shown}");
+    done(&rejoin(&cluster, &cluster.join_token()?, &[])?, &["member 6 has joined"])?;
+    wait::until("the lease", TIMEOUT, || {
+        cluster.members[1].leases().ok()?.leases.iter().any(|it| it.ip == address).then_some(())
+    })
 }
 
 // proves [AV-R2]

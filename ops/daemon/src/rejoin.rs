@@ -5,7 +5,7 @@
 //!
 //! | the member | the step |
 //! |---|---|
-//! | was replaced, or its state differs | it hands over its promises, and starts again with a new id |
+//! | is silent, for example because it was replaced | it hands over its promises, and starts again with a new id |
 //! | has no cluster, and no id or a used one | it starts again with a new id |
 //! | has no cluster | it joins |
 
@@ -13,7 +13,7 @@ use crate::data_directory::new_id;
 use crate::http::state::blocking;
 use crate::running_member::RunningMember;
 use replication_ledger::MemberId;
-use replication_member::{Mode, SilentReason};
+use replication_member::Mode;
 use replication_raft::{HandedOver, ReplicationError};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -43,8 +43,8 @@ pub(crate) enum Step {
 pub(crate) enum RejoinError {
     /// The member still has its place in a cluster.
     #[error(
-        "this member was not replaced, or has not heard of that; only a member in the mode \
-         `silent (replaced)` or `silent (state differs)` can rejoin"
+        "this member serves clients, is returning by itself, or has a disk problem; only a silent \
+         member with a working disk can rejoin"
     )]
     NotOut,
     /// An earlier call has taken a step.
@@ -111,8 +111,7 @@ impl Rejoin {
         };
         let mut handed_over = None;
         if has_cluster {
-            use SilentReason::{Replaced, StateDiffers};
-            if !matches!(member.mode(), Mode::Silent(Replaced | StateDiffers)) {
+            if !matches!(member.mode(), Mode::Silent(reason) if reason.permits_rejoin()) {
                 return Err(RejoinError::NotOut);
             }
             if wanted == Some(present) {

@@ -87,6 +87,12 @@ impl fmt::Display for Mode {
 }
 
 impl SilentReason {
+    /// True if an operator may give the member a new id. Its disk must work for that.
+    pub fn permits_rejoin(self) -> bool {
+        use SilentReason::{DiskFailed, DiskSlow, Returning};
+        !matches!(self, Returning | DiskSlow | DiskFailed)
+    }
+
     /// A short text for status output.
     pub fn as_str(self) -> &'static str {
         match self {

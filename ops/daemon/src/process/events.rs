@@ -551,7 +551,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "rebuild_waits",
         "The member has replaced damaged files, and serves no client until these members have \
-         answered. Start them. If they are gone for good, declare partner-down.",
+         answered. Start them. If they are gone for good, run `cluster rejoin`, or `cluster \
+         partner-down` if there is no quorum.",
     ),
     (
         "journal_lost",

@@ -45,14 +45,26 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
              of another one, and `leasehold cluster join` here.",
         )];
     }
-    if cluster.members.is_empty() {
+    // A member that repairs its log exchanges no reports until every voter has answered.
+    let waits_for_voters = cluster.rebuilding && !cluster.members.iter().all(|it| it.contact);
+    if cluster.members.is_empty() || waits_for_voters {
+        let advice = match cluster.rebuilding {
+            true => {
+                "Start the members that the event `rebuild_waits` names. If the others have a quorum \
+                 without them, run `leasehold cluster rejoin` here. If all others are switched off: \
+                 `leasehold cluster partner-down`."
+            }
+            false => {
+                "Make sure that all other members are running and reachable. Run `leasehold status` \
+                 on another server."
+            }
+        };
         return vec![problem(
             ProblemKind::Silent,
             Critical,
             "This member is waiting for a copy of the database".to_owned(),
             "It serves no clients, and does not know the state of the other members.",
-            "Make sure that all other members are running and reachable. Run `leasehold status` on \
-             another server.",
+            advice,
         )];
     }
     let of_member = |member| {

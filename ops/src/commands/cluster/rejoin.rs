@@ -52,14 +52,14 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
         println!("member {member} takes part in its cluster; there is nothing to do");
         return Ok(());
     }
-    if !is_clear(&before) {
+    if !is_clear(&before) && before.mode != MemberMode::Silent {
         bail!(
             "member {member} has the mode {} and has not heard that it was replaced, so nothing was \
              changed. Bring it into contact with the others; `leasehold cluster status` shows them",
             before.mode
         );
     }
-    if is_out(&before) {
+    if before.cluster.is_some() {
         explain(
             arguments.yes,
             &format!(

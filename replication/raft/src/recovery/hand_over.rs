@@ -45,8 +45,8 @@ use replication_ledger::{
     merged_sequence,
 };
 use replication_member::{
-    Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over, limits as member_limits,
-    plan_hand_over, plan_merges,
+    Event, Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over,
+    limits as member_limits, plan_hand_over, plan_merges,
 };
 use storage::{StorageError, encoding};
 use tokio::sync::oneshot;
@@ -90,6 +90,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             })
         };
         let (receiver, _) = ask(&[]).await?;
+        self.stop_for_good().await?;
         self.prepare_hand_over(receiver).await?;
         let mut merged = receiver.merged_sequence;
         // Records that an earlier attempt has brought there.
@@ -110,6 +111,19 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let HandedOver { records, conflicts } = handed;
         tracing::warn!(event = "leases_handed_over", records, conflicts);
         Ok(handed)
+    }
+
+    /// Ends the service of a silent member that has not heard of its removal.
+    async fn stop_for_good(&self) -> Result<(), ReplicationError> {
+        if !self.is_out() {
+            self.notify(Event::Refused(ReplacedReason::Removed));
+        }
+        let is_out = async {
+            while !self.is_out() {
+                RT::sleep(limits::REPORT_INTERVAL).await;
+            }
+        };
+        RT::timeout(limits::LEADER_REQUEST_TIMEOUT, is_out).await.map_err(stopped)
     }
 
     fn promise_time(&self) -> PromiseTime {
