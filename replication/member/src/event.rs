@@ -62,6 +62,8 @@ pub enum Observation {
     Sign(Sign),
     /// The partner's DHCP address says that both are still a pair.
     Paired,
+    /// A client message has arrived while this member answers none.
+    Client,
     /// With `true`, this member has lost all of its client links. With `false`, it has one again.
     Deaf(bool),
     /// A client got no address of the pool that begins with this one, although another server has one.

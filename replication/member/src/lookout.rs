@@ -46,16 +46,18 @@ pub(crate) struct Lookout {
     sign: Option<Sign>,
     /// When the partner last said that both are still a pair.
     paired_at: Option<BootTime>,
+    /// When the first client was heard.
+    client_at: Option<BootTime>,
 }
 
 impl Lookout {
     pub(crate) fn new(now: BootTime) -> Lookout {
-        Lookout { since: now, sign: None, paired_at: None }
+        Lookout { since: now, sign: None, paired_at: None, client_at: None }
     }
 
     /// Begins to look again. A sign from before the pause stays.
     pub(crate) fn paused(&mut self, now: BootTime) {
-        (self.since, self.paired_at) = (now, None);
+        (self.since, self.paired_at, self.client_at) = (now, None, None);
     }
 
     /// Takes in a sign. Returns true if it is the first one, or the first from the partner itself.
@@ -75,6 +77,17 @@ impl Lookout {
     /// Notes that the partner runs, and has not gone on without this member.
     pub(crate) fn paired(&mut self, now: BootTime) {
         (self.sign, self.paired_at) = (None, Some(now));
+    }
+
+    pub(crate) fn heard_client(&mut self, now: BootTime) {
+        self.client_at.get_or_insert(now);
+    }
+
+    /// True if the member has had a working network for long enough to be refused by the others.
+    // [AV-I7] A switch port may begin to forward long after the start, to clients and members alike.
+    pub(crate) fn has_had_network(&self, now: BootTime) -> bool {
+        self.paired_at.is_some()
+            || self.client_at.is_some_and(|at| now.millis_since(at) >= limits::FIRST_CLIENT_MILLIS)
     }
 
     pub(crate) fn had_contact(&mut self) {

@@ -305,6 +305,7 @@ impl Member {
                 }
             }
             Event::Observed(Observation::Paired) => self.lookout.paired(facts.boot),
+            Event::Observed(Observation::Client) => self.lookout.heard_client(facts.boot),
             Event::Observed(Observation::Deaf(is_deaf)) => self.needs.is_deaf = is_deaf,
             Event::Observed(Observation::Starved(pool)) => self.needs.starved(pool, facts.boot),
         }
@@ -445,6 +446,7 @@ impl Member {
             clock: self.clock,
             writes_log_time: self.writes_log_time(facts),
             is_unconfirmed: self.is_unconfirmed(facts, globals),
+            awaits_network: self.awaits_network(facts),
             serving_peers: self.peers.serving(facts.boot).collect(),
             published: (facts.boot, facts.wall),
         }

@@ -31,6 +31,8 @@ pub struct Standing {
     /// This server of a pair has had no contact since it started or was paused, and looks for signs
     /// of its partner (AV-I7).
     pub is_unconfirmed: bool,
+    /// This isolated server drops client messages, until it knows that its network works (AV-I7).
+    pub awaits_network: bool,
     /// Other servers that serve clients now.
     pub serving_peers: Vec<MemberId>,
     /// The boot clock and the wall clock at the moment of publication.
@@ -52,6 +54,14 @@ impl Standing {
         match self.is_valid(boot, wall) {
             true => self.mode,
             false => Mode::Silent(SilentReason::NoQuorum),
+        }
+    }
+
+    /// The mode in which client messages are decided at this moment.
+    pub fn mode_for_clients(&self, boot: BootTime, wall: Timestamp) -> Mode {
+        match self.awaits_network {
+            true => Mode::Silent(SilentReason::Starting),
+            false => self.mode_at(boot, wall),
         }
     }
 

@@ -462,3 +462,37 @@ fn after_a_restart_a_server_of_a_pair_goes_on_unless_something_forbids_it() {
         assert_eq!((voter.mode().serves(), is_logged), (goes_on, goes_on), "case {position}");
     }
 }
+
+// proves [AV-I7]
+#[test]
+fn after_a_pause_the_first_client_waits_until_the_others_could_have_refused() {
+    let heard = |observation| Event::Observed(observation);
+    let cases = [
+        (Event::Tick, 4_000, false),
+        (heard(Observation::Client), 2_700, false),
+        (heard(Observation::Client), 2_800, true),
+        (heard(Observation::Paired), 0, true),
+        (Event::PeerDown(MemberId(2)), 0, true),
+    ];
+    for (position, (event, millis, answers)) in cases.into_iter().enumerate() {
+        let mut voter = OnlyVoter::new();
+        voter.commit(vec![Command::RaiseVersion { version: Version(7) }]);
+        voter.serve();
+        let pair = vec![BTreeSet::from([ME, MemberId(2)])];
+        voter.raft.members = pair[0].clone();
+        (voter.raft.voters, voter.raft.voter_sets) = (pair.clone(), pair);
+        (voter.raft.leads, voter.raft.own_term_applied) = (false, false);
+        voter.now += 60_000;
+        voter.handle(Event::Tick);
+        voter.handle(Event::SessionStored(voter.member.session()));
+        voter.now += 3_000;
+        voter.handle(event);
+        voter.now += millis;
+        voter.handle(Event::Tick);
+        let facts = facts(voter.now, voter.turn, &voter.raft, voter.disk);
+        let standing = voter.member.standing(&facts, voter.globals());
+        assert_eq!(standing.mode, Mode::Isolated, "case {position}");
+        let mode = standing.mode_for_clients(facts.boot, facts.wall);
+        assert_eq!(mode.serves(), answers, "case {position}");
+    }
+}

@@ -118,6 +118,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         (published.standing.number, published.mode(&self.context.clocks))
     }
 
+    /// As [`MemberHandle::standing`], with the mode in which client messages are decided.
+    pub fn standing_for_clients(&self) -> (u64, Mode) {
+        let (published, clocks) = (self.context.publication.load(), &self.context.clocks);
+        let standing = &published.standing;
+        (standing.number, standing.mode_for_clients(clocks.boot(), clocks.wall()))
+    }
+
     /// Proposes one command and waits for its outcome. If the caller stops waiting, the command is
     /// proposed all the same.
     ///

@@ -35,7 +35,7 @@ pub trait LeaseBackend: Send + Sync + 'static {
     /// Reads the ledger. No entry is applied while `look` runs, so it must not block.
     fn with_view<R>(&self, look: impl for<'a> FnOnce(&Self::View<'a>) -> R) -> R;
 
-    /// Returns the number of the current standing, and the mode of this member.
+    /// Returns the number of the current standing, and the mode in which clients are served.
     fn standing(&self) -> (u64, Mode);
 
     /// Returns the facts that decide whether the lease of this address may be repeated [AV-Q10]. It
@@ -103,7 +103,7 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
     }
 
     fn standing(&self) -> (u64, Mode) {
-        MemberHandle::standing(self)
+        self.standing_for_clients()
     }
 
     fn repeat_facts(&self, address: VpnAddress) -> RepeatFacts {

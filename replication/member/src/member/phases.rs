@@ -151,6 +151,17 @@ impl Member {
             && !authority_terms::waits_after_restart(self.me, facts, globals)
     }
 
+    /// True if this isolated server has had no contact since it started or was paused, and may only
+    /// lack a network. Its id may have been replaced meanwhile.
+    // [AV-I7] A host that refuses the connection is reachable, and runs no member.
+    pub(super) fn awaits_network(&self, facts: &Facts<'_>) -> bool {
+        let mut others = facts.raft.voters.iter().flatten().filter(|voter| **voter != self.me);
+        self.phase == Phase::Isolated
+            && self.authority.is_interrupted()
+            && !self.lookout.has_had_network(facts.boot)
+            && others.any(|voter| self.peers.may_run(*voter))
+    }
+
     pub(super) fn watch_lookout(
         &mut self,
         facts: &Facts<'_>,

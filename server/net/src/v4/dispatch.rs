@@ -76,6 +76,8 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             };
             let admitted = admit(received_on, &datagram, message, network, output, counters);
             let (shared, parsed) = ((service, sockets, received_on), ParsedMessage::new(message));
+            let is_unanswered = admitted.is_ok() && !context.mode.serves();
+            output.observe(service, is_unanswered.then_some(Observation::Client));
             if context.is_unconfirmed && admitted.is_ok() {
                 let local = arrival(&datagram, received_on, parsed.message, context).local;
                 let sign = sign_in(&parsed, local, context, &mut offers.doubts);

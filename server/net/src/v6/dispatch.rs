@@ -196,6 +196,7 @@ impl<P: LeaseBackend> Batch<'_, P> {
         {
             self.service.relay_targets.set(parsed.arrival.source, local);
         }
+        output.observe(self.service, (!context.mode.serves()).then_some(Observation::Client));
         if context.is_unconfirmed {
             let sign = sign_in(parsed, context, &mut self.offers.doubts);
             output.observe(self.service, sign.map(Observation::Sign));
