@@ -8,10 +8,7 @@ use std::net::Ipv4Addr;
 
 /// The most free addresses that are checked in one pool for one client. Addresses that are offered
 /// to other clients are skipped.
-const SEARCH_STEPS_MAX: usize = 256;
-
-/// The number of runs of unused addresses that are compared after `cluster resume`.
-const RUNS_LEN_MAX: usize = 8;
+pub(super) const SEARCH_STEPS_MAX: usize = 256;
 
 /// False if the address is offered to another client, moves to another member, or may be in use.
 pub(crate) fn is_available<V: LedgerView>(
@@ -43,36 +40,8 @@ pub(crate) struct FreeSearch<'c, 'a, V, F> {
 }
 
 impl<V: LedgerView, F: Fn(LeaseKey, &Offers) -> bool> FreeSearch<'_, '_, V, F> {
-    /// Returns an address at the upper end of a long run without records. Servers give out addresses
-    /// in ascending order, so the leases that the ledger lacks lie at the lower ends.
-    pub(crate) fn least_likely_used(
-        &self,
-        pool: KeyRange,
-        offers: &mut Offers,
-    ) -> Option<LeaseKey> {
-        let DecisionContext { view, me, .. } = *self.context;
-        let runs = (0..RUNS_LEN_MAX).filter_map(|_| {
-            // A pool has fewer than 2^32 addresses, so the number fits.
-            let drawn = u32::from(pool.first) + (offers.draw() % pool.size()) as u32;
-            let first = view.next_free(me.id, pool.part(drawn.into(), pool.last))?;
-            let (owned, _) =
-                view.globals().ownership.within(pool.part(first.ip, pool.last)).next()?;
-            let used = view.bindings_from(first).next().map(|binding| binding.address);
-            match used.filter(|used| owned.contains(*used)) {
-                Some(used) if used == first => None,
-                Some(used) => Some(pool.part(first.ip, (u32::from(used.ip) - 1).into())),
-                None => Some(owned),
-            }
-        });
-        let longest = runs.max_by_key(KeyRange::size)?;
-        let descending = (u32::from(longest.first)..=u32::from(longest.last)).rev();
-        let candidates = descending.take(SEARCH_STEPS_MAX).chain([longest.first.into()]);
-        let mut candidates = candidates.map(|ip| pool.at(ip.into()));
-        candidates.find(|address| self.is_unheld(*address, offers))
-    }
-
     /// True if nothing keeps this free address from the client.
-    fn is_unheld(&self, address: LeaseKey, offers: &Offers) -> bool {
+    pub(super) fn is_unheld(&self, address: LeaseKey, offers: &Offers) -> bool {
         let now = self.context.now;
         offers.leaving_with(address, now).is_none()
             && !offers.doubts.suspends_allocations()

@@ -6,6 +6,7 @@ pub(crate) mod allocator;
 pub(crate) mod doubts;
 pub(crate) mod free_search;
 pub(crate) mod infrastructure;
+mod least_used;
 pub(crate) mod left_address;
 pub(crate) mod no_address;
 pub(crate) mod offers;

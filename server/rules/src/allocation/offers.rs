@@ -62,6 +62,8 @@ pub struct Offers {
     cursors: BTreeMap<VpnAddress, Ipv4Addr>,
     /// The last key through which the allocator rotates in each IPv6 pool, by the pool's keys.
     pub(crate) window_ends: BTreeMap<VpnRange, Ipv4Addr>,
+    /// The position of the downward search in each pool, with the time of its resumption.
+    pub(super) downward_cursors: BTreeMap<VpnRange, (Timestamp, Ipv4Addr)>,
     /// The state of the random generator.
     drawn: u64,
     /// Since when each client has waited for another server.

@@ -221,3 +221,22 @@ fn passing_clients_leave_few_records_after_a_resumption() {
     }
     assert_eq!(fixture.cluster.table.bindings_from(LeaseKey::FIRST).count(), 1);
 }
+
+// proves [AV-W5]
+#[test]
+fn after_a_resumption_a_used_pool_is_searched_against_the_usual_order() {
+    let mut fixture = Fixture6::new();
+    let prefixes: Vec<Prefix6> = (0..16).map(|number| fixture.obtain(&router(number))[0]).collect();
+    for number in [1, 3, 7, 12] {
+        fixture.reply(&router(number).then(Type::RELEASE, &[prefixes[usize::from(number)]]));
+        fixture.free(prefixes[usize::from(number)]);
+    }
+    fixture.cluster.pass(60);
+    let wish = router(20).then(Type::REQUEST, &[prefixes[7]]);
+    assert_eq!(fixture.reply(&wish).leases(), [prefixes[7]], "it is the newest lease");
+    fixture.cluster.pass(60);
+    fixture.succeed(Command::Resume { base_index: u64::MAX });
+    fixture.cluster.pass(1);
+    let given = [21, 22, 23].map(|number| fixture.obtain(&router(number))[0]);
+    assert_eq!(given, [3, 1, 12].map(|number| prefixes[number]));
+}
