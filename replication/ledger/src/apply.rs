@@ -47,7 +47,7 @@ mod vacate;
 
 pub use config_preview::ConfigPreview;
 pub use import::{may_announce_import, may_import};
-pub use resume::may_adopt;
+pub use resume::{is_new_conflict, may_adopt};
 
 /// Applies the log entry at `index`. Returns one list of outcomes for each proposal, with one
 /// outcome for each command.
@@ -181,6 +181,10 @@ impl<T: LedgerTable> Applying<'_, T> {
             Command::Adopt(bind) => {
                 self.check_session(sender, session)?;
                 self.adopt(sender, *bind)
+            }
+            Command::ReportConflict(bind) => {
+                self.check_session(sender, session)?;
+                Ok(self.report_conflict(sender, *bind))
             }
             Command::Resume { base_index } => self.resume(base_index),
             Command::Release { address, client, base_index } => {

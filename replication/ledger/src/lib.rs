@@ -34,7 +34,8 @@ mod types;
 pub mod view;
 
 pub use apply::{
-    ConfigPreview, apply, may_adopt, may_announce_import, may_bind, may_import, may_promise,
+    ConfigPreview, apply, is_new_conflict, may_adopt, may_announce_import, may_bind, may_import,
+    may_promise,
 };
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};

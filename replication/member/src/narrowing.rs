@@ -103,6 +103,7 @@ impl Narrowing {
             | Command::SetSalt(_)
             | Command::Register(_)
             | Command::RecordEnd(_)
+            | Command::ReportConflict(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

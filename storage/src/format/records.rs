@@ -212,7 +212,8 @@ variants! {
         since 8:
             34 Revoke { address, base_index },
             35 RecordEnd(exchange),
-            36 AssertLostEntries;
+            36 AssertLostEntries,
+            37 ReportConflict(bind);
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }

@@ -245,6 +245,9 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     let wait = wait_after(&restored).unwrap_or_else(|| "it serves all clients".to_owned());
     let (id, epoch) = (config.id, restored.epoch);
     println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
+    if arguments.resume {
+        println!("{RISK}");
+    }
     if summary.origin.keys.is_none() {
         println!(
             "the backup lacks the keys of the cluster: never start a former member again, and \
@@ -274,7 +277,7 @@ fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
     format!(
         "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. LOST is \
          everything since the backup:\nleases, releases and changes of the configuration. All \
-         other members are removed: those that start again\nare told, stop serving, and need \
+         other members are removed: those that start again\nstop once this one serves, and need \
          `cluster rejoin`. If one of them still runs, DO NOT RESTORE: use it, or\n`cluster partner-down`.\n\
          Leases that the backup never saw are waited for: until the longest configured lease has \
          passed no client gets a new\naddress. {leases}"

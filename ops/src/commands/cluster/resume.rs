@@ -11,7 +11,9 @@ use ops_api::waits::{RESUME_COMMAND, RESUME_PATH, Resume, WaitPage};
 /// What a resumption does, and what the operator risks.
 pub(super) const RISK: &str = "Without the wait, clients that renew keep their addresses, and new \
     clients get addresses at which no host answers a ping.\nA device that sleeps, or answers no \
-    ping, may have a lease that this cluster lacks. Two clients may then have one address.";
+    ping, may have a lease that this cluster lacks. Two clients may then have one address.\n\
+    IPv6 addresses and prefixes are not probed. If one gets a second client, the first loses it at \
+    its next Renew,\nand `leasehold lease conflicts` shows both.";
 
 #[derive(Debug, Args)]
 pub(crate) struct ResumeArguments {

@@ -6,8 +6,12 @@ use crate::leases::binding::BindingEvent;
 use crate::view::{LedgerTable, LedgerView};
 use crate::{
     Bind, Binding, BindingState, Claim, ClientKey, CommittedBinding, Conflict, Displaced, Event,
-    Holding, KeyRange, Layout, MemberId, Outcome, Refusal, Resumed, Session, Timestamp, is_clear,
+    Holding, KeyRange, Layout, MemberId, Outcome, Refusal, Resumed, Session, Timestamp, Version,
+    is_clear,
 };
+
+/// From this version on, a refused adoption is a conflict, and a shared key alone is none.
+const EXACT_CONFLICTS_SINCE: Version = Version(8);
 
 /// Checks whether a client that uses this address may adopt it.
 ///
@@ -37,6 +41,22 @@ pub fn may_adopt(view: &impl LedgerView, claim: Claim<'_>) -> Result<(), Refusal
         BindingState::Active => Err(Refusal::HeldByAnother),
         _ => Err(Refusal::NotYetFree),
     }
+}
+
+/// True if another client got this very address since the resumption, and no conflict shows it yet.
+// [AV-W4] Each lease causes at most one conflict, however many clients claim it.
+pub fn is_new_conflict(view: &impl LedgerView, claim: Claim<'_>) -> bool {
+    let (globals, address) = (view.globals(), claim.address);
+    let Some((resumed, known)) = globals.resumed_in(address.vpn).zip(view.binding(address)) else {
+        return false;
+    };
+    let is_shown = |it: &Conflict| it.address == address && it.at >= known.state_since;
+    globals.version >= EXACT_CONFLICTS_SINCE
+        && known.state == BindingState::Active
+        && known.state_since >= resumed.at
+        && known.ipv6().map(|lease| lease.prefix) == claim.prefix()
+        && !claim.continues(known)
+        && !globals.conflict_events.iter().any(is_shown)
 }
 
 /// Forgets the displaced leases of a resumption that is over.
@@ -102,6 +122,11 @@ impl<T: LedgerTable> Applying<'_, T> {
             // A refusal means that the promise has already ended.
             let _ = self.reset(address);
         }
+        let has_same_address = |loser: &Binding| {
+            self.table.globals().version < EXACT_CONFLICTS_SINCE
+                || loser.ipv6().map(|lease| lease.prefix) == bind.claim().prefix()
+        };
+        let is_conflict = is_back && loser.as_ref().is_some_and(has_same_address);
         let bound = self.promise(sender, bind, BindingEvent::Allocate);
         if let Some(resumed) = &mut self.table.globals_mut().resumed {
             resumed.displaced.remove(&address);
@@ -109,10 +134,34 @@ impl<T: LedgerTable> Applying<'_, T> {
                 resumed.displaced.insert(address, Displaced { client, until });
             }
         }
-        if let Some(loser) = loser.filter(|_| is_back) {
+        if let Some(loser) = loser.filter(|_| is_conflict) {
             self.show_conflict(loser);
         }
         bound
+    }
+
+    pub(super) fn report_conflict(&mut self, sender: MemberId, bind: Bind) -> Outcome {
+        if !is_new_conflict(self.table, bind.claim()) {
+            return Outcome::Done { count: 0 };
+        }
+        let Bind { address, client, hardware, details, .. } = bind;
+        let conflict = Conflict {
+            at: self.now,
+            index: self.index,
+            address,
+            member: sender,
+            session: Session(0),
+            sequence: 0,
+            client,
+            hardware,
+            // The client is told now to stop using the address.
+            until: self.now,
+            cltt: self.now,
+            committed: self.table.binding(address).map(CommittedBinding::from_binding),
+            ipv6: details.to_ipv6(),
+        };
+        self.table.globals_mut().keep_conflict(conflict);
+        Outcome::Done { count: 1 }
     }
 
     // [AV-W4] The client of the older lease wins, and the conflict is shown.

@@ -269,6 +269,9 @@ pub enum Command {
     RecordEnd(u64),
     /// Begins the waits of a lossy recovery, because a majority of the voters had damaged logs.
     AssertLostEntries,
+    /// Records the conflict of a client that uses an address which another one got after a
+    /// resumption. It promises nothing.
+    ReportConflict(Box<Bind>),
 }
 
 impl Command {

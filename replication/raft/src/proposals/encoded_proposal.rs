@@ -114,6 +114,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::SetSalt(_)
         | Command::Register(_)
         | Command::RecordEnd(_)
+        | Command::ReportConflict(_)
         | Command::AssertLostEntries
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,

@@ -2,7 +2,6 @@
 
 use super::{Decided, Intent};
 use crate::context::DecisionContext;
-use crate::revocation::Revocation;
 use crate::v6::allocation::{Choice, Search};
 use crate::v6::answer::LeaseReply;
 use crate::v6::reply::{Grant, IaReply, ReplyPlan};
@@ -10,8 +9,8 @@ use crate::v6::request::Request;
 use crate::v6::{names, parameters, reconfigure};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    Bind, BindingState, Command, Details6, Device6, IaType, LedgerView, Octets, Refusal,
-    VALID_SECONDS_MIN,
+    Bind, BindingState, Command, Details6, Device6, IaType, LedgerView, Octets, Prefix6, Refusal,
+    VALID_SECONDS_MIN, is_new_conflict,
 };
 use server_wire::v6::MessageType;
 use std::sync::Arc;
@@ -41,22 +40,21 @@ pub(super) fn check_authority<V: LedgerView>(
     }
 }
 
-/// Returns a command for each lease of a Reply, and then for each that it revokes. A Reply without
-/// either is sent at once.
+/// Returns a command for each lease of a Reply, followed by the `optional` ones, on which the Reply
+/// does not depend. A Reply without commands is sent at once.
 // [V-22] So a Reply has no lease that is not committed.
 pub(super) fn promise<'m, V: LedgerView>(
     mut plan: ReplyPlan<'m>,
-    revocations: Vec<Revocation>,
+    optional: Vec<Command>,
     context: &DecisionContext<'m, V>,
 ) -> Decided<'m> {
     let (request, len) = (&plan.request, plan.grants().count());
-    let optional_len = revocations.len();
-    let revocations = revocations.into_iter().map(Revocation::command);
+    let optional_len = optional.len();
     if len + optional_len == 0 {
         return Ok(Intent::Reply(plan));
     } else if len == 0 {
         let reply = LeaseReply { optional_len, ..LeaseReply::new(plan, 0) };
-        return Ok(Intent::Promise { commands: revocations.collect(), reply });
+        return Ok(Intent::Promise { commands: optional, reply });
     }
     plan.reconfigure_key = reconfigure::key_for(request, context);
     let running = |grant: &Grant<'_>| {
@@ -74,7 +72,7 @@ pub(super) fn promise<'m, V: LedgerView>(
     commands.extend(
         grants.zip(devices).map(|((iaid, grant), it)| command(request, iaid, grant, it, has_key)),
     );
-    commands.extend(revocations);
+    commands.extend(optional);
     let has_other_duid = |held: &Details6| held.duid() != request.duid;
     let duid_changed = request.chosen_identity().is_some()
         && plan.grants().filter_map(running).any(has_other_duid);
@@ -82,6 +80,25 @@ pub(super) fn promise<'m, V: LedgerView>(
         commands,
         reply: LeaseReply { optional_len, duid_changed, ..LeaseReply::new(plan, len) },
     })
+}
+
+/// Returns the report of a conflict, if another client got this lease after `cluster resume`.
+// [AV-W4] IPv6 has no probe, so this is the only trace of a lease that had two clients.
+pub(super) fn conflict<V: LedgerView>(
+    search: &Search<'_, '_, V>,
+    lease: Prefix6,
+) -> Option<Command> {
+    let Search { request, ia, context, .. } = *search;
+    let key = context.globals().spaces.key_of(request.link.vpn, lease)?;
+    let claim = ia.claim(request, (key, lease), None);
+    if !(context.mode.commits() && is_new_conflict(context.view, claim)) {
+        return None;
+    }
+    // A client of another link cannot have used it there.
+    search.configured(lease).ok()?;
+    let details = Details6::of(Arc::new(device(request).ok()?), lease, ia.sent.iaid);
+    let bind = Bind::ipv6(key, ia.client.clone(), request.hardware, details);
+    Some(Command::ReportConflict(Box::new(bind)))
 }
 
 fn command(

@@ -5,7 +5,7 @@
 //! ends, and so does an IA that the client leaves out: some renew each in a message of its own.
 
 use super::Decided;
-use super::grant::{check_authority, granting, promise};
+use super::grant::{check_authority, conflict, granting, promise};
 use super::release::check_place;
 use super::solicit::assign;
 use crate::allocation::offers::Offers;
@@ -39,12 +39,15 @@ pub(super) fn renew<'m, V: LedgerView>(
 ) -> Decided<'m> {
     check_authority(context)?;
     let (mut replies, mut reason) = (Vec::with_capacity(ias.len()), None);
-    let mut revocations = Vec::new();
+    let mut records = Vec::new();
     for ia in ias {
         let search = Search { request: &request, ia, context, earlier: &replies };
         match extend(&search, offers) {
             Ok(reply) => {
-                revocations.extend(reply.revoked.iter().filter_map(|it| revocation(&search, *it)));
+                records.extend(reply.revoked.iter().filter_map(|lease| {
+                    let end = revocation(&search, *lease).map(Revocation::command);
+                    end.or_else(|| conflict(&search, *lease))
+                }));
                 replies.push(reply);
             }
             Err(uncertain) => reason = reason.or(Some(uncertain)),
@@ -57,7 +60,7 @@ pub(super) fn renew<'m, V: LedgerView>(
     if replies.is_empty() || reason.is_some() && !replies.iter().any(has_news) {
         return Err(reason.unwrap_or(DropReason::MissingOption));
     }
-    promise(ReplyPlan { reason, ..ReplyPlan::new(request, replies) }, revocations, context)
+    promise(ReplyPlan { reason, ..ReplyPlan::new(request, replies) }, records, context)
 }
 
 /// Returns the end of a lease that gets lifetimes of 0, if this message could also release it.

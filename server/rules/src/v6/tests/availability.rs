@@ -265,3 +265,23 @@ fn a_late_copy_of_a_release_does_not_end_the_next_lease() {
     fixture.reply(&release);
     assert_eq!(fixture.binding(prefix[0]).state, BindingState::Released);
 }
+
+// proves [AV-W4]
+#[test]
+fn a_refused_adoption_is_one_conflict() {
+    let mut fixture = Fixture6::new().upgraded();
+    let earlier = fixture.obtain(&router(1));
+    fixture.cluster.pass(1);
+    fixture.succeed(Command::Resume { base_index: u64::MAX });
+    let since = fixture.obtain(&router(2));
+    for (number, lease, conflicts) in [(3, &earlier, 0), (3, &since, 1), (4, &since, 1)] {
+        assert_eq!(&fixture.reply(&router(number).then(Type::RENEW, lease)).revoked(), lease);
+        assert_eq!(fixture.cluster.table.globals().conflicts, conflicts);
+    }
+    let conflict = &fixture.cluster.table.globals().conflict_events[0];
+    assert_eq!(
+        conflict.ipv6.as_ref().map(|it| (it.prefix, it.duid())),
+        Some((since[0], &*duid(3)))
+    );
+    assert_eq!(fixture.reply(&router(2).then(Type::RENEW, &since)).leases(), since);
+}
