@@ -113,6 +113,12 @@ pub const WINDOW_KEYS_MIN: u64 = 1024;
 /// The largest IPv6 pool in which a client may choose any free lease.
 pub const WISHED_POOL_LEN_MAX: u64 = 1 << 16;
 
+/// A client waits this long for another server's address of its first pool, and then gets one of the
+/// next pool. That is over before a DHCPv4 client retransmits.
+pub const POOL_WAIT_MILLIS: i64 = 2_800;
+/// A client that asks again after this time begins a new wait.
+pub const POOL_WAIT_FORGOTTEN_MILLIS: i64 = 300_000;
+
 /// A DHCPv6 client that has tried for so many seconds gets a part of its leases, although another
 /// member could give it all.
 pub const PARTIAL_AFTER_SECONDS: u16 = 10;

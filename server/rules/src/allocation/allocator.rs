@@ -183,10 +183,19 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                     if let Some(address) = self.unheld(pool, allocation, offers) {
                         return Some(Choice { address, subnet, reservation: None });
                     }
+                    if self.free_search().waits_for(pool, offers) {
+                        return None;
+                    }
                 }
             }
         }
         None
+    }
+
+    fn free_search(&self) -> FreeSearch<'_, 'a, V, impl Fn(VpnAddress, &Offers) -> bool> {
+        let (request, context) = (self.request, self.context);
+        let fits = move |address, _: &Offers| !infrastructure::has(address, request, context);
+        FreeSearch { context, client: &request.client, fits }
     }
 
     /// Returns a free address of the pool that is not offered to any client.
@@ -196,9 +205,7 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         allocation: Allocation,
         offers: &mut Offers,
     ) -> Option<VpnAddress> {
-        let (request, context) = (self.request, self.context);
-        let fits = |address, _: &Offers| !infrastructure::has(address, request, context);
-        let free = FreeSearch { context, client: &request.client, fits };
+        let free = self.free_search();
         // [AV-W5]
         if self.context.globals().resumed_now().is_some()
             && let Some(address) = free.least_likely_used(pool, offers)

@@ -10,5 +10,6 @@ mod least_used;
 pub(crate) mod left_address;
 pub(crate) mod no_address;
 pub(crate) mod offers;
+mod pool_order;
 pub(crate) mod probe;
 pub(crate) mod quarantine;

@@ -50,6 +50,9 @@ fn reason_of_pools<'m, V: LedgerView>(
     context: &DecisionContext<'m, V>,
     offers: &Offers,
 ) -> DropReason {
+    if context.findings.get().starved.is_some() {
+        return DropReason::AddressesElsewhere;
+    }
     if link.subnets().all(|subnet| subnet.pool_ranges().next().is_none()) {
         return DropReason::Refused(Refusal::NoPool);
     }
@@ -171,6 +174,32 @@ mod tests {
             DropReason::NotForClass,
         );
         check(|_| {}, DropReason::AddressesElsewhere);
+    }
+
+    // proves [AV-Q5]
+    #[test]
+    fn the_next_pool_serves_only_if_the_address_of_the_first_does_not_come() {
+        let with_second_pool = || {
+            Fixture::with_settings(with_one_address(|settings| {
+                settings.subnets[0].pools.push(global("10.0.0.30", "10.0.0.39").addresses());
+            }))
+        };
+        let offered = |it: &mut Fixture| it.serve(&Ask::discover(1)).map(|it| it.header.yiaddr);
+        let (mut fixture, range) = (with_second_pool(), global("10.0.0.16", "10.0.0.16"));
+        assert_eq!(offered(&mut fixture), Err(DropReason::AddressesElsewhere));
+        fixture.commit(2, Command::Disown { range });
+        assert_eq!(offered(&mut fixture), Err(DropReason::AddressesElsewhere));
+        fixture.settle();
+        fixture.commit(1, Command::Grant { range, owner: Some(MemberId(1)) });
+        assert_eq!(offered(&mut fixture), Ok(ip("10.0.0.16")));
+
+        let mut late = with_second_pool();
+        assert_eq!(offered(&mut late), Err(DropReason::AddressesElsewhere));
+        late.pass(3);
+        assert_eq!(offered(&mut late), Ok(ip("10.0.0.30")));
+        let mut alone = with_second_pool();
+        alone.serving.clear();
+        assert_eq!(offered(&mut alone), Ok(ip("10.0.0.30")));
     }
 
     // proves [AV-Q5]

@@ -165,6 +165,8 @@ fn a_pool_for_a_class_is_for_its_clients_alone_and_asked_first() {
         let address = ip(&format!("10.0.0.{last}"));
         assert_eq!(offered(&mut fixture, phone(Ask::discover(last))), address);
     }
+    // The other server is out of contact, so its addresses do not count.
+    fixture.serving.clear();
     assert_eq!(offered(&mut fixture, phone(Ask::discover(13))), ip("10.0.0.15"), "it was full");
     // The client requests the address of another one. Its classes are checked again.
     let selecting = Ask::selecting(10, OUR_ID, ip("10.0.0.10"));

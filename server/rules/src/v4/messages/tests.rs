@@ -108,6 +108,8 @@ fn a_full_subnet_is_continued_on_its_link() {
     for number in 1..=6 {
         fixture.obtain(number);
     }
+    // The other server is out of contact, so its addresses in the first subnet do not count.
+    fixture.serving.clear();
     check(&mut fixture, "seventh", Ask::discover(7), Gives(Offer, "10.0.1.10"));
     check(&mut fixture, "eighth", Ask::discover(8), Gives(Offer, "10.0.1.11"));
     let none = Drops(DropReason::AddressesElsewhere);

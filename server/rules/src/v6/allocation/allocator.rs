@@ -6,9 +6,10 @@ use super::window;
 use crate::allocation::free_search::FreeSearch;
 use crate::allocation::no_address;
 use crate::allocation::offers::Offers;
-use crate::limits::{POOLS_EXPLAINED_MAX, RANGES_EXPLAINED_MAX};
+use crate::limits::{PARTIAL_AFTER_SECONDS, POOLS_EXPLAINED_MAX, RANGES_EXPLAINED_MAX};
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{BindingState, KeyRange, LedgerView, Prefix6, Refusal, waiting_keys};
+use server_wire::v6::MessageType;
 
 impl<'a, V: LedgerView> Search<'_, 'a, V> {
     /// Returns the lease for this IA. The order is: its reservation, a lease or offer of its own that
@@ -114,15 +115,28 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
         if context.globals().gives_away(context.me.id) {
             return None;
         }
+        // Later, and in a renewal, the client would get a reply without this lease.
+        let message = self.request.message;
+        let may_wait = matches!(message.message_type, MessageType::SOLICIT | MessageType::REQUEST)
+            && message.elapsed_centiseconds().is_some_and(|it| it / 100 < PARTIAL_AFTER_SECONDS);
         let spaces = &context.globals().spaces;
         let drawn = spaces.draw(client);
         pool.keys(spaces).find_map(|(keys, range)| {
+            if self.is_waiting() {
+                return None;
+            }
             let lease_at = |key| spaces.prefix_in(key, range, drawn);
             let fits = |key, offers: &Offers| {
                 !self.is_given_already(key)
                     && lease_at(key).is_some_and(|it| self.is_for_clients(it, offers))
             };
-            let key = window::next_free(keys, &FreeSearch { context, client, fits }, offers)?;
+            let search = FreeSearch { context, client, fits };
+            let Some(key) = window::next_free(keys, &search, offers) else {
+                if may_wait {
+                    search.waits_for(keys, offers);
+                }
+                return None;
+            };
             let (prefix, subnet) = (lease_at(key)?, pool.subnet);
             Some(Choice {
                 key,
@@ -133,6 +147,13 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
                 is_adopted: false,
             })
         })
+    }
+
+    /// True if an IA of this type waits for a lease from an earlier pool.
+    fn is_waiting(&self) -> bool {
+        let starved = self.context.findings.get().starved;
+        let space = starved.and_then(|key| self.context.globals().spaces.get(key.vpn));
+        space.is_some_and(|space| space.has_addresses() == self.ia.is_for_addresses())
     }
 
     /// False if the other servers have only free addresses that no client gets, such as their own.
@@ -167,6 +188,9 @@ impl<'a, V: LedgerView> Search<'_, 'a, V> {
             return (reserved.find_map(|choice| self.check(&choice, offers).err()))
                 .or_else(|| all.find_map(|pool| self.check_pool(pool).err()))
                 .unwrap_or(DropReason::Refused(Refusal::NoPool));
+        }
+        if self.is_waiting() {
+            return DropReason::AddressesElsewhere;
         }
         match no_address::reason_in(&keys, context, offers) {
             DropReason::AddressesElsewhere

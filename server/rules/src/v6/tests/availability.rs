@@ -285,3 +285,15 @@ fn a_refused_adoption_is_one_conflict() {
     );
     assert_eq!(fixture.reply(&router(2).then(Type::RENEW, &since)).leases(), since);
 }
+
+// proves [AV-Q5]
+#[test]
+fn a_router_waits_for_the_first_prefix_pool_while_its_owner_serves() {
+    let mut fixture = Fixture6::new();
+    fixture.give_away("2001:db8:100::/52");
+    assert_eq!(fixture.serve(&router(1)), Err(DropReason::AddressesElsewhere));
+    fixture.cluster.pass(3);
+    assert_eq!(fixture.obtain(&router(1))[0].len, 60);
+    fixture.cluster.serving.clear();
+    assert_eq!(fixture.obtain(&router(2))[0].len, 60);
+}
