@@ -14,14 +14,19 @@ const NEARLY_FULL_PERCENT: u64 = 5;
 
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     let mut all: Vec<ServiceProblem> = evidence.cluster.waits.iter().filter_map(wait).collect();
+    let findings = || evidence.findings.values();
+    // A pool of one address is meant to be full, so it is a problem only if a client is refused.
+    let refuses = findings().any(|it| !it.unserved.is_empty());
+    let refuses6 = findings().any(|it| !it.unserved6.is_empty());
     // After a restore no pool has free addresses, and a larger one would not help.
     if evidence.cluster.waits.iter().all(|wait| wait.kind != WaitKind::UnseenLeases) {
-        all.extend(evidence.pools.iter().filter_map(|it| pool(it, evidence)));
+        let pools = evidence.pools.iter().filter(|it| it.size != 1 || refuses);
+        all.extend(pools.filter_map(|it| pool(it, evidence)));
     }
     if all.iter().all(|problem| problem.kind != ProblemKind::UnseenLeases) {
-        all.extend(evidence.pools6.iter().filter_map(pool6).map(of_ipv6));
+        let pools = evidence.pools6.iter().filter(|it| it.size != 1 || refuses6);
+        all.extend(pools.filter_map(pool6).map(of_ipv6));
     }
-    let findings = || evidence.findings.values();
     all.extend(unserved(findings().flat_map(|it| &it.unserved), "address", "mac"));
     all.extend(
         unserved(findings().flat_map(|it| &it.unserved6), "IPv6 lease", "duid").map(of_ipv6),

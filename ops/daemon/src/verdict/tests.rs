@@ -107,6 +107,7 @@ fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
     assert_eq!(said(&with_pool(pool(5, 100))), ["All clients are served"]);
     assert_eq!(said(&with_pool(pool(5, 3)))[1], "warning: 10.0.0.0/24 runs out of addresses");
     assert_eq!(said(&with_pool(pool(0, 0)))[0], "Some clients get no address");
+    assert_eq!(said(&with_pool(PoolTrend { size: 1, ..pool(0, 0) })), ["All clients are served"]);
 
     let client = |name: &str| UnservedClient {
         name: name.to_owned(),
