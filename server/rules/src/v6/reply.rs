@@ -32,6 +32,8 @@ pub(super) struct IaReply<'m> {
     pub(super) lease: Option<Grant<'m>>,
     /// Leases that get lifetimes of 0.
     pub(super) revoked: Vec<Prefix6>,
+    /// Prefixes that get a preferred lifetime of 0, each with the rest of its valid lifetime.
+    pub(super) deprecated: Vec<(Prefix6, u32)>,
     pub(super) status: Option<StatusCode>,
     /// The reason for the status, or for the lifetimes of 0.
     pub(super) reason: Option<DropReason>,
@@ -40,7 +42,8 @@ pub(super) struct IaReply<'m> {
 impl<'m> IaReply<'m> {
     pub(super) fn empty(ia: &Association<'_>) -> IaReply<'m> {
         let (ia_type, iaid) = (ia.sent.ia_type, ia.sent.iaid);
-        IaReply { ia_type, iaid, lease: None, revoked: Vec::new(), status: None, reason: None }
+        let (revoked, deprecated) = Default::default();
+        IaReply { ia_type, iaid, lease: None, revoked, deprecated, status: None, reason: None }
     }
 
     pub(super) fn refusing(
@@ -75,6 +78,9 @@ impl<'m> IaReply<'m> {
                     .filter(|_| excludes)
                     .and_then(|pool| pool.excluded_from(choice.prefix));
                 writer.lease_excluding(&lease, excluded.map(|it| (it.address, it.len)));
+            }
+            for (prefix, valid_seconds) in &self.deprecated {
+                writer.lease(&option(*prefix).lasting(0, *valid_seconds));
             }
             self.revoked.iter().for_each(|lease| writer.lease(&option(*lease)));
             if let Some(status) = self.status {
@@ -152,7 +158,7 @@ impl<'m> ReplyPlan<'m> {
 
     /// Returns T1 and T2. Without a lease they are 0, which leaves them to the client.
     // [V-23] [V-39] All IAs have those of the shortest preferred lifetime. [V-28] A lease that will
-    // not be extended is returned only with lifetimes of 0.
+    // not be extended has lifetimes of 0, or stands beside one that is extended.
     fn timers(&self) -> (u32, u32) {
         let base = |grant: &&Grant<'_>| match grant.lifetimes.preferred_seconds {
             0 => grant.lifetimes.valid_seconds,

@@ -16,7 +16,9 @@ use crate::v6::association::Association;
 use crate::v6::reply::{IaReply, ReplyPlan};
 use crate::v6::request::Request;
 use crate::why::drop_reason::DropReason;
-use replication_ledger::{BindingState, LedgerView, Prefix6, Refusal, waits_for_unseen_in};
+use replication_ledger::{
+    BindingState, LedgerView, Prefix6, REPLY_SECONDS, Refusal, Reserved, waits_for_unseen_in,
+};
 use server_wire::v6::{MessageType, StatusCode};
 
 /// The knowledge of this member about a lease that a client names.
@@ -25,6 +27,8 @@ enum Verdict<'m> {
     Extend(Choice<'m>),
     /// The client must stop using it.
     Wrong(DropReason),
+    /// Its pool serves the link no longer. The client may use it for so many more seconds.
+    Deprecated(u32),
     /// It may fit the link, but no member has promised it to the client.
     Unbound,
     /// Another member may know more.
@@ -81,7 +85,7 @@ fn extend<'m, V: LedgerView>(
         return Err(DropReason::TooManyIas);
     }
     let (mut kept, mut uncertain, mut cause) = (None, None, None);
-    let (mut revoked, mut unbound) = (Vec::new(), Vec::new());
+    let (mut revoked, mut unbound, mut deprecated) = (Vec::new(), Vec::new(), Vec::new());
     for lease in search.ia.named() {
         match judge(search, lease, offers) {
             // If two members have answered one Request, the second lease runs out.
@@ -90,6 +94,7 @@ fn extend<'m, V: LedgerView>(
                 revoked.push(lease);
                 cause = Some(reason);
             }
+            Verdict::Deprecated(seconds) => deprecated.push((lease, seconds)),
             Verdict::Unbound => unbound.push(lease),
             Verdict::Uncertain(reason) => uncertain = Some(reason),
         }
@@ -105,6 +110,11 @@ fn extend<'m, V: LedgerView>(
         (None, Some(reason)) => return Err(reason),
         (None, None) => replace(search, offers)?,
     };
+    // Without a replacement, the client keeps the old prefix as it is, and asks again.
+    if !deprecated.is_empty() && reply.lease.is_none() {
+        return Err(reply.reason.unwrap_or(DropReason::NoPrefix));
+    }
+    reply.deprecated = deprecated;
     if let Some(grant) = &reply.lease {
         revoked.append(&mut unbound);
         revoked.retain(|lease| *lease != grant.choice.prefix);
@@ -129,6 +139,9 @@ fn judge<'m, V: LedgerView>(
         Ok(choice) => choice,
         Err(reason @ DropReason::NotOnLink) if lease.is_address() => return Verdict::Wrong(reason),
         Err(reason) if !context.mode.commits() => return Verdict::Uncertain(reason),
+        Err(DropReason::NotOnLink) if let Some(seconds) = deprecated_for(search, lease) => {
+            return Verdict::Deprecated(seconds);
+        }
         // Another server may have pools or clients of its own on this link.
         Err(DropReason::Refused(Refusal::NoPool) | DropReason::NotKnown)
             if search.own_record(lease).is_none() =>
@@ -164,6 +177,20 @@ fn judge<'m, V: LedgerView>(
         Ok(()) => Verdict::Unbound,
         Err(reason) => Verdict::Wrong(reason),
     }
+}
+
+/// Returns the rest of the valid lifetime of a prefix whose pool was taken from the client's link.
+// [AV-S5] It ends within the committed promise, so it promises nothing new.
+fn deprecated_for<V: LedgerView>(search: &Search<'_, '_, V>, lease: Prefix6) -> Option<u32> {
+    let Search { request, context, .. } = *search;
+    let binding = search.own_record(lease).filter(|it| it.state == BindingState::Active)?;
+    let may_keep = request.check_admitted().is_ok()
+        && !request.link.is_elsewhere(binding.ipv6()?)
+        && Reserved::of(context.view, binding.address).is_none();
+    let left = binding.until.seconds_since(context.now);
+    // [AV-T1] The promise has 1/1000 more for drift.
+    let valid = left.saturating_sub(left / 1000 + REPLY_SECONDS);
+    (may_keep && valid > 0).then_some(valid)
 }
 
 /// Returns the lease that is reserved for a client that has one from a pool.

@@ -240,3 +240,33 @@ fn after_a_resumption_a_used_pool_is_searched_against_the_usual_order() {
     let given = [21, 22, 23].map(|number| fixture.obtain(&router(number))[0]);
     assert_eq!(given, [3, 1, 12].map(|number| prefixes[number]));
 }
+
+#[test]
+fn a_prefix_of_a_pool_that_left_its_link_is_deprecated_until_it_expires() {
+    let mut fixture = Fixture6::new().upgraded();
+    let old = fixture.obtain(&router(1))[0];
+    let until = fixture.binding(old).until;
+    let valid = fixture.binding(old).ipv6().expect("a prefix").valid_seconds;
+    fixture.configure(|settings| settings.ipv6.subnets[0].prefix_pools = vec![1]);
+    let mut named = vec![old];
+    for passed in [100, 200] {
+        fixture.cluster.pass(100);
+        let reply = fixture.reply(&router(1).then(Type::RENEW, &named));
+        named = reply.leases();
+        assert_eq!((named[0].len, &named[1..]), (60, &[old][..]));
+        let told = reply.lease_options().last().expect("the old prefix");
+        assert_eq!(told.preferred_seconds, 0);
+        assert!((valid - passed - 2..=valid - passed).contains(&told.valid_seconds), "{told:?}");
+        assert_eq!(
+            (fixture.binding(old).state, fixture.binding(old).until),
+            (BindingState::Active, until)
+        );
+    }
+    // The operator ends it by deleting the pool.
+    fixture.configure(|settings| {
+        settings.ipv6.prefix_pools.remove(0);
+        settings.ipv6.subnets[0].prefix_pools = vec![0];
+        settings.ipv6.subnets[1].prefix_pools.clear();
+    });
+    assert_eq!(fixture.reply(&router(1).then(Type::RENEW, &named)).revoked(), [old]);
+}
