@@ -15,6 +15,9 @@ use crate::{
 };
 use std::collections::BTreeSet;
 
+/// The version from which a configuration deletes unused spaces.
+const DELETES_SPACES_SINCE: Version = Version(8);
+
 /// Puts new settings in force.
 pub(super) fn configure<T: LedgerTable>(
     applying: &mut Applying<'_, T>,
@@ -76,6 +79,26 @@ pub(super) fn configure<T: LedgerTable>(
     }
     set_aside_new_reservations(applying, has_new_places);
     adopt_pools(applying);
+    if applying.table.globals().version >= DELETES_SPACES_SINCE {
+        let unused = unused_spaces(applying.table);
+        applying.table.globals_mut().spaces.delete(&unused);
+    }
+}
+
+/// Returns the /64s without a pool, a reservation, an owner or a record. Those that the new
+/// configuration has just removed still have an owner, so the next configuration deletes them.
+fn unused_spaces(view: &impl LedgerView) -> Vec<VpnNumber> {
+    let (globals, layout) = (view.globals(), Layout::of(view));
+    let is_unused = |number: &VpnNumber| {
+        let all = KeyRange::new(*number, 0, u32::MAX);
+        globals.ownership.within(all).next().is_none()
+            && view.bindings_in(all).next().is_none()
+            && layout.pools_near(all).next().is_none()
+            && layout.reserved_in(all).is_empty()
+            && layout.hosts.lease_keys_in(all).next().is_none()
+    };
+    let of_addresses = globals.spaces.iter().filter(|(_, space)| space.has_addresses());
+    of_addresses.map(|(number, _)| number).filter(is_unused).collect()
 }
 
 /// True if there are other subnets than before. An address of a host counts only while it is in a

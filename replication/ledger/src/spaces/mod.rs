@@ -79,7 +79,7 @@ impl Space {
     }
 }
 
-/// All spaces of a cluster. A space never changes and is never deleted.
+/// All spaces of a cluster. A space never changes, and its number is never used again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Spaces {
     salt: Salt,
@@ -272,6 +272,17 @@ impl Spaces {
             self.insert(number, space);
         }
         self.key_of(vpn, prefix)
+    }
+
+    /// Deletes these spaces, except for the newest one, below which new spaces are numbered.
+    pub(crate) fn delete(&mut self, numbers: &[VpnNumber]) {
+        let newest = self.by_number.keys().next().copied();
+        for number in numbers.iter().filter(|number| Some(**number) != newest) {
+            if let Some(space) = self.by_number.remove(number) {
+                self.numbers.remove(&space);
+            }
+        }
+        self.lengths = self.by_number.values().map(|space| space.len).collect();
     }
 
     fn insert(&mut self, number: VpnNumber, space: Space) {

@@ -128,3 +128,25 @@ fn an_address_that_leaves_its_pool_ends_although_its_key_stays() {
     assert_eq!(cluster.lease6("1::7", 1), refused(Refusal::NoPool));
     assert_eq!(cluster.state6(prefix("1:0:9::7")), Some(BindingState::Active));
 }
+
+#[test]
+fn from_version_8_on_a_configuration_deletes_unused_spaces() {
+    for (version, expected) in [(7, 7), (8, 4)] {
+        let mut cluster = Cluster::with_ipv6(settings6(56));
+        cluster.command(A, Command::RaiseVersion { version: Version(version) });
+        assert!(is_bound(cluster.lease6("1::9/128", 1)));
+        let mut numbers = Vec::new();
+        for link in (2..7).map(|number| prefix(&format!("{number}::/64"))) {
+            let mut settings = settings6(56);
+            let pools = vec![AddressPool6::new(link.range())];
+            settings.ipv6.subnets = vec![Subnet6 { pools, ..Subnet6::new(link) }];
+            cluster.change_to(settings);
+            cluster.go_on(1, &[A, B]);
+            numbers.push(cluster.key(Prefix6::single(link.address)).vpn);
+        }
+        // The prefixes, the /64 with a lease, the present /64 and the one before it stay.
+        assert_eq!(cluster.table.globals().spaces.iter().len(), expected);
+        assert!(numbers.is_sorted_by(|earlier, later| earlier > later), "no number is reused");
+        assert!(cluster.state6(prefix("1::9/128")).is_some());
+    }
+}
