@@ -7,7 +7,7 @@ use crate::view::LedgerTable;
 use crate::{
     BindingState, ConfigChange, Event, Globals, Host, HostChange, HostRevision, HostTable,
     KeyRange, Layout, LeaseKey, LeaseKeys, Outcome, Refusal, ReplacedHost, Reserved, Settings,
-    Spaces,
+    Spaces, Version,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -36,15 +36,16 @@ impl<T: LedgerTable> Applying<'_, T> {
             return Err(refusal);
         }
         self.follow_hosts(&before);
-        let times = before.keys().filter_map(|name| self.table.hosts().get(name)?.lease_seconds);
-        if let Some(longest) = times.filter(|seconds| *seconds < u32::MAX).max() {
-            let known = &mut self.table.globals_mut().host_lease_seconds_max;
-            *known = longest.max(*known);
-        }
-        let parts = before.keys().filter_map(|name| self.table.hosts().get(name)?.ipv6.as_ref());
-        if let Some(longest) = parts.filter_map(|part| part.valid_seconds).max() {
-            let known = &mut self.table.globals_mut().host_valid_seconds_max;
-            *known = longest.max(*known);
+        let globals = self.table.globals();
+        let finite = |host: &Host| host.lease_seconds.filter(|seconds| *seconds < u32::MAX);
+        let valid = |host: &Host| host.ipv6.as_ref()?.valid_seconds;
+        let longest = (
+            self.longest_of_hosts(globals.host_lease_seconds_max, &before, finite),
+            self.longest_of_hosts(globals.host_valid_seconds_max, &before, valid),
+        );
+        if longest != (globals.host_lease_seconds_max, globals.host_valid_seconds_max) {
+            let globals = self.table.globals_mut();
+            (globals.host_lease_seconds_max, globals.host_valid_seconds_max) = longest;
         }
         let (count, change) = (before.len() as u64, Arc::new(change));
         for (name, before) in before {
@@ -57,6 +58,25 @@ impl<T: LedgerTable> Applying<'_, T> {
             self.table.keep_host_revision(HostRevision { name, index, change, before });
         }
         Ok(Outcome::Done { count })
+    }
+
+    /// Returns the longest time of any host after a change, which was `known` before it. A lossy
+    /// recovery waits for that time.
+    fn longest_of_hosts(
+        &self,
+        known: u32,
+        before: &HostsByName,
+        seconds: impl Fn(&Host) -> Option<u32>,
+    ) -> u32 {
+        const FALLS_SINCE: Version = Version(8);
+        let hosts = self.table.hosts();
+        let of_changed = before.keys().filter_map(|name| seconds(hosts.get(name)?)).max();
+        let was_longest = before.values().flatten().any(|host| seconds(host) == Some(known));
+        let all = || hosts.after(None).filter_map(|host| seconds(host));
+        let falls = self.table.globals().version >= FALLS_SINCE
+            && was_longest
+            && !all().any(|seconds| seconds >= known);
+        if falls { all().max().unwrap_or(0) } else { of_changed.unwrap_or(0).max(known) }
     }
 
     /// Replaces the hosts that differ. All old ones go first, because two hosts may exchange a key

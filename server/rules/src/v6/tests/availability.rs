@@ -297,3 +297,18 @@ fn a_router_waits_for_the_first_prefix_pool_while_its_owner_serves() {
     fixture.cluster.serving.clear();
     assert_eq!(fixture.obtain(&router(2))[0].len, 60);
 }
+
+// proves [AV-S8]
+#[test]
+fn from_version_8_on_the_longest_lifetime_of_hosts_falls() {
+    for (mut fixture, expected) in [(Fixture6::new(), 900), (Fixture6::new().upgraded(), 500)] {
+        for (name, number, seconds) in [("a", 1, 500), ("b", 2, 900), ("b", 2, 100)] {
+            let mut host = Host::new(name, [ReservationKey::RemoteId(vec![number].into())]);
+            host.lease_seconds = Some(seconds);
+            host.ipv6 = Some(Box::new(Host6 { valid_seconds: Some(seconds), ..Host6::default() }));
+            fixture.put(host);
+        }
+        let globals = fixture.cluster.table.globals();
+        assert_eq!([globals.host_lease_seconds_max, globals.host_valid_seconds_max], [expected; 2]);
+    }
+}
