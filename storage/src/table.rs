@@ -66,7 +66,8 @@ pub struct Table {
     /// Ended promises whose lease time runs out within the present second.
     near_over: BTreeSet<LeaseKey>,
     /// Ended promises whose lease time has run out, by the log index of their end.
-    ended: BTreeSet<(u64, LeaseKey)>,
+    /// The first set has IPv4, which may be freed while IPv6 waits (AV-S8).
+    ended: [BTreeSet<(u64, LeaseKey)>; 2],
     relay_indexes: RelayIndexes,
     by_change: ChangeOrder,
     /// Holds the option 82 of a record while the record changes.
@@ -339,7 +340,13 @@ impl LedgerView for Table {
     }
 
     fn ended(&self, limit: usize) -> Vec<LeaseKey> {
-        self.ended.iter().take(limit).map(|(_, address)| *address).collect()
+        let mut oldest: Vec<_> = self.ended.iter().flat_map(|set| set.iter().take(limit)).collect();
+        oldest.sort();
+        oldest.into_iter().take(limit).map(|(_, address)| *address).collect()
+    }
+
+    fn ended_ipv4(&self, limit: usize) -> Vec<LeaseKey> {
+        self.ended[0].iter().take(limit).map(|(_, address)| *address).collect()
     }
 
     fn names(&self) -> &NameTable {

@@ -99,6 +99,12 @@ pub trait LedgerView {
     /// freed, and would take the place of others.
     fn ended(&self, limit: usize) -> Vec<LeaseKey>;
 
+    /// The same for IPv4 only.
+    fn ended_ipv4(&self, limit: usize) -> Vec<LeaseKey> {
+        let all = self.ended(usize::MAX).into_iter();
+        all.filter(|key| !self.globals().spaces.is_ipv6(key.vpn)).take(limit).collect()
+    }
+
     /// The DNS names of all addresses. Names of promises that a member made while isolated are
     /// missing until the promises are merged.
     fn names(&self) -> &NameTable;

@@ -26,8 +26,8 @@ pub fn plan_frees(view: &impl LedgerView, limit: usize) -> Vec<Command> {
     };
     // [AV-S8] IPv6 leases that still wait must not take the places of IPv4 addresses.
     let only_ipv6_waits = ipv6_wait(globals).is_some() && !waits_for_unseen(globals);
-    let ended = view.ended(if only_ipv6_waits { usize::MAX } else { limit }).into_iter();
-    let ended = ended.filter(|key| !waits_for_unseen_in(globals, key.vpn)).take(limit);
+    let ended = if only_ipv6_waits { view.ended_ipv4(limit) } else { view.ended(limit) };
+    let ended = ended.into_iter().filter(|key| !waits_for_unseen_in(globals, key.vpn));
     let ready: Vec<LeaseKey> = ended.filter(is_ready).collect();
     listed(ready, |addresses| Command::Free { addresses })
 }

@@ -38,6 +38,7 @@ impl Table {
     pub(super) fn move_to_set(&mut self, slot: u32, set: TimerSet) {
         let slot = self.slot_mut(slot);
         let Binding { address, end_index, .. } = slot.binding;
+        let family = usize::from(!slot.binding.is_ipv4());
         let before = std::mem::replace(&mut slot.timer_set, set);
         if before == set {
             return;
@@ -46,13 +47,13 @@ impl Table {
             TimerSet::None => false,
             TimerSet::Due => self.near_due.remove(&address),
             TimerSet::Over => self.near_over.remove(&address),
-            TimerSet::Ended => self.ended.remove(&(end_index, address)),
+            TimerSet::Ended => self.ended[family].remove(&(end_index, address)),
         };
         match set {
             TimerSet::None => false,
             TimerSet::Due => self.near_due.insert(address),
             TimerSet::Over => self.near_over.insert(address),
-            TimerSet::Ended => self.ended.insert((end_index, address)),
+            TimerSet::Ended => self.ended[family].insert((end_index, address)),
         };
     }
 
