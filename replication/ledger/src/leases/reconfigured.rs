@@ -1,6 +1,6 @@
 //! Finds the keys that another configuration would take from the pools or reservations.
 
-use crate::{Globals, KeyRange, Range6, Settings};
+use crate::{Globals, KeyRange, Settings};
 use std::collections::BTreeSet;
 
 /// Returns the keys that leave their pool or subnet with the settings `after`, or whose reservation
@@ -42,7 +42,7 @@ fn ipv6_keys(globals: &Globals, after: &Settings) -> Vec<KeyRange> {
     let mut keys = Vec::new();
     for (vpn, range, len) in before.ipv6.pool_ranges().filter(|pool| !staying.contains(pool)) {
         let alike = staying.iter().filter(|it| (it.0, it.2) == (vpn, len));
-        for part in uncovered(range, alike.map(|it| it.1)) {
+        for part in range.without(alike.map(|it| it.1)) {
             keys.extend(spaces.keys_of_pool(vpn, part, len));
         }
     }
@@ -57,20 +57,4 @@ fn ipv6_keys(globals: &Globals, after: &Settings) -> Vec<KeyRange> {
     let changed = changed.filter_map(|(vpn, lease, _)| spaces.key_of(*vpn, *lease));
     keys.extend(changed.map(KeyRange::one));
     keys
-}
-
-/// Returns the parts of `range` that lie in none of `others`, which must ascend.
-fn uncovered(range: Range6, others: impl Iterator<Item = Range6>) -> Vec<Range6> {
-    let (mut parts, mut first) = (Vec::new(), range.first);
-    for covered in others.filter_map(|other| other.intersection(&range)) {
-        if first < covered.first {
-            parts.push(Range6 { first, last: (covered.first.to_bits() - 1).into() });
-        }
-        if covered.last == range.last {
-            return parts;
-        }
-        first = first.max((covered.last.to_bits() + 1).into());
-    }
-    parts.push(Range6 { first, last: range.last });
-    parts
 }

@@ -134,6 +134,22 @@ impl Range6 {
         Range6::try_from((self.first.max(other.first), self.last.min(other.last))).ok()
     }
 
+    /// The parts that lie in none of `cuts`, which must ascend.
+    pub fn without(&self, cuts: impl IntoIterator<Item = Range6>) -> Vec<Range6> {
+        let (mut left, mut first) = (Vec::new(), self.first);
+        for cut in cuts.into_iter().filter_map(|cut| cut.intersection(self)) {
+            if first < cut.first {
+                left.push(Range6 { first, last: (cut.first.to_bits() - 1).into() });
+            }
+            if cut.last == self.last {
+                return left;
+            }
+            first = first.max((cut.last.to_bits() + 1).into());
+        }
+        left.push(Range6 { first, last: self.last });
+        left
+    }
+
     /// The longest prefix that contains the range.
     pub fn enclosing_prefix(&self) -> Prefix6 {
         let common_bits = (u128::from(self.first) ^ u128::from(self.last)).leading_zeros();

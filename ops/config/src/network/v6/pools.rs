@@ -33,7 +33,7 @@ pub(super) fn read<'a>(
     let mut cuts = values(&excluded);
     cuts.sort_unstable();
     let parts = pools.iter().flat_map(|(pool, _)| {
-        let left = without(pool.range, &cuts).into_iter();
+        let left = pool.range.without(cuts.iter().copied()).into_iter();
         left.map(|range| AddressPool6 { range, rules: pool.rules.clone() })
     });
     parts.collect()
@@ -74,20 +74,4 @@ pub(super) fn take_rules(table: &mut Section<'_>, layer: &Layer<'_>) -> PoolRule
         lifetimes: lifetimes::overrides(table.section("lease")),
         conditionals: conditionals::read(table.take("when"), layer.names(), Vec::new()),
     }
-}
-
-/// Returns the parts of a pool that are in none of the sorted `cuts`.
-pub(super) fn without(pool: Range6, cuts: &[Range6]) -> Vec<Range6> {
-    let (mut left, mut first) = (Vec::new(), pool.first);
-    for cut in cuts.iter().filter_map(|cut| cut.intersection(&pool)) {
-        if first < cut.first {
-            left.push(Range6 { first, last: (cut.first.to_bits() - 1).into() });
-        }
-        if cut.last == pool.last {
-            return left;
-        }
-        first = first.max((cut.last.to_bits() + 1).into());
-    }
-    left.push(Range6 { first, last: pool.last });
-    left
 }

@@ -140,7 +140,7 @@ fn delegated_ranges(pool: Prefix6, length: u8, excluded: &Placed<'_, Range6>) ->
         cuts.push(Range6 { first: first.address, last: last.last() });
     }
     cuts.sort_unstable();
-    pools::without(pool.range(), &cuts)
+    pool.range().without(cuts)
 }
 
 fn subnet_number(item: &ConfigValue<'_>, length: u8) -> Option<u64> {

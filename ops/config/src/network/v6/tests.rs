@@ -300,7 +300,7 @@ proptest! {
         let range = |(a, b)| Range6 { first: at(a).min(at(b)), last: at(a).max(at(b)) };
         let mut cuts: Vec<Range6> = cuts.into_iter().map(range).collect();
         cuts.sort();
-        let left = super::pools::without(range(pool), &cuts);
+        let left = range(pool).without(cuts.iter().copied());
         prop_assert!(left.is_sorted_by(|one, next| one.last < next.first));
         for address in (-9..9).map(at) {
             let has = |ranges: &[Range6]| ranges.iter().any(|range| range.contains(address));
