@@ -92,6 +92,16 @@ fn a_block_ends_the_lease_whichever_key_names_the_client() -> Result<()> {
 }
 
 #[test]
+fn an_import_without_a_quorum_does_not_blame_the_file() -> Result<()> {
+    let mut cluster = Cluster::start(2, false)?;
+    cluster.members[1].kill()?;
+    let path = cluster.folder().join("hosts.csv");
+    fs::write(&path, "name,mac\nprinter,02:00:00:00:00:01\n")?;
+    let output = cluster.members[0].command(&["host", "import", &path.display().to_string()])?;
+    crate::formation::refused(&output, &["import the file again"])
+}
+
+#[test]
 #[ignore = "test-system/load: entries of 2,000 hosts cost a busy machine its quorum"]
 fn a_file_of_hosts_goes_in_and_comes_out() -> Result<()> {
     let cluster = Cluster::start(2, true)?;

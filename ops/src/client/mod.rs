@@ -43,6 +43,18 @@ const BODY_LEN_AT_ONCE: usize = 64 << 10;
 /// The timeout for this acceptance. A refusal takes 1 s.
 const CONTINUE_DEADLINE: Duration = Duration::from_secs(5);
 
+/// A member has refused a request, so it is certain that nothing was changed.
+#[derive(Debug)]
+pub(crate) struct RequestRefused(String);
+
+impl std::fmt::Display for RequestRefused {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for RequestRefused {}
+
 /// The admin API to call, and the token to send.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct AdminTarget {
@@ -383,7 +395,7 @@ impl AdminClient {
         if let Some(leader) = document.leader {
             text.push_str(&format!("; call member {leader} with --admin"));
         }
-        anyhow!(text)
+        if status.is_client_error() { anyhow!(RequestRefused(text)) } else { anyhow!(text) }
     }
 
     fn decode<T: DeserializeOwned>(&self, mut response: Response<ureq::Body>) -> Result<T> {

@@ -1,10 +1,10 @@
 //! `leasehold host import` and `export`.
 
 use super::{pages, warn_of};
-use crate::client::{AdminClient, AdminTarget};
+use crate::client::{AdminClient, AdminTarget, RequestRefused};
 use crate::commands::record_file::{FileFormat, InputFile, OutputFile};
 use crate::terminal::progress::CommandProgress;
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
 use ops_api::hosts::{CHANGES_LEN_MAX, HOSTS_PATH, HostOutcome, HostPage};
 use ops_config::HostEntry;
@@ -57,11 +57,9 @@ pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
     let mut waiting: Vec<HostEntry> = Vec::new();
     let mut first_line = 0;
     let mut send = |waiting: &mut Vec<HostEntry>, first_line: u64| -> Result<()> {
-        let outcome: HostOutcome = api.post(&target, waiting).with_context(|| {
-            format!(
-                "{path}: none of the hosts from line {first_line} on was imported, those before \
-                 were; correct the file and import it again"
-            )
+        let outcome: HostOutcome = api.post(&target, waiting).map_err(|error| {
+            let advice = advice_after(&error, first_line);
+            error.context(format!("{path}: {advice}"))
         })?;
         changed += outcome.changed;
         warn_of(&outcome);
@@ -84,6 +82,20 @@ pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
     }
     println!("{read} hosts read, {changed} added or changed");
     Ok(())
+}
+
+/// Says what a failed call has imported, and what to do.
+fn advice_after(error: &anyhow::Error, first_line: u64) -> String {
+    match error.is::<RequestRefused>() {
+        true => format!(
+            "none of the hosts from line {first_line} on was imported, those before were; remove \
+             the cause and import the file again"
+        ),
+        false => format!(
+            "the hosts before line {first_line} were imported, and later ones may be missing; \
+             import the file again, which skips hosts that are unchanged"
+        ),
+    }
 }
 
 pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
