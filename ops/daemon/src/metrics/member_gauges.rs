@@ -5,47 +5,52 @@
 
 use super::one_if;
 use crate::measurements::Measurements;
-use metrics::gauge;
+use metrics::{Gauge, gauge};
 use replication_ledger::MemberId;
-use replication_raft::ClusterStatus;
+use replication_raft::{ClusterStatus, MemberStatus};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The name of a gauge, the name of its label, and the member.
-type Series = (&'static str, &'static str, MemberId);
-
-/// The values that were set last. Clones share them.
+/// The gauges that were set last, by member and position. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct MemberGauges(Arc<Mutex<BTreeMap<Series, f64>>>);
+pub(crate) struct MemberGauges(Arc<Mutex<BTreeMap<(MemberId, usize), Gauge>>>);
 
 impl MemberGauges {
     /// Shows all members.
     pub(crate) fn show(&self, status: &ClusterStatus) {
-        let mut values = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        values.values_mut().for_each(|value| *value = f64::NAN);
+        let mut shown = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stale = std::mem::take(&mut *shown);
         for member in &status.members {
-            let drained = one_if(member.drain.is_some());
-            values.insert(("leasehold_member_drained", "member", member.id), drained);
-        }
-        for member in status.members.iter().filter(|member| member.id != status.me) {
-            let is_one_way =
-                status.reaches(status.me, member.id) != status.reaches(member.id, status.me);
-            let is_slow = member.slow_link_bits_per_second.is_some();
-            let measured = Measurements::from_status(status, member);
-            let all = [
-                ("leasehold_peer_contact", Some(one_if(member.in_contact))),
-                ("leasehold_peer_one_way_contact", Some(one_if(member.in_contact && is_one_way))),
-                ("leasehold_peer_slow_link", Some(one_if(is_slow))),
-                ("leasehold_peer_lag_entries", measured.lag_entries.map(|entries| entries as f64)),
-                ("leasehold_peer_round_trip_seconds", measured.round_trip_seconds),
-                ("leasehold_peer_clock_skew_seconds", measured.clock_skew_seconds),
-            ];
-            for (name, value) in all {
-                values.insert((name, "peer", member.id), value.unwrap_or(f64::NAN));
+            for (position, (gauge, value)) in values_of(member, status).into_iter().enumerate() {
+                gauge.set(value.unwrap_or(f64::NAN));
+                stale.remove(&(member.id, position));
+                shown.insert((member.id, position), gauge);
             }
         }
-        for ((name, label, member), value) in &*values {
-            gauge!(*name, *label => member.to_string()).set(*value);
-        }
+        stale.values().for_each(|gauge| gauge.set(f64::NAN));
     }
+}
+
+fn values_of(member: &MemberStatus, status: &ClusterStatus) -> Vec<(Gauge, Option<f64>)> {
+    let id = || member.id.to_string();
+    let flag = |is_set| Some(one_if(is_set));
+    let drained = gauge!("leasehold_member_drained", "member" => id());
+    let mut values = vec![(drained, flag(member.drain.is_some()))];
+    if member.id == status.me {
+        return values;
+    }
+    let is_one_way = member.in_contact
+        && status.reaches(status.me, member.id) != status.reaches(member.id, status.me);
+    let is_slow = member.slow_link_bits_per_second.is_some();
+    let measured = Measurements::from_status(status, member);
+    let lag = measured.lag_entries.map(|entries| entries as f64);
+    values.extend([
+        (gauge!("leasehold_peer_contact", "peer" => id()), flag(member.in_contact)),
+        (gauge!("leasehold_peer_one_way_contact", "peer" => id()), flag(is_one_way)),
+        (gauge!("leasehold_peer_slow_link", "peer" => id()), flag(is_slow)),
+        (gauge!("leasehold_peer_lag_entries", "peer" => id()), lag),
+        (gauge!("leasehold_peer_round_trip_seconds", "peer" => id()), measured.round_trip_seconds),
+        (gauge!("leasehold_peer_clock_skew_seconds", "peer" => id()), measured.clock_skew_seconds),
+    ]);
+    values
 }
