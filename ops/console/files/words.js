@@ -67,7 +67,7 @@ export const SILENT = {
   returning: ["is in contact again and sends the others what it promised meanwhile", "Wait a moment. It serves by itself then."],
   not_voter: ["is new and still learns all leases", "Wait. It serves by itself when it knows them."],
   disk_slow: ["serves nobody, because its disk does not finish writes", "Check the disk of its machine."],
-  disk_failed: ["serves nobody, because its disk refuses writes", "If the disk is full, make room. Otherwise repair it and restart the service."],
+  disk_failed: ["is not serving because of a disk error or a damaged file", "It repairs a damaged file by itself within a minute. If the disk is full, make room. Otherwise repair the disk and restart the service."],
   replaced: ["was replaced: the cluster went on without it", "Bring it back with `leasehold cluster rejoin` on its machine."],
   state_differs: ["has other data than all others, so it serves nobody", "Bring it back with `leasehold cluster rejoin` on its machine."],
 };
