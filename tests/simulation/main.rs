@@ -13,7 +13,8 @@
 //! - clients that renew, move, release and return, in three VPNs with the same addresses
 //!   (clients.rs), also beyond their rate (beyond_rate.rs);
 //! - operators who change hosts and import leases (imports.rs);
-//! - in some runs, IPv6 prefixes whose length changes, and addresses that share keys (ipv6/).
+//! - in some runs, IPv6 prefixes whose length changes, and addresses that share keys (ipv6/);
+//! - in some runs, copies of messages, and clients that move and restart in loops (churn.rs).
 //!
 //! The oracle (oracle.rs) has the true time and every reply. Each step is followed by a check of
 //! the invariants of section 6, for the addresses that it changed. At the end of a run all faults
@@ -41,6 +42,7 @@
 
 mod beyond_rate;
 mod change_stories;
+mod churn;
 mod clients;
 mod disk;
 mod draws;
@@ -78,6 +80,8 @@ const STEPS_PER_HOST_CHANGE: u64 = 100;
 const STEPS_PER_IMPORT_STEP: u64 = 10;
 /// In the same runs, one in so many requests is beyond a rate limit.
 const BEYOND_RATE_ONE_IN: usize = 3;
+/// In runs with churn, the average number of steps between two moves, loops or repeated steps.
+const STEPS_PER_STIR: usize = 100;
 /// How often a story is played in one run.
 const STORY_PLAYS: usize = 2;
 /// Steps after each story.
@@ -96,11 +100,13 @@ struct Run {
     has_packets: bool,
     /// True if the cluster serves both families.
     has_ipv6: bool,
+    /// True if messages are copied, and clients move and restart.
+    has_churn: bool,
 }
 
 impl Run {
     /// `SIMULATE_HOSTS=1` sets [`Run::has_hosts`], and `SIMULATE_PACKETS=1` [`Run::has_packets`].
-    /// `SIMULATE_IPV6=1` sets [`Run::has_ipv6`].
+    /// `SIMULATE_IPV6=1` sets [`Run::has_ipv6`], and `SIMULATE_CHURN=1` [`Run::has_churn`].
     fn new(seed: u64, story: Option<Story>) -> Run {
         let is_set = |name| number(name, 0) == 1;
         Run {
@@ -113,6 +119,7 @@ impl Run {
                     Some(Story::Ipv6(Story6::RenewOfUnseenLease | Story6::ReleaseArrivesTwice))
                 ),
             has_ipv6: is_set("SIMULATE_IPV6") || matches!(story, Some(Story::Ipv6(_))),
+            has_churn: is_set("SIMULATE_CHURN"),
         }
     }
 
@@ -120,6 +127,7 @@ impl Run {
     fn play(self, tracing: bool) -> World {
         let mut world = World::new(self.seed, tracing);
         world.packets = self.has_packets.then(Default::default);
+        world.churn = self.has_churn.then(Default::default);
         if self.has_ipv6 {
             world.begin_ipv6();
         }
@@ -135,6 +143,10 @@ impl Run {
                 world.beyond_rate_one_in = self.has_hosts.then_some(BEYOND_RATE_ONE_IN);
                 while world.steps < STEPS_PER_SEED && world.failure.is_none() {
                     world.step();
+                    world.deliver_copies();
+                    if self.has_churn && world.draws.one_in(STEPS_PER_STIR) {
+                        world.stir();
+                    }
                     if self.has_hosts && world.steps.is_multiple_of(STEPS_PER_HOST_CHANGE) {
                         world.change_any_hosts();
                         world.import_any();
@@ -158,7 +170,7 @@ impl Run {
         let traced = self.play(true);
         let trace = traced.trace.as_deref().unwrap_or_default();
         let tail = trace[trace.len().saturating_sub(TAIL_LEN)..].join("\n");
-        let Run { seed, story, has_hosts, has_packets, has_ipv6 } = self;
+        let Run { seed, story, has_hosts, has_packets, has_ipv6, has_churn } = self;
         let story = story.map(Story::name);
         let mut named =
             story.as_ref().map_or(String::new(), |story| format!("SIMULATE_STORY={story} "));
@@ -171,7 +183,10 @@ impl Run {
         if has_ipv6 {
             named.push_str("SIMULATE_IPV6=1 ");
         }
-        let with = VARIANTS.into_iter().zip([has_hosts, has_packets, has_ipv6]);
+        if has_churn {
+            named.push_str("SIMULATE_CHURN=1 ");
+        }
+        let with = VARIANTS.into_iter().zip([has_hosts, has_packets, has_ipv6, has_churn]);
         let with =
             String::from_iter(with.filter(|(_, has)| *has).flat_map(|(name, _)| [" +", name]));
         Err(format!(
@@ -187,17 +202,25 @@ impl Run {
     fn parse(line: &str) -> Option<Run> {
         let mut words = line.split(" +");
         let (line, with) = (words.next()?, Vec::from_iter(words));
-        let [has_hosts, has_packets, has_ipv6] = VARIANTS.map(|name| with.contains(&name));
+        let [has_hosts, has_packets, has_ipv6, has_churn] =
+            VARIANTS.map(|name| with.contains(&name));
         let (story, seed) = match line.split_once(' ') {
             Some((name, seed)) => (Some(Story::named(name)?), seed),
             None => (None, line),
         };
-        Some(Run { seed: seed.trim().parse().ok()?, story, has_hosts, has_packets, has_ipv6 })
+        Some(Run {
+            seed: seed.trim().parse().ok()?,
+            story,
+            has_hosts,
+            has_packets,
+            has_ipv6,
+            has_churn,
+        })
     }
 }
 
 /// The names of the variants of a [`Run`] in seeds.txt.
-const VARIANTS: [&str; 3] = ["hosts", "packets", "ipv6"];
+const VARIANTS: [&str; 4] = ["hosts", "packets", "ipv6", "churn"];
 
 /// The sizes for `make test`. `make simulate` starts with the same seeds, and goes much further.
 const STEPS: u64 = 1_000_000;
@@ -330,6 +353,7 @@ fn every_invariant_holds_with_both_families() {
         has_hosts: seed % 3 == 0,
         has_packets: seed % 2 == 0,
         has_ipv6: true,
+        has_churn: false,
     };
     let runs = (first..).map(|seed| run(seed, None));
     let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 2);
@@ -338,6 +362,22 @@ fn every_invariant_holds_with_both_families() {
     let seeds = first..first + number("SIMULATE_STORY_SEEDS", STORY_SEEDS).div_ceil(10);
     let stories = |seed| Story::with_ipv6().map(move |story| run(seed, Some(story)));
     run_all(seeds.flat_map(stories), u64::MAX);
+}
+
+/// Both families, with copies of messages, moving and restarting clients, and repeated steps.
+#[test]
+fn every_invariant_holds_under_churn() {
+    let run = |seed| Run {
+        seed,
+        story: None,
+        has_hosts: seed % 4 == 0,
+        has_packets: seed % 3 != 0,
+        has_ipv6: true,
+        has_churn: true,
+    };
+    let runs = (number("SIMULATE_FIRST", 1)..).map(run);
+    let counts = run_all(runs, number("SIMULATE_STEPS", STEPS) / 4);
+    assert!(counts.copies > 0 && counts.lines > 0, "{counts:?}");
 }
 
 /// `SIMULATE_FIRST` sets the first seed, and `SIMULATE_STORY_SEEDS` the number of seeds for each

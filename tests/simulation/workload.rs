@@ -448,6 +448,7 @@ impl World {
             });
         self.check(checked);
         self.check_history(leader, &voters);
+        self.check_lines(leader, &voters);
         for client in 0..self.clients.len() {
             (0..self.positions_len()).for_each(|vpn| self.check_served(client, vpn));
         }

@@ -1,5 +1,6 @@
 //! The state of one run: members, links, the true time, and the messages that are under way.
 
+use crate::churn::Churn;
 use crate::clients::Asker;
 use crate::draws::Draws;
 use crate::imports::PendingImport;
@@ -57,6 +58,8 @@ pub(crate) struct World {
     pub(crate) late_promises: Vec<(usize, u64, Asker, Vec<Command>)>,
     /// `None` if the clients go to the gates without DHCP messages.
     pub(crate) packets: Option<Packets>,
+    /// Set if messages are copied, and clients move and restart.
+    pub(crate) churn: Option<Churn>,
     /// Proposals that a connection delays for longer than any timeout, each with the time at which it
     /// was sent.
     pub(crate) held_back: Vec<(i64, Envelope)>,
@@ -121,6 +124,10 @@ pub(crate) struct Counts {
     /// Replies with an address and a prefix.
     pub(crate) double_replies: u64,
     pub(crate) second_decisions: u64,
+    /// Copies of DHCPv6 messages that a server decided.
+    pub(crate) copies: u64,
+    /// Leases of moved clients whose line was checked.
+    pub(crate) lines: u64,
     pub(crate) leases6: u64,
     pub(crate) converged: u64,
     pub(crate) histories: u64,
@@ -166,6 +173,7 @@ impl World {
             late_events: Vec::new(),
             late_promises: Vec::new(),
             packets: None,
+            churn: None,
             clients: clients.collect(),
             under_way: Vec::new(),
             held_back: Vec::new(),
@@ -333,6 +341,8 @@ impl Counts {
         self.encoded_replies += other.encoded_replies;
         self.double_replies += other.double_replies;
         self.second_decisions += other.second_decisions;
+        self.copies += other.copies;
+        self.lines += other.lines;
         self.leases6 += other.leases6;
         self.converged += other.converged;
         self.histories += other.histories;

@@ -32,7 +32,7 @@ pub(crate) struct Replies {
 
 /// A message of a client.
 #[derive(Clone, Debug)]
-struct Sent {
+pub(crate) struct Sent {
     client: usize,
     message_type: MessageType,
     /// For each IA, its position and the lease that it names.
@@ -60,12 +60,17 @@ impl World {
             Some(held) if self.healed || !self.draws.one_in(6) => (MessageType::RENEW, Some(held)),
             _ => (MessageType::SOLICIT, None),
         };
-        self.exchange6(me, number, self.message6(client, message_type, position, lease));
+        self.send6(me, number, self.message6(client, message_type, position, lease));
     }
 
     /// Lets a client begin anew.
     pub(crate) fn solicit(&mut self, me: usize, number: u64, client: usize, position: usize) {
-        self.exchange6(me, number, self.message6(client, MessageType::SOLICIT, position, None));
+        self.send6(me, number, self.message6(client, MessageType::SOLICIT, position, None));
+    }
+
+    fn send6(&mut self, me: usize, number: u64, sent: Sent) {
+        self.copy_to_servers(me, &sent);
+        self.exchange6(me, number, sent);
     }
 
     /// Returns a message with this IA. A router adds its other IA, unless it gives a lease up.
@@ -85,7 +90,7 @@ impl World {
         Sent { client, message_type, ias, at: self.now, was_refused: false }
     }
 
-    fn exchange6(&mut self, me: usize, number: u64, sent: Sent) {
+    pub(crate) fn exchange6(&mut self, me: usize, number: u64, sent: Sent) {
         match self.receive6(me, &sent) {
             None => {}
             Some(Decided::Reply(octets)) => {
@@ -104,11 +109,8 @@ impl World {
                             .find(|it| position_of(*it) == position)
                     };
                     let ias = sent.ias.iter().map(|(at, _)| (*at, offered(*at))).collect();
-                    self.exchange6(
-                        me,
-                        number,
-                        Sent { message_type: MessageType::REQUEST, ias, ..sent },
-                    );
+                    let request = Sent { message_type: MessageType::REQUEST, ias, ..sent };
+                    self.send6(me, number, request);
                 }
             }
             // The Reply only revokes leases. It counts as lost, so that its client keeps them.
