@@ -141,7 +141,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 (false, false) => Meeting::Foreign,
             };
         }
-        if let Some(meeting) = self.meeting_around(record.address, over) {
+        if let Some(meeting) = self.meeting_around(arrived) {
             return meeting;
         }
         let vpn = record.address.vpn;

@@ -2,7 +2,7 @@
 //!
 //! Within one epoch AV-S3 rules that out. It happens when a lost member hands its promises over.
 
-use super::{Meeting, overtakes};
+use super::{Arrived, Meeting, overtakes};
 use crate::apply::Applying;
 use crate::leases::binding::BindingEvent;
 use crate::leases::held_since::Ending;
@@ -27,9 +27,17 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     /// Returns the result for a record that cannot be merged because of keys of another length.
     // [AV-S4]
-    pub(super) fn meeting_around(&self, key: LeaseKey, is_over: bool) -> Option<Meeting> {
-        if is_over {
-            return (!is_clear(self.table, KeyRange::one(key))).then_some(Meeting::Over);
+    pub(super) fn meeting_around(&self, arrived: &Arrived) -> Option<Meeting> {
+        const DOUBTS_WALL_CLOCK_SINCE: Version = Version(8);
+        let key = arrived.record.address;
+        let one = KeyRange::one(key);
+        let trusts_wall_clock = self.table.globals().version < DOUBTS_WALL_CLOCK_SINCE;
+        if arrived.until <= self.now || arrived.is_over && trusts_wall_clock {
+            return (!is_clear(self.table, one)).then_some(Meeting::Over);
+        }
+        // [AV-T2] Only the wall clock says that it is over. That counts only against another client.
+        if arrived.is_over {
+            return overlapping_bindings(&*self.table, one).next().map(|_| Meeting::Over);
         }
         self.standing_around(key).map(|_| Meeting::Foreign)
     }

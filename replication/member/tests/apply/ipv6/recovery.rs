@@ -113,3 +113,24 @@ fn after_a_resumption_ipv6_leases_are_adopted_for_longer() {
     let adopt = Command::Adopt(Box::new(cluster.bind6(prefix("100:f00::/56"), 2)));
     assert!(is_bound(cluster.command(A, adopt)));
 }
+
+// proves [AV-T2]
+#[test]
+fn a_clock_that_was_set_forward_loses_no_prefix_during_a_change_of_the_length() {
+    for (version, expected) in [(7, Merged::History), (8, Merged::Active)] {
+        let [mut cluster, mut maker] = [(); 2].map(|()| Cluster::with_ipv6(settings6(56)));
+        assert!(is_bound(maker.lease6("100:f00::/56", 9)));
+        let receiver =
+            Receiver { merged_sequence: 0, epoch_index: 0, known_index: 0, needs_log: true };
+        let (_, now) = isolated(&maker, Narrowing::default());
+        let records =
+            plan_hand_over(&maker.table, std::iter::empty(), B, Session(1), receiver, now);
+        let Command::Merge(mut merge) = plan_merges(records, 0, now).remove(0) else {
+            unreachable!()
+        };
+        merge.is_over = true;
+        cluster.command(A, Command::RaiseVersion { version: Version(version) });
+        cluster.change_to(settings6(60));
+        assert_eq!(cluster.command(A, Command::Merge(merge)), Outcome::Merged(expected));
+    }
+}
