@@ -16,8 +16,28 @@ use std::sync::Arc;
 use std::time::Duration;
 use storage::LogStore;
 
-/// The longest extension of a lease without a quorum, in seconds: the default MCLT.
-const MCLT_SECONDS: u32 = 3600;
+/// With the default MCLT, a test that waits for its end would simulate an hour of heartbeats.
+const SHORT_MCLT: Duration = Duration::from_secs(180);
+
+/// Configures [`SHORT_MCLT`] and these other settings, and waits until the waits use it.
+async fn shorten_mclt(member: &SimMember, settings: Settings) {
+    let seconds = SHORT_MCLT.as_secs() as u32;
+    let replaces_revision = settings.revision;
+    let settings = Box::new(Settings {
+        revision: replaces_revision + 1,
+        mclt_seconds: seconds,
+        mclt_max_seconds: seconds,
+        ..settings
+    });
+    let configure = Command::Configure { replaces_revision, settings };
+    member.propose(configure).await.expect("a quorum takes it");
+    let has_fallen = || member.view().globals().settings.mclt_max_seconds == seconds;
+    until::<SimRuntime>("every server has settled the MCLT", has_fallen).await;
+}
+
+fn settings_of(member: &SimMember) -> Settings {
+    member.view().globals().settings.clone()
+}
 
 fn in_simulation(seed: u64, test: impl Future<Output = ()>) {
     SimRuntime::with_seed(seed).block_on(test);
@@ -179,11 +199,8 @@ fn isolated_promises_survive_a_loss_of_power_and_stay_bounded() {
     in_simulation(2, async {
         let network = Arc::new(MemoryNetwork::default());
         let mut machines = group(&network, &PAIR).await;
-        let known = machines[0].member.view().globals().settings.clone();
-        let (replaces_revision, revision) = (known.revision, known.revision + 1);
-        let settings = Box::new(Settings { revision, waits_after_restart: true, ..known });
-        let configure = Command::Configure { replaces_revision, settings };
-        machines[0].member.propose(configure).await.expect("a quorum takes it");
+        let settings = Settings { waits_after_restart: true, ..settings_of(&machines[0].member) };
+        shorten_mclt(&machines[0].member, settings).await;
         cut_off(&network, 1, &[2]);
         let mine = owned(&machines[0].member, 2);
         in_mode(&machines[0].member, Mode::Isolated).await;
@@ -195,8 +212,7 @@ fn isolated_promises_survive_a_loss_of_power_and_stay_bounded() {
         assert_eq!(ask(&one, 1, mine[0]).await, Ok(true), "its client renews");
         // A member of a pair that waits after a restart may promise for one MCLT more. That is counted from
         // the last moment at which it was running.
-        let hour = Duration::from_secs(u64::from(MCLT_SECONDS));
-        SimRuntime::sleep(hour).await;
+        SimRuntime::sleep(SHORT_MCLT).await;
         in_mode(&one, Mode::Silent(replication_member::SilentReason::Starting)).await;
         assert_eq!(
             client_of(&one, mine[0]),
@@ -216,13 +232,8 @@ fn a_server_that_can_be_outvoted_serves_until_its_anchor_is_an_mclt_old() {
         let network = Arc::new(MemoryNetwork::default());
         let machines = group(&network, &[Role::Server, Role::Server, Role::Witness]).await;
         let two = &machines[1].member;
-        // The default MCLT would mean simulating an hour of heartbeats.
-        let mut settings = Box::new(two.view().globals().settings.clone());
-        let replaces_revision = settings.revision;
-        settings.revision += 1;
-        (settings.mclt_seconds, settings.mclt_max_seconds) = (180, 180);
-        let seconds = u64::from(settings.mclt_seconds);
-        two.propose(Command::Configure { replaces_revision, settings }).await.expect("a quorum");
+        shorten_mclt(two, settings_of(two)).await;
+        let seconds = SHORT_MCLT.as_secs();
         SimRuntime::sleep(Duration::from_secs(5)).await;
         let theirs = owned(two, 3);
         cut_off(&network, 2, &[1, 3]);
@@ -321,6 +332,7 @@ fn a_survivor_serves_in_full_after_an_assertion_and_takes_over_what_the_other_pr
     in_simulation(7, async {
         let network = Arc::new(MemoryNetwork::default());
         let mut machines = group(&network, &PAIR).await;
+        shorten_mclt(&machines[0].member, settings_of(&machines[0].member)).await;
         let (mine, theirs) = (owned(&machines[0].member, 3), owned(&machines[1].member, 3));
         assert_eq!(ask(&machines[1].member, 1, theirs[0]).await, Ok(true));
         cut_off(&network, 1, &[2]);
@@ -339,7 +351,7 @@ fn a_survivor_serves_in_full_after_an_assertion_and_takes_over_what_the_other_pr
         assert_eq!(ask(&survivor, 4, mine[1]).await, Ok(true));
         let early = survivor.propose(bind(5, theirs[1])).await;
         assert!(matches!(early, Ok(Outcome::Refused(_))), "{early:?}");
-        SimRuntime::sleep(Duration::from_secs(u64::from(MCLT_SECONDS) + 120)).await;
+        SimRuntime::sleep(SHORT_MCLT + Duration::from_secs(120)).await;
         until::<SimRuntime>("their space is given to the survivor", || {
             owned(&survivor, usize::MAX).contains(&theirs[2])
         })
@@ -439,6 +451,7 @@ fn the_conflict_that_follows_a_false_assertion_is_kept_and_shown() {
     in_simulation(8, async {
         let network = Arc::new(MemoryNetwork::default());
         let mut machines = group(&network, &PAIR).await;
+        shorten_mclt(&machines[0].member, settings_of(&machines[0].member)).await;
         let theirs = owned(&machines[1].member, 3);
         cut_off(&network, 1, &[2]);
         in_mode(&machines[0].member, Mode::Isolated).await;
@@ -446,7 +459,7 @@ fn the_conflict_that_follows_a_false_assertion_is_kept_and_shown() {
         assert_partner_down(&mut machines[0], false).await;
         let survivor = machines[0].member.clone();
         in_mode(&survivor, Mode::Sole).await;
-        SimRuntime::sleep(Duration::from_secs(u64::from(MCLT_SECONDS) + 120)).await;
+        SimRuntime::sleep(SHORT_MCLT + Duration::from_secs(120)).await;
         until::<SimRuntime>("their space is given to the survivor", || {
             owned(&survivor, usize::MAX).contains(&theirs[0])
         })
