@@ -43,6 +43,7 @@ mod merge;
 mod moves;
 mod record;
 mod resume;
+mod second_answer;
 mod vacate;
 
 pub use config_preview::ConfigPreview;
@@ -288,6 +289,9 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     fn bind(&mut self, sender: MemberId, bind: Bind) -> Applied {
         let event = may_promise(self.table, sender, bind.claim())?;
+        if event == BindingEvent::Allocate && self.is_second_answer(sender, &bind) {
+            return Err(Refusal::PromisedSince);
+        }
         self.promise(sender, bind, event)
     }
 

@@ -377,7 +377,7 @@ pub enum Refusal {
     Declined,
     /// The client does not hold this address.
     NoSuchBinding,
-    /// The address was promised to the same client again after the command was sent.
+    /// The client got a newer promise after the command was sent.
     PromisedSince,
     /// The member id is or was in use by another member.
     MemberIdUsed,

@@ -7,7 +7,8 @@
 //!    can be outvoted leaves it to the majority, which has full lifetimes and the held prefixes.
 //!
 //! The others answer if that member does not serve, or if the client has waited for
-//! `cluster.takeover`. Two answers do no harm: the lease that the client does not take runs out.
+//! `cluster.takeover`. With a quorum, the ledger refuses the lease of the second answer. Otherwise the
+//! lease that the client does not take runs out.
 
 use super::association::Association;
 use super::request::Request;

@@ -150,3 +150,23 @@ fn from_version_8_on_a_configuration_deletes_unused_spaces() {
         assert!(cluster.state6(prefix("1::9/128")).is_some());
     }
 }
+
+// proves [AV-Q7]
+#[test]
+fn two_servers_that_answer_one_message_give_one_lease() {
+    for (version, is_refused) in [(7, false), (8, true)] {
+        let mut cluster = Cluster::with_ipv6(settings6(56));
+        cluster.command(A, Command::RaiseVersion { version: Version(version) });
+        assert!(is_bound(cluster.lease6("100::/56", 1)));
+        let second = cluster.lease6("100:f00::/56", 1);
+        assert_eq!(second == refused(Refusal::PromisedSince), is_refused, "{second:?}");
+        let renewal = promise(cluster.bind6(prefix("100::/56"), 1));
+        assert!(
+            is_bound(cluster.command(B, renewal)),
+            "the second server confirms the first lease"
+        );
+        assert!(is_bound(cluster.lease6("100:e00::/56", 2)), "another client");
+        cluster.go_on(5, &[A, B]);
+        assert!(is_bound(cluster.lease6("100:100::/56", 2)), "a later message");
+    }
+}

@@ -1,0 +1,30 @@
+//! Gives one IA only one lease when two servers answer the same DHCPv6 message [AV-Q7].
+//!
+//! Every server answers a client that has waited for `cluster.takeover`. The client takes one Reply,
+//! and the lease of the other one would stay unused for its whole valid lifetime.
+
+use super::Applying;
+use crate::view::LedgerTable;
+use crate::{Bind, Binding, BindingState, MemberId, Reserved, Version};
+
+const REFUSED_SINCE: Version = Version(8);
+
+/// Two answers to one message are committed within this time, even across an election.
+const SAME_MESSAGE_SECONDS: u32 = 4;
+
+impl<T: LedgerTable> Applying<'_, T> {
+    /// True if another server has just given this IA a lease of the same space, on the same line.
+    pub(super) fn is_second_answer(&self, sender: MemberId, bind: &Bind) -> bool {
+        let Some(new) = bind.details.v6() else { return false };
+        let is_first_answer = |first: &Binding| {
+            first.state == BindingState::Active
+                && first.promised_by != sender
+                && first.address.vpn == bind.address.vpn
+                && self.now.seconds_since(first.state_since) <= SAME_MESSAGE_SECONDS
+                && first.ipv6().is_some_and(|it| it.device == new.device)
+        };
+        self.table.globals().version >= REFUSED_SINCE
+            && self.table.bindings_of_client(&bind.client).any(is_first_answer)
+            && Reserved::of(&*self.table, bind.address).is_none()
+    }
+}
