@@ -263,7 +263,7 @@ pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
         _ if arguments.resume => "With --resume it does not wait, at the risk of a conflict.",
         false => {
             "Until then it renews nothing either: an address may have been given up and given to \
-             somebody else since.\nIf you know that this did not happen, use `--renew-known-leases`."
+             somebody else since.\nTo serve clients before then, use `--resume` or `leasehold cluster resume`."
         }
         true => {
             "It renews the leases in the backup. If one of their addresses got another client \

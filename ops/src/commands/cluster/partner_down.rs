@@ -99,8 +99,8 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
     } else if case.authority_over {
         text.push_str(&format!(
             "\nThe authority of member {me} had run out: until the wait is over it renews only what \
-             it promises from now on, and gives\nno new client an address. If the others cannot have \
-             given its addresses away, use --renew-known-leases."
+             it promises from now on, and gives\nno new client an address. To serve all clients \
+             before then, use `leasehold cluster resume`."
         ));
     }
     text
