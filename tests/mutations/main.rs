@@ -8,10 +8,11 @@
 //!
 //! A replacement must still find its text after the rule was reworded, and `make test` checks that.
 //! So a change to the text of a rule also changes its row in the table. Those of IPv6 are in
-//! `table6.rs`.
+//! `table6.rs`, and those of combined events in `table_combined.rs`.
 
 mod table;
 mod table6;
+mod table_combined;
 
 use anyhow::{Context, bail, ensure};
 use std::path::{Path, PathBuf};
@@ -26,7 +27,7 @@ fn root() -> &'static Path {
 }
 
 fn mutations() -> impl Iterator<Item = &'static Mutation> {
-    table::MUTATIONS.iter().chain(table6::MUTATIONS)
+    table::MUTATIONS.iter().chain(table6::MUTATIONS).chain(table_combined::MUTATIONS)
 }
 
 impl Mutation {

@@ -1,0 +1,96 @@
+//! Mutations of the rules for combined events: recoveries, configuration changes and several servers.
+
+use crate::table::{Mutation, Noticed};
+
+pub(crate) const MUTATIONS: &[Mutation] = &[
+    Mutation {
+        name: "SecondClusterUnseen",
+        breaks: "AV-E3: two lineages keep running without an alert",
+        file: "replication/raft/src/recovery/second_cluster.rs",
+        text: "map_or(now, |it| it.first)",
+        by: "map_or(now, |_| now)",
+        noticed: Noticed::Test(&["--package", "replication-raft", "--lib", "is_no_second_cluster"]),
+    },
+    Mutation {
+        name: "DamagedMajorityTrusted",
+        breaks: "AV-F4: a damaged majority continues without the waits",
+        file: "replication/raft/src/repair/survey.rs",
+        text: "Ok(Known { term, last, is_lossy })",
+        by: "Ok(Known { term, last, is_lossy: false })",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-raft",
+            "--lib",
+            "only_a_damaged_majority",
+        ]),
+    },
+    Mutation {
+        name: "RemovedVoterAwaited",
+        breaks: "AV-F2: a repair waits for a voter that was removed",
+        file: "replication/raft/src/repair/survey.rs",
+        text: "self.removed.extend(&answer.removed);",
+        by: "",
+        noticed: Noticed::Test(&[
+            "--package",
+            "replication-raft",
+            "--lib",
+            "replace_the_stored_ones",
+        ]),
+    },
+    Mutation {
+        name: "ServesWithoutNetwork",
+        breaks: "AV-I7: a server answers before the others could have refused it",
+        file: "replication/member/src/member/phases.rs",
+        text: "!self.lookout.has_had_network(facts.boot)",
+        by: "false",
+        noticed: Noticed::Test(&["--package", "replication-member", "the_first_client_waits"]),
+    },
+    Mutation {
+        name: "PoolOrderIgnored",
+        breaks: "AV-Q5: a server skips a pool whose free addresses another one owns",
+        file: "server/rules/src/allocation/pool_order.rs",
+        text: "now.millis_since(*since) < POOL_WAIT_MILLIS",
+        by: "false",
+        noticed: Noticed::Test(&["--package", "server-rules", "the_next_pool_serves_only"]),
+    },
+    Mutation {
+        name: "ResumedUpwards",
+        breaks: "AV-W5: after a resumption, a used pool is searched in the usual order",
+        file: "server/rules/src/allocation/least_used.rs",
+        text: ".or_else(|| self.before_newest_lease(pool, offers))",
+        by: "",
+        noticed: Noticed::Test(&["--package", "server-rules", "against_the_usual_order"]),
+    },
+    Mutation {
+        name: "RefusedAdoptionHidden",
+        breaks: "AV-W4: a prefix that had two routers is not shown as a conflict",
+        file: "replication/ledger/src/apply/resume.rs",
+        text: "globals.version >= EXACT_CONFLICTS_SINCE",
+        by: "false",
+        noticed: Noticed::Test(&["--package", "server-rules", "a_refused_adoption"]),
+    },
+    Mutation {
+        name: "RenumberingRevokes",
+        breaks: "AV-S5: a prefix whose pool left its link ends at once",
+        file: "server/rules/src/v6/messages/renew.rs",
+        text: "(may_keep && valid > 0)",
+        by: "(may_keep && valid == 0)",
+        noticed: Noticed::Test(&["--package", "server-rules", "is_deprecated_until"]),
+    },
+    Mutation {
+        name: "SpacesKept",
+        breaks: "AV-S1: the spaces of removed subnets stay for ever",
+        file: "replication/ledger/src/apply/configure.rs",
+        text: "DELETES_SPACES_SINCE: Version = Version(8)",
+        by: "DELETES_SPACES_SINCE: Version = Version(9)",
+        noticed: Noticed::Test(&["--package", "replication-member", "deletes_unused_spaces"]),
+    },
+    Mutation {
+        name: "SecondAnswerBinds",
+        breaks: "AV-Q7: two answers to one Request use two leases",
+        file: "replication/ledger/src/apply/second_answer.rs",
+        text: "REFUSED_SINCE: Version = Version(8)",
+        by: "REFUSED_SINCE: Version = Version(9)",
+        noticed: Noticed::Test(&["--package", "replication-member", "answer_one_message"]),
+    },
+];
