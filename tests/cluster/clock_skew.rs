@@ -1,6 +1,7 @@
 //! Members with a wrong wall clock: they serve like others, operators are told of the difference,
 //! and no lease ends early on any member.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -17,7 +18,7 @@ use crate::advice::{has_no_problem, problem};
 
 /// The lease time. It is shorter than the difference of the clocks, so a member that used its own
 /// clock would end the leases at once.
-const LEASE: Duration = Duration::from_secs(5);
+const LEASE: Duration = Duration::from_secs(15);
 
 /// Changes the wall clock that the member sees after its next starts by so many seconds.
 fn skew(member: &mut MemberProcess, folder: &Path, seconds: i64) -> Result<()> {
@@ -83,23 +84,27 @@ fn a_clock_that_is_a_minute_off_is_shown_and_ends_no_lease_early() -> Result<()>
     }
     // The lease time of a client starts with its request. So each client may use its address at
     // least until this loop ends.
-    let mut looks = 0;
+    let mut seen = BTreeSet::new();
     while before.elapsed() < LEASE {
         for member in &cluster.members {
             let listing = member.leases()?;
             // A listing that arrived after the lease time proves nothing.
             let in_time = before.elapsed() < LEASE;
             for address in addresses.iter().filter(|_| in_time) {
-                let lease = listing.leases.iter().find(|lease| lease.ip == *address);
-                let active = lease.is_some_and(|lease| lease.state == "active");
-                // A member may not have applied the newest leases yet. So a lease may be missing in
-                // the first listings.
-                ensure!(active || lease.is_none() && looks < 3, "{}: {lease:?}", member.name);
+                let key = (&member.name, *address);
+                // A lease is missing until the member has applied it.
+                match listing.leases.iter().find(|lease| lease.ip == *address) {
+                    Some(lease) => {
+                        ensure!(lease.state == "active", "{}: {lease:?}", member.name);
+                        seen.insert(key);
+                    }
+                    None => ensure!(!seen.contains(&key), "{key:?} is gone"),
+                }
             }
-            looks += u32::from(in_time);
         }
+        std::thread::sleep(Duration::from_millis(100));
     }
-    ensure!(looks > 3, "too slow to prove anything: {looks} looks");
+    ensure!(seen.len() == cluster.members.len() * addresses.len(), "seen as active: {seen:?}");
     for (server, address) in addresses.iter().enumerate() {
         let client = Client::new(1 + server as u32);
         let request = client.request_extension(*address);
