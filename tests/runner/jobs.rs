@@ -124,6 +124,11 @@ impl Machine {
         let defaults = defaults.into_iter().chain([("PROPTEST_RNG_SEED", PROPTEST_SEED.into())]);
         command.envs(defaults.filter(|(name, _)| std::env::var_os(name).is_none()));
         command.env("PROGRAMS", programs).env("CARGO_TARGET_DIR", &self.target);
+        // The developer's own settings may name a real cluster.
+        command.env("LEASEHOLD_PROFILE", "/nonexistent/profile.toml");
+        for name in ["LEASEHOLD_ADMIN", "LEASEHOLD_DATA", "LEASEHOLD_TOKEN_FILE", "LEASEHOLD_CA"] {
+            command.env_remove(name);
+        }
         if let Some(commit) = job.part.old_release {
             let program = output(Command::new("tests/released/build.sh").arg(commit))?;
             command.env("LEASEHOLD_OLD_BIN", program.trim_end());
