@@ -31,13 +31,18 @@ impl DiskLedger {
     /// # Errors
     /// See [`LedgerStore::open`].
     pub fn open(data_dir: &Path) -> Result<DiskLedger, StorageError> {
-        let store = LedgerStore::open(data_dir)?;
-        let spool_dir = data_dir.join("snapshots");
+        let ledger = DiskLedger::of(LedgerStore::open(data_dir)?, data_dir);
         // No file in this directory is needed after a restart. If the directory cannot be created,
         // the first snapshot reports the error.
-        drop(fs::remove_dir_all(&spool_dir));
-        drop(fs::create_dir_all(&spool_dir));
-        Ok(DiskLedger { store, spool_dir: Arc::new(spool_dir), next_file: Arc::default() })
+        drop(fs::remove_dir_all(&*ledger.spool_dir));
+        drop(fs::create_dir_all(&*ledger.spool_dir));
+        Ok(ledger)
+    }
+
+    /// Wraps an open store. It does not create the folder for snapshots.
+    pub(crate) fn of(store: LedgerStore, data_dir: &Path) -> DiskLedger {
+        let spool_dir = Arc::new(data_dir.join("snapshots"));
+        DiskLedger { store, spool_dir, next_file: Arc::default() }
     }
 
     /// The store itself, for its indexes and its audit.

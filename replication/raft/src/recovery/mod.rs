@@ -5,4 +5,5 @@ pub(crate) mod new_epoch;
 pub(crate) mod rejoin;
 pub(crate) mod restore;
 pub(crate) mod restore_notice;
+mod restored_epoch;
 pub(crate) mod second_cluster;

@@ -24,42 +24,27 @@
 //!   new epoch stops it (`restore_notice.rs`).
 
 use crate::consensus::codec::{self, Reader};
+use crate::consensus::disk_ledger::DiskLedger;
 use crate::consensus::state_machine::StateMachineStore;
-use crate::consensus::types::{AppliedMark, CommittedLeaderId, LogId, MemberAddress, Vote};
 use crate::context::{Context, stopped};
-use crate::error::{ClusterId, Malformed, ReplicationError, TransportError};
+use crate::error::{ClusterId, Malformed, ReplicationError};
 use crate::limits;
-use crate::marks::{self, FORMER, FormerMembers, NOTICE};
-use crate::peers::credentials::Credentials;
-use crate::peers::identity::{
-    CLUSTER_KEY, LINEAGE, MEMBER, Origin, encode_cluster_key, encode_lineage, encode_member,
-};
-use crate::peers::transport::{Expected, Lineage, Transport};
-use crate::recovery::new_epoch::entry_of_one_voter;
-use crate::recovery::restore_notice::Notice;
+use crate::marks::FormerMembers;
+use crate::peers::transport::{Expected, Transport};
+use crate::recovery::restored_epoch::{Entries, Predecessor, begin_epoch, former_members};
 use crate::secrets::ClusterKey;
-use bytes::Bytes;
 use openraft::AsyncRuntime;
-use replication_ledger::{
-    Batch, Command, LedgerView, LogTime, LossyRecovery, MemberId, Outcome, PartnerDown, Proposal,
-    Role, Session, Timestamp, ipv6_wait, lease_seconds_max,
-};
-use replication_member::plan_assertion;
+use replication_ledger::{Command, LedgerView, MemberId, Timestamp};
 use std::net::{Ipv4Addr, TcpStream, ToSocketAddrs};
 use std::path::Path;
 use std::sync::Arc;
 use storage::v5::Migration;
 use storage::{
-    BackupKeys, BackupOrigin, BackupSource, CommittedEntry, EntryContent, LedgerStore, LogStore,
-    RocksLogStore, StorageError, check_backup, encoding,
+    BackupKeys, BackupOrigin, BackupSource, LedgerStore, LogStore, RocksLogStore, check_backup,
+    encoding,
 };
 use tokio::runtime;
-use tokio::sync::oneshot;
 use tokio::time::timeout;
-
-/// A restore raises the epoch by so much that it outranks every partner-down since its backup.
-// [AV-E3]
-const RESTORE_EPOCH_STEP: u64 = 1_000;
 
 /// The member of the restored cluster, and the length of the wait.
 #[derive(Clone)]
@@ -91,10 +76,10 @@ pub struct Restoration {
 }
 
 /// The keys of the cluster, as the backup has them.
-struct ClusterKeys {
-    cluster_key: ClusterKey,
+pub(super) struct ClusterKeys {
+    pub(super) cluster_key: ClusterKey,
     /// Those of the member that wrote the backup. `None` if the operator keeps them.
-    credentials: Option<String>,
+    pub(super) credentials: Option<String>,
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
@@ -133,17 +118,6 @@ pub struct Restored {
     pub ipv6_wait_until: Option<Timestamp>,
 }
 
-/// The cluster that a restored ledger comes from.
-struct Predecessor {
-    cluster: ClusterId,
-    /// The member that wrote the backup, and the keys in it.
-    keys: Option<(MemberId, ClusterKeys)>,
-    /// True if the ledger lacks no promise.
-    is_complete: bool,
-    /// The difference between the new epoch and that of the ledger.
-    epoch_step: u64,
-}
-
 /// Turns a data directory into that of the only member of a cluster that is restored from a backup.
 /// The directory must be unused. This call blocks.
 ///
@@ -157,11 +131,24 @@ pub fn restore(
 ) -> Result<Restored, ReplicationError> {
     let BackupOrigin { cluster, member, keys, .. } = check_backup(backup)?.origin;
     let keys = keys.map(ClusterKeys::decode).transpose()?.map(|keys| (MemberId(member), keys));
-    let store = LedgerStore::open(data_dir)?;
-    store.restore_backup(backup)?;
-    let (cluster, epoch_step) = (ClusterId(cluster), RESTORE_EPOCH_STEP);
-    let predecessor = Predecessor { cluster, keys, is_complete: false, epoch_step };
-    continue_cluster(data_dir, store, predecessor, restoration)
+    let ledger = DiskLedger::of(LedgerStore::open(data_dir)?, data_dir);
+    ledger.restore_backup(backup)?;
+    let predecessor = Predecessor::of_backup(ClusterId(cluster), keys);
+    continue_cluster(data_dir, &ledger, &predecessor, restoration)
+}
+
+/// Does the same as [`restore`] with stores of any kind, for simulation. `ledger` has the state of
+/// a backup without keys, and `log` is empty. No former member is called.
+///
+/// # Errors
+/// If the id is in the backup, or a store fails.
+pub fn restore_stores(
+    ledger: &impl StateMachineStore,
+    log: &dyn LogStore,
+    cluster: ClusterId,
+    restoration: &Restoration,
+) -> Result<Restored, ReplicationError> {
+    begin_epoch(ledger, log, &Predecessor::of_backup(cluster, None), restoration)
 }
 
 /// Does the same as [`restore`] with a ledger of format 5, whose secrets must be encrypted with
@@ -175,159 +162,35 @@ pub fn migrate(
     restoration: &Restoration,
 ) -> Result<Restored, ReplicationError> {
     let (cluster, is_complete) = (ClusterId(migration.cluster), migration.is_complete());
-    let store = LedgerStore::open(data_dir)?;
-    migration.fill(&store, restoration.member)?;
-    refuse_if_one_listens(&former_members(&store)?)?;
+    let ledger = DiskLedger::of(LedgerStore::open(data_dir)?, data_dir);
+    migration.fill(&ledger, restoration.member)?;
+    refuse_if_one_listens(&former_members(&ledger)?)?;
     // The site has programs that were written for format 5. Format 6 cannot record that.
-    let (mut entries, version) = (Entries::after(&store)?, *encoding::readable().end());
-    entries.apply(&store, restoration, Command::RaiseVersion { version })?;
-    entries.apply(&store, restoration, Command::SetLegacyOutput(true))?;
+    let (mut entries, version) = (Entries::after(&ledger)?, *encoding::readable().end());
+    entries.apply(&ledger, restoration, Command::RaiseVersion { version })?;
+    entries.apply(&ledger, restoration, Command::SetLegacyOutput(true))?;
     let predecessor = Predecessor { cluster, keys: None, is_complete, epoch_step: 1 };
-    continue_cluster(data_dir, store, predecessor, restoration)
+    continue_cluster(data_dir, &ledger, &predecessor, restoration)
 }
 
-/// Begins the new epoch on a filled ledger, and writes the member's log.
+/// Gives the member its keys, checks that no former member runs, and begins the new epoch.
 fn continue_cluster(
     data_dir: &Path,
-    store: LedgerStore,
-    Predecessor { cluster, keys, is_complete, epoch_step }: Predecessor,
+    ledger: &DiskLedger,
+    predecessor: &Predecessor,
     restoration: &Restoration,
 ) -> Result<Restored, ReplicationError> {
     let member = restoration.member;
-    if store.view().globals().members.contains_key(&member) {
+    if ledger.view().globals().members.contains_key(&member) {
         return Err(ReplicationError::MemberIdUsed { member });
     }
-    let signer = keys.as_ref().and_then(|(id, keys)| Some((*id, keys.credentials.as_deref()?)));
-    match signer {
+    match predecessor.signer() {
         Some((_, credentials)) => restoration.transport.continue_as(credentials)?,
         None => restoration.transport.found_authority()?,
     }
-    let former = former_members(&store)?;
-    refuse_if_one_answers(&*restoration.transport, &former)?;
-    let epoch = store.view().globals().epoch.saturating_add(epoch_step);
-    let last = Entries::after(&store)?.begin_epoch(&store, restoration, epoch, is_complete)?;
-    store.flush()?;
-    let globals = store.view().globals().clone();
-    drop(store);
-    let lineage = Lineage { cluster, epoch: globals.epoch, draw: restoration.draw };
-    let notice = signer.map(|(writer, credentials)| {
-        let credentials = Credentials::from_text(credentials).map_err(TransportError::from)?;
-        Notice::sign(lineage, writer, &credentials)
-    });
-    let notice = notice.transpose()?.map(|notice| notice.encode()).unwrap_or_default();
-    let cluster_key = keys.as_ref().map_or(&restoration.cluster_key, |(_, keys)| &keys.cluster_key);
-    let marks = [
-        (MEMBER, encode_member(member)),
-        (LINEAGE, encode_lineage(lineage, Origin::Founded)),
-        (CLUSTER_KEY, encode_cluster_key(cluster_key)),
-        (FORMER, marks::encode(&former)),
-        (NOTICE, notice),
-    ];
-    begin_log(data_dir, member, marks, last)?;
-    let wait_until = globals
-        .assertion
-        .map_or(restoration.now, |assertion| globals.log_time.to_wall(assertion.wait_until));
-    let ipv6_wait_until = ipv6_wait(&globals).map(|wait| globals.log_time.to_wall(wait.until));
-    Ok(Restored { cluster, epoch: globals.epoch, wait_until, ipv6_wait_until })
-}
-
-/// The log entries that begin the new epoch. They follow the last one of the backup, and are
-/// applied without replication.
-struct Entries {
-    last: LogId,
-}
-
-impl Entries {
-    fn after(store: &LedgerStore) -> Result<Entries, ReplicationError> {
-        let Some(position) = store.position() else {
-            return Err(StorageError::Corrupt { what: "a backup of nothing" }.into());
-        };
-        let last = codec::decode_log_id(position.into())?;
-        // The new entries have a higher term than the last one of the backup.
-        let leader = CommittedLeaderId::new(last.leader_id.term + 1);
-        Ok(Entries { last: LogId::new(leader, last.index) })
-    }
-
-    /// Applies the entries that begin the new epoch. Returns the id of the last one.
-    fn begin_epoch(
-        mut self,
-        store: &LedgerStore,
-        restoration: &Restoration,
-        epoch: u64,
-        is_complete: bool,
-    ) -> Result<LogId, ReplicationError> {
-        let Restoration { member, name, address, server_identifier, .. } = restoration;
-        // Former members have other entries after this one, and hand over what they promised there.
-        let known_index = self.last.index;
-        self.last.index += 1;
-        let own = MemberAddress { address: address.clone(), name: name.clone(), witness: false };
-        store.apply_all(vec![entry_of_one_voter(self.last, *member, &own)?])?;
-        let enroll = Command::Enroll {
-            member: *member,
-            name: name.clone(),
-            role: Role::Server,
-            server_identifier: *server_identifier,
-            key: restoration.transport.key(),
-        };
-        self.apply(store, restoration, enroll)?;
-        let assertion = {
-            let view = store.view();
-            let configured = lease_seconds_max(view.globals());
-            let lossy = LossyRecovery {
-                lease_seconds_max: restoration.lease_seconds_max.max(configured),
-                authority_over: !restoration.renew_known,
-            };
-            plan_assertion(&*view, &*view, *member, &[], &[], (!is_complete).then_some(lossy))
-        };
-        let assertion = assertion.map_err(|refusal| ReplicationError::Refused { refusal })?;
-        let assertion = PartnerDown { epoch, known_index, ..assertion };
-        self.apply(store, restoration, Command::AssertPartnerDown(Box::new(assertion)))?;
-        if restoration.resume {
-            let version = *encoding::readable().end();
-            self.apply(store, restoration, Command::RaiseVersion { version })?;
-            self.apply(store, restoration, Command::Resume { base_index: self.last.index })?;
-        }
-        Ok(self.last)
-    }
-
-    fn apply(
-        &mut self,
-        store: &LedgerStore,
-        restoration: &Restoration,
-        command: Command,
-    ) -> Result<(), ReplicationError> {
-        self.last.index += 1;
-        let proposal = Proposal {
-            member: restoration.member,
-            session: Session(0),
-            sequence: 0,
-            commands: vec![command],
-        };
-        // [AV-T1] The log's time has stood still since the backup, so the wall clock ends no lease.
-        let at = store.view().globals().log_time.at;
-        let log_time = LogTime { at, wall: restoration.now };
-        let batch = Batch { log_time, proposals: vec![proposal] };
-        let version = store.view().globals().version;
-        let content =
-            EntryContent::Batch(encoding::encode_batch(version, &batch).map_err(stopped)?.into());
-        let position = codec::encode_log_id(&self.last).into();
-        let entry = CommittedEntry { index: self.last.index, position, content };
-        let applied = store.apply_all(vec![entry])?;
-        let outcomes = applied.into_iter().flatten().flat_map(|proposal| proposal.outcomes);
-        for outcome in outcomes {
-            if let Outcome::Refused(refusal) = outcome {
-                return Err(ReplicationError::Refused { refusal });
-            }
-        }
-        Ok(())
-    }
-}
-
-/// Returns the members in the backup, with their addresses.
-fn former_members(store: &LedgerStore) -> Result<FormerMembers, ReplicationError> {
-    let mark = AppliedMark { position: store.position(), membership: store.membership() };
-    let membership = codec::decode_mark(mark)?.last_membership;
-    Ok(membership.nodes().map(|(id, address)| (*id, address.clone())).collect())
+    refuse_if_one_answers(&*restoration.transport, &former_members(ledger)?)?;
+    let log = RocksLogStore::open(&data_dir.join("log"))?;
+    begin_epoch(ledger, &log, predecessor, restoration)
 }
 
 /// A member that still runs has everything since the backup, and serves clients. If it ran on,
@@ -364,27 +227,5 @@ fn refuse_if_one_listens(former: &FormerMembers) -> Result<(), ReplicationError>
             return Err(ReplicationError::StillAnswers { member: MemberId(*member) });
         }
     }
-    Ok(())
-}
-
-/// Creates a log that ends at the last entry of the ledger, with these marks.
-fn begin_log(
-    data_dir: &Path,
-    member: MemberId,
-    marks: impl IntoIterator<Item = (&'static str, Bytes)>,
-    last: LogId,
-) -> Result<(), ReplicationError> {
-    let log = RocksLogStore::open(&data_dir.join("log"))?;
-    log.purge(last.index, codec::encode_log_id(&last))?;
-    for (name, mark) in marks {
-        log.put_mark(name, mark, None)?;
-    }
-    let vote = codec::encode(|writer| {
-        writer.vote(&Vote::new(last.leader_id.term, member.0));
-    });
-    // Writes become durable in order, so the marks are durable when the vote is.
-    let (sender, durable) = oneshot::channel();
-    log.save_vote(vote, Box::new(move |outcome| drop(sender.send(outcome))))?;
-    durable.blocking_recv().unwrap_or(Err(StorageError::Closed))?;
     Ok(())
 }
