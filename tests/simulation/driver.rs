@@ -47,7 +47,10 @@ impl World {
         let now = self.now;
         let node = &mut self.nodes[me];
         node.turn += 1;
-        let (raft, disk) = (node.raft_facts(self.now), node.disk_facts(now));
+        node.arrivals.note(node.log.len() as u64, node.clocks.boot(now));
+        let applied_arrival = node.arrivals.of_applied(node.table.globals().applied_index);
+        let (raft, disk) =
+            (RaftFacts { applied_arrival, ..node.raft_facts(now) }, node.disk_facts(now));
         let facts = node.facts(&raft, disk, now);
         let actions = node.member.handle(event, &facts, &node.table);
         let facts = node.facts(&raft, disk, now);
@@ -445,6 +448,7 @@ impl Node {
             leads: leading.is_some(),
             last_index: self.log.len() as u64,
             committed_index: self.commit as u64,
+            applied_arrival: None,
             own_term_applied: leading.is_some() && self.term_at(self.applied) == Some(self.term),
             confirmed_turn: leading.and_then(|leading| leading.confirmed_turn),
             voter_sets: self.voter_sets().into_iter().cloned().collect(),

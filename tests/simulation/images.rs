@@ -136,6 +136,7 @@ impl Node {
         }
         self.image = (image.index, image.table.clone());
         self.image_ghosts = image.ghosts.clone();
+        self.arrivals.replace_through(image.index as u64);
         self.table = image.table.clone();
         self.applied = image.index;
         self.commit = self.commit.max(image.index);

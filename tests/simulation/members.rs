@@ -15,8 +15,8 @@ use replication_ledger::{
     Timestamp, Version,
 };
 use replication_member::{
-    BootTime, Content, HeldOutcome, Journal, JournalGate, Marks, Member, Proposals, Standing,
-    Start, Ticket, Undecided,
+    Arrivals, BootTime, Content, HeldOutcome, Journal, JournalGate, Marks, Member, Proposals,
+    Standing, Start, Ticket, Undecided,
 };
 use server_rules::Offers;
 use std::collections::BTreeSet;
@@ -116,6 +116,7 @@ pub(crate) struct Node {
     pub(crate) voted_for: Option<usize>,
     pub(crate) log: Vec<Rc<Entry>>,
     pub(crate) durable: usize,
+    pub(crate) arrivals: Arrivals,
     pub(crate) disk: Disk,
     pub(crate) assertion: Option<PartnerDown>,
     pub(crate) image: (usize, ReferenceTable),
@@ -226,6 +227,7 @@ impl Node {
             voted_for: None,
             log: Vec::new(),
             durable: 0,
+            arrivals: Arrivals::default(),
             disk: Disk::default(),
             assertion: None,
             image: (0, empty_table()),
@@ -264,6 +266,7 @@ impl Node {
         let Node { id, role, disk, assertion, clocks, .. } = self;
         self.member = start_member(*id, *role, disk, assertion.clone(), clocks, log_end, now);
         self.standing = first_standing(&self.member, &self.clocks, &self.table, now);
+        self.arrivals = Arrivals::default();
         self.proposals = Proposals::default();
         self.marks = Marks::load(self.id, self.disk.durable.marks.clone());
         let promise_time = self.promise_time(now);

@@ -642,6 +642,7 @@ impl Node {
     /// Removes the entries after `end` from the disk and from its waiting writes.
     pub(crate) fn log_is_cut(&mut self, end: usize) {
         self.durable = self.durable.min(end);
+        self.arrivals.truncate_after(end as u64);
         for (_, write) in &mut self.disk.pending {
             if let Write::Log(through) = write {
                 *through = end.min(*through);

@@ -38,6 +38,8 @@ pub struct RaftFacts {
     pub last_index: u64,
     /// Index of the last entry that this member knows to be committed.
     pub committed_index: u64,
+    /// A moment at which the log had the entry that the ledger has applied last.
+    pub applied_arrival: Option<BootTime>,
     /// This member leads and has applied an entry of its own term.
     pub own_term_applied: bool,
     /// The newest turn of the driver that began before a heartbeat that a quorum has confirmed.

@@ -5,7 +5,7 @@
 //! clock:
 //!
 //! - The *lease clock* follows the log: it shows the log time of the newest applied entry, plus the
-//!   boot time since then (AV-T1). A leader writes its lease clock into new entries. So the log
+//!   boot time since its arrival (AV-T1). A leader writes its lease clock into new entries. So the log
 //!   time never runs faster than real time, and stands still while no member runs.
 //! - The *running time* shows for how long this machine has run, over all its boots. The journal
 //!   uses it (AV-T2).
@@ -113,13 +113,14 @@ impl LeaseClock {
     /// Follows an applied entry. An entry that is applied again after a start is older than now, so
     /// it moves the clock forward. It moves the clock back only if the stored clock was ahead of
     /// it: then the log has followed a leader with an earlier clock since.
-    // [AV-T1] The clock shows the time of the newest applied entry, plus the boot time since then.
-    pub fn follow(&mut self, index: u64, time: LogTime, now: BootTime) {
+    // [AV-T1] The clock shows the time of the newest applied entry, plus the boot time since its
+    // arrival in the log.
+    pub fn follow(&mut self, index: u64, time: LogTime, arrival: BootTime) {
         self.leads = false;
         if index > self.followed {
             // A clock that has followed no entry shows the wall clock, which says nothing here.
             let is_first = std::mem::replace(&mut self.followed, index) == 0;
-            let of_entry = offset(time.at.0, now);
+            let of_entry = offset(time.at.0, arrival);
             self.lease_offset = match index > self.replayed || is_first {
                 true => of_entry,
                 false => {
@@ -132,13 +133,13 @@ impl LeaseClock {
 
     /// Follows an applied entry on a leader. The leader's own clock counts, unless an entry of an
     /// earlier leader is ahead of it. A new leader first follows the leaders before it.
-    pub fn lead(&mut self, index: u64, time: LogTime, now: BootTime) {
+    pub fn lead(&mut self, index: u64, time: LogTime, arrival: BootTime) {
         if !self.leads {
-            self.follow(index, time, now);
+            self.follow(index, time, arrival);
             self.leads = true;
         }
         self.followed = self.followed.max(index);
-        self.lease_offset = self.lease_offset.max(offset(time.at.0, now));
+        self.lease_offset = self.lease_offset.max(offset(time.at.0, arrival));
     }
 
     /// Notes that the member is in contact: the time for which the machine was off before is now

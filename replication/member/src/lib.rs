@@ -16,6 +16,7 @@
 
 mod ack_permit;
 mod alarms;
+mod arrivals;
 mod authority;
 mod authority_terms;
 mod balance;
@@ -51,6 +52,7 @@ mod state_check;
 mod test_support;
 
 pub use ack_permit::{AckPermit, GatedOutcome};
+pub use arrivals::Arrivals;
 pub use authority::{
     Authority, BootTime, EchoBook, PAUSE_MAX_MILLIS, PromiseLimit, SendTime, StoredAuthority,
     VotingPosition, may_be_lost, voting_position,

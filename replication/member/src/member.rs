@@ -253,12 +253,13 @@ impl Member {
             self.quorum.paused(facts.boot);
             self.leading = None;
         }
+        let arrival = facts.raft.applied_arrival.unwrap_or(facts.boot);
         if globals.log_time == LogTime::default() {
             self.clock.begin(facts.boot, facts.wall);
         } else if facts.raft.own_term_applied {
-            self.clock.lead(globals.applied_index, globals.log_time, facts.boot);
+            self.clock.lead(globals.applied_index, globals.log_time, arrival);
         } else {
-            self.clock.follow(globals.applied_index, globals.log_time, facts.boot);
+            self.clock.follow(globals.applied_index, globals.log_time, arrival);
         }
     }
 

@@ -120,21 +120,23 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             self.turns.pop_front();
         }
         let raft_metrics = self.raft.metrics().borrow_watched().clone();
-        let raft = Arc::new(self.raft_facts(&raft_metrics));
+        let mut raft = self.raft_facts(&raft_metrics);
         let disk = self.disk_facts();
         let offered = Arc::clone(&self.offered.read());
         let has_cluster = self.identity.lineage().is_some();
-        let facts = Facts {
-            boot,
-            wall,
-            turn: self.turn,
-            has_cluster,
-            raft: &raft,
-            disk,
-            offered: &|range| offered(range),
-        };
         let (actions, standing, before) = {
             let view = self.ledger.view();
+            raft.applied_arrival =
+                self.tail.arrival(view.globals().applied_index, || self.clocks.boot());
+            let facts = Facts {
+                boot,
+                wall,
+                turn: self.turn,
+                has_cluster,
+                raft: &raft,
+                disk,
+                offered: &|range| offered(range),
+            };
             let mut actions = Vec::new();
             for event in events.into_iter().chain([Event::Tick]) {
                 actions.extend(self.member.handle(event, &facts, &*view));
@@ -152,7 +154,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
         self.publication.store(Arc::new(Published {
             standing,
             member: self.member.clone(),
-            raft,
+            raft: Arc::new(raft),
             disk,
             turn: self.turn,
             has_cluster,
@@ -206,6 +208,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
             leads,
             last_index: metrics.last_log_index.unwrap_or(0),
             committed_index,
+            applied_arrival: None,
             own_term_applied: leads
                 && metrics.last_applied.is_some_and(|id| id.leader_id.term == metrics.current_term),
             confirmed_turn: self.confirmed_turn(metrics),

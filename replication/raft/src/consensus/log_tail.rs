@@ -11,7 +11,7 @@ use crate::error::Malformed;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use replication_ledger::{Command, LeaseKey, MemberId};
-use replication_member::{AuthorityTerms, Narrowing};
+use replication_member::{Arrivals, AuthorityTerms, BootTime, Narrowing};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -27,6 +27,8 @@ const SEARCHED_BYTES_MAX: usize = 128 << 10;
 pub(crate) struct LogTail {
     entries: Mutex<BTreeMap<u64, TailEntry>>,
     changes: AtomicU64,
+    /// Locked after `entries`.
+    arrivals: Mutex<Arrivals>,
 }
 
 /// The part of an entry that restricts an isolated member.
@@ -77,6 +79,7 @@ impl LogTail {
     /// Removes every entry after this index, because the log has truncated them.
     pub(crate) fn truncate_after(&self, last_kept: Option<u64>) {
         drop(self.entries.lock().split_off(&last_kept.map_or(0, |index| index + 1)));
+        self.arrivals.lock().truncate_after(last_kept.unwrap_or(0));
         self.changes.fetch_add(1, Ordering::AcqRel);
     }
 
@@ -86,6 +89,22 @@ impl LogTail {
         while entries.first_key_value().is_some_and(|(first, _)| *first <= index) {
             entries.pop_first();
         }
+    }
+
+    /// Must be called before a snapshot up to this index is installed.
+    pub(crate) fn expect_snapshot(&self, index: u64) {
+        self.arrivals.lock().replace_through(index);
+    }
+
+    /// Notes that the present entries have arrived, and returns the arrival of the applied one. The
+    /// caller must hold the ledger's view.
+    pub(crate) fn arrival(&self, applied: u64, now: impl FnOnce() -> BootTime) -> Option<BootTime> {
+        let (entries, mut arrivals) = (self.entries.lock(), self.arrivals.lock());
+        if let Some((last, _)) = entries.last_key_value() {
+            // The clock is read under the lock, so that no entry is dated before its arrival.
+            arrivals.note(*last, now());
+        }
+        arrivals.of_applied(applied)
     }
 
     /// Counts how often entries were added or truncated.

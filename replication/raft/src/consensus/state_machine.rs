@@ -284,10 +284,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> RaftStateMachine<Types<RT>> for Sta
         meta: &SnapshotMeta,
         snapshot: SnapshotData,
     ) -> Result<(), io::Error> {
-        let store = Arc::clone(&self.store);
+        let (store, index) = (Arc::clone(&self.store), meta.last_log_id.map_or(0, |id| id.index));
+        self.tail.expect_snapshot(index);
         RT::spawn_blocking(move || store.restore(snapshot)).await?.map_err(io::Error::other)?;
         *self.applied.lock() = meta.clone();
-        self.tail.applied(meta.last_log_id.map_or(0, |id| id.index));
+        self.tail.applied(index);
         self.change_listeners.changed();
         Ok(())
     }

@@ -4,6 +4,7 @@ mod damage;
 mod distance;
 mod forwarding;
 mod isolation;
+mod merges;
 mod openraft_simulation;
 mod questions;
 mod reach;
