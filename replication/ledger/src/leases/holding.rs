@@ -75,6 +75,8 @@ pub struct WallClock {
 
 /// A change of the difference begins another part only if it is larger, in milliseconds.
 const STEP_MILLIS: u64 = 1000;
+/// The part of the log's time that stands for a time at which it stood still, in milliseconds.
+const SPREAD_MILLIS: i64 = 1000;
 /// The most parts that are kept. The oldest ones are deleted.
 const STEPS_LEN_MAX: usize = 1024;
 
@@ -100,18 +102,25 @@ impl WallClock {
         moment.plus_millis(step.map_or(0, |(_, difference)| *difference))
     }
 
-    /// Converts a past wall-clock time to the log's time. A time at which the log stood still
-    /// becomes the moment at which it continued.
+    /// Converts a past wall-clock time to the log's time. Times at which the log stood still
+    /// are spread over the second before it continued, so that they keep their order.
     pub(crate) fn moment_of(&self, wall: Timestamp, now: LogTime) -> Timestamp {
         // The log's time never runs faster than real time, so this is a lower bound.
         let earliest = now.from_wall(wall);
         let mut moment = earliest;
         for pair in self.steps.windows(2).rev() {
-            let ((_, difference_before), (begin, _)) = (pair[0], pair[1]);
+            let ((_, difference_before), (begin, difference)) = (pair[0], pair[1]);
             if moment >= begin {
                 break;
             }
-            moment = wall.plus_millis(difference_before.saturating_neg()).min(begin);
+            moment = wall.plus_millis(difference_before.saturating_neg());
+            let first = begin.plus_millis(-SPREAD_MILLIS);
+            if moment > first {
+                let still = i128::from(difference.saturating_sub(difference_before).max(0));
+                let spread = i128::from(SPREAD_MILLIS);
+                let millis = i128::from(moment.millis_since(first)) * spread / (spread + still);
+                moment = first.plus_millis(millis.min(spread) as i64);
+            }
         }
         moment.max(earliest)
     }
@@ -177,9 +186,24 @@ mod tests {
             clock.moment_of(Timestamp::from_seconds(wall), now).seconds()
         };
         let outage = [(1000, 1000), (1500, 1560), (1600, 1660)];
-        assert_eq!([1400, 1530, 1570].map(|wall| moment(&outage, wall)), [1400, 1500, 1510]);
+        assert_eq!([1400, 1530, 1570].map(|wall| moment(&outage, wall)), [1400, 1499, 1510]);
         assert_eq!(moment(&[(1000, 1000), (1500, 9000), (1600, 1600)], 1400), 1400, "corrected");
         assert_eq!(moment(&[(1000, 9000), (1600, 1600)], 1400), 1400, "set back");
+    }
+
+    // proves [AV-T2]
+    #[test]
+    fn transactions_keep_their_order_while_the_log_stands_still() {
+        let time = |at, wall| {
+            let [at, wall] = [at, wall].map(Timestamp::from_seconds);
+            LogTime { at, wall }
+        };
+        let mut clock = WallClock::default();
+        clock.step(time(1000, 1000));
+        clock.step(time(1500, 2100));
+        let walls = (1490..2110).map(Timestamp::from_seconds);
+        let moments: Vec<_> = walls.map(|wall| clock.moment_of(wall, time(1600, 2200))).collect();
+        assert!(moments.is_sorted_by(|one, next| one < next), "{moments:?}");
     }
 
     // proves [AV-T1]
