@@ -122,18 +122,24 @@ impl Machine {
 
     /// Restarts the member after the worst damage: only the second copy of its marks is left.
     pub async fn lose_stores(&mut self) {
-        let kept = |key: &&str| Some(((*key).to_owned(), self.log.mark(key).expect("read")?));
-        let mut marks = KEPT_MARKS.iter().filter_map(kept).collect();
-        mark_as_unproven(&mut marks, self.log.journal_bounds().first.is_some()).expect("marked");
+        let log = spinning(MemoryLogStore::manual);
+        keep_marks(&self.log, &log);
         drop(self.member.abandon().await);
-        (self.log, self.ledger) = (spinning(MemoryLogStore::manual), MemoryLedger::default());
-        for (key, value) in marks {
-            self.log.put_mark(&key, value, None).expect("written");
-        }
-        self.log.sync();
+        (self.log, self.ledger) = (log, MemoryLedger::default());
         self.member =
             start(self.id, self.role, &self.network, &self.entropy, &self.log, &self.ledger).await;
     }
+}
+
+/// Writes the marks that survive the loss of a log into an empty one.
+pub fn keep_marks(damaged: &MemoryLogStore, new: &MemoryLogStore) {
+    let kept = |key: &&str| Some(((*key).to_owned(), damaged.mark(key).expect("read")?));
+    let mut marks = KEPT_MARKS.iter().filter_map(kept).collect();
+    mark_as_unproven(&mut marks, damaged.journal_bounds().first.is_some()).expect("marked");
+    for (key, value) in marks {
+        new.put_mark(&key, value, None).expect("written");
+    }
+    new.sync();
 }
 
 async fn start(

@@ -1,142 +1,185 @@
-//! The clients of the simulation. They use any server that they reach, and propose what the packet
-//! path would propose for them.
+//! The clients of the simulation. They use any server that they reach, move between lines, and
+//! restart in loops. A DHCPv6 message reaches every server, each after its own delay.
 
 use super::machine::Machine;
-use super::oracle::{Oracle, Promise, is_shown, true_millis};
+use super::network::{Kind, LEASE_SECONDS, Leased, Network};
+use super::oracle::{Oracle, is_shown, true_millis};
+use super::requests::{End, Request};
 use crate::support::simulated::Draws;
-use crate::support::{FIRST, bind, red};
-use replication_ledger::{
-    Bind, BindingState, Claim, ClientKey, Command, KeyRange, LeaseKey, LedgerView, Outcome,
-    Refusal, Vpn, may_bind,
-};
-use replication_member::Mode;
+use parking_lot::Mutex;
+use replication_ledger::{Command, LedgerView, Outcome, Refusal};
+use std::sync::Arc;
 
 /// Number of clients.
-const CLIENTS_LEN: u64 = 40;
-/// The shortest and the longest lease, in seconds.
-const LEASE_SECONDS: (u32, u32) = (20, 60);
-/// Time for which a declined address is not used, in seconds.
-const QUARANTINE_SECONDS: u32 = 10;
+const CLIENTS_LEN: u64 = 30;
+/// The longest way of a message from its relay agent to a server, in milliseconds.
+const DELAY_MILLIS_MAX: u64 = 1_500;
+/// How often a client restarts in one loop.
+const RESTARTS: u32 = 6;
 
-pub(crate) fn key(client: u32) -> ClientKey {
-    let Command::Bind(bind) = bind(client, LeaseKey::FIRST) else {
-        unreachable!("bind makes binds")
-    };
-    bind.client
+#[derive(Clone, Copy)]
+enum Message {
+    /// Asks for this lease.
+    For(Request, Leased),
+    /// Asks for any lease of a kind. The number decides where the search begins.
+    ForAny(Request, Kind, u64),
+    /// The client, its lease, and the number of the exchange.
+    End(End, u32, Leased, u64),
 }
 
-/// Returns the pools of the clients: the same addresses in two VPNs, and `more` addresses in the
-/// second one.
-pub(crate) fn pools(len: u32, more: u32) -> [KeyRange; 2] {
-    let of = |vpn: Vpn, len: u32| KeyRange {
-        vpn: vpn.number(),
-        first: FIRST.into(),
-        last: (FIRST + len - 1).into(),
-    };
-    [of(Vpn::GLOBAL, len), of(red(), len + more)]
-}
+/// A message on its way: the time of its arrival, and the id of its server.
+type Delayed = (u64, u64, Message);
 
 pub(crate) struct Clients {
-    pub(crate) oracle: Oracle,
-    pub(crate) pools: [KeyRange; 2],
+    oracle: Oracle,
+    pub(crate) network: Network,
+    copies: Arc<Mutex<Vec<Delayed>>>,
+    /// The client that restarts in a loop, the kind of its lease, and its remaining turns.
+    restarting: Option<(u32, Kind, u32)>,
 }
 
 impl Clients {
-    /// Lets one client act in one of the VPNs. Every client exists in both.
-    pub(crate) fn act(&self, draws: &mut Draws, machines: &[Machine]) {
+    pub(crate) fn new(oracle: Oracle, network: Network) -> Clients {
+        Clients { oracle, network, copies: Arc::default(), restarting: None }
+    }
+
+    pub(crate) fn request(&self, client: u32, lease_seconds: u32) -> Request {
+        Request { client, line: self.oracle.line_of(client), lease_seconds, sent_at: true_millis() }
+    }
+
+    /// Delivers the messages that are due, and lets some clients act.
+    pub(crate) fn step(&mut self, draws: &mut Draws, machines: &[Machine]) {
         let servers: Vec<&Machine> = machines.iter().filter(|machine| machine.serves()).collect();
+        let now = true_millis();
+        let due: Vec<Delayed> =
+            self.copies.lock().extract_if(.., |(due, ..)| *due <= now).collect();
+        // A copy that has missed its time by far is lost.
+        for (_, id, message) in due.into_iter().filter(|(due, ..)| now - due < DELAY_MILLIS_MAX) {
+            let at = servers.iter().filter(|server| server.id == id);
+            at.for_each(|at| self.deliver(at, message, Vec::new()));
+        }
         if servers.is_empty() {
             return;
         }
+        if let Some((client, kind, turns)) = self.restarting.take() {
+            let message =
+                self.oracle.held_by(client, kind).map_or(
+                    Message::ForAny(self.request(client, LEASE_SECONDS.1), kind, 0),
+                    |held| self.give_up(End::Release, client, held, draws),
+                );
+            self.send(message, kind, draws, &servers);
+            self.restarting = (turns > 1).then_some((client, kind, turns - 1));
+        }
+        for _ in 0..draws.below(6) {
+            self.act(draws, &servers);
+        }
+    }
+
+    fn act(&mut self, draws: &mut Draws, servers: &[&Machine]) {
         let client = 1 + draws.below(CLIENTS_LEN) as u32;
-        let at = servers[draws.below(servers.len() as u64) as usize];
-        let pool = self.pools[draws.below(2) as usize];
-        let held = self.oracle.held_by(client, pool.vpn);
-        let lease =
-            LEASE_SECONDS.0 + draws.below(u64::from(LEASE_SECONDS.1 - LEASE_SECONDS.0) + 1) as u32;
-        match (draws.below(16), held) {
-            (0..=2, Some(held)) => self.give_up(at, client, held, draws.below(8) == 0),
-            (3..=8, Some(held)) => self.bind(at, client, held, lease),
-            // All servers receive the request, as if a relay agent forwarded it to each of them.
-            (9, Some(held)) => {
-                servers.iter().for_each(|server| self.bind(server, client, held, lease));
+        let kind = Kind::ALL[draws.below(4) as usize];
+        let longer = draws.below(u64::from(LEASE_SECONDS.1 - LEASE_SECONDS.0) + 1) as u32;
+        let request = self.request(client, LEASE_SECONDS.0 + longer);
+        let message = match (draws.below(64), self.oracle.held_by(client, kind)) {
+            (0..=1, _) => return self.oracle.moved(client),
+            (2, _) => return self.restarting = Some((client, kind, 2 * RESTARTS)),
+            // Any lease, without the usual choice. Safety must not depend on that choice.
+            (3..=6, _) => {
+                let leases = self.network.leases(kind);
+                Message::For(request, leases[draws.below(leases.len() as u64) as usize])
             }
-            // Any address, without the usual choice. Safety must not depend on that choice.
-            (10, _) => {
-                let (at, some) = (at, some_address(pool, draws));
-                self.bind(at, client, some, lease);
+            (7, Some(held)) => self.give_up(End::Decline, client, held, draws),
+            (8..=17, Some(held)) => self.give_up(End::Release, client, held, draws),
+            (18..=45, Some(held)) => Message::For(request, held),
+            _ => Message::ForAny(request, kind, draws.below(u64::MAX)),
+        };
+        self.send(message, kind, draws, servers);
+    }
+
+    fn give_up(&self, end: End, client: u32, lease: Leased, draws: &mut Draws) -> Message {
+        self.oracle.given_up(client, lease);
+        Message::End(end, client, lease, draws.below(u64::MAX))
+    }
+
+    /// Sends a message to one server now. Every DHCPv6 message, and some DHCPv4 requests, also go
+    /// to the other servers, and perhaps to that one again.
+    fn send(&self, message: Message, kind: Kind, draws: &mut Draws, servers: &[&Machine]) {
+        let first = servers[draws.below(servers.len() as u64) as usize];
+        let is_copied =
+            kind.is_ipv6() || matches!(message, Message::For(..)) && draws.below(6) == 0;
+        let mut copies = Vec::new();
+        for server in servers.iter().filter(|_| is_copied) {
+            if server.id != first.id || draws.below(4) == 0 {
+                copies.push((true_millis() + draws.below(DELAY_MILLIS_MAX), server.id, message));
             }
-            _ => {
-                let start = some_address(pool, draws);
-                if let Some(chosen) = choose(at, client, start, pool) {
-                    self.bind(at, client, chosen, lease);
+        }
+        self.oracle.count(|counts| counts.copies += copies.len() as u64);
+        self.deliver(first, message, copies);
+    }
+
+    fn deliver(&self, at: &Machine, message: Message, copies: Vec<Delayed>) {
+        match message {
+            Message::For(request, lease) => self.answer(at, request, lease),
+            Message::ForAny(request, kind, start) => {
+                let mut leases = self.network.leases(kind);
+                let start = start % leases.len() as u64;
+                leases.rotate_left(start as usize);
+                if let Some(lease) = request.choose(at, &leases) {
+                    request.propose(at, lease, &self.oracle);
                 }
             }
+            Message::End(end, client, lease, exchange) => {
+                return self.end(at, end, (client, lease), exchange, copies);
+            }
+        }
+        self.copies.lock().extend(copies);
+    }
+
+    fn answer(&self, at: &Machine, request: Request, lease: Leased) {
+        if !at.member.mode().commits() || !request.is_withdrawn(at, lease) {
+            return request.propose(at, lease, &self.oracle);
+        }
+        if let Some(revoke) = End::Revoke.command(at, request.client, lease) {
+            self.oracle.given_up(request.client, lease);
+            self.oracle.count(|counts| counts.revoked += 1);
+            at.member.propose_many(vec![revoke], Box::new(drop));
         }
     }
 
-    pub(crate) fn bind(&self, at: &Machine, client: u32, address: LeaseKey, lease_seconds: u32) {
-        let limit = at.member.with_view(|view| view.lease_limit_seconds());
-        let lease_seconds = limit.map_or(lease_seconds, |limit| limit.min(lease_seconds));
-        if lease_seconds == 0 {
+    /// Ends a lease. The copies of the message are sent only if this one is committed: section 9 of
+    /// docs/develop/promises.md excludes other late copies.
+    fn end(&self, at: &Machine, end: End, of: (u32, Leased), exchange: u64, copies: Vec<Delayed>) {
+        let Some(command) = end.command(at, of.0, of.1) else { return };
+        if !of.1.kind().is_ipv6() || !at.member.mode().commits() {
+            return at.member.propose_many(vec![command], Box::new(drop));
+        }
+        if at.member.view().globals().recent_ends.contains(exchange, at.member.lease_time()) {
             return;
         }
-        let Command::Bind(long) = bind(client, address) else { unreachable!("bind makes binds") };
-        let command = Command::Bind(Box::new(Bind { lease_seconds, ..*long }));
-        let requested_at = true_millis();
-        let (promised_by, start, epoch) = (at.id, at.start, at.member.status().epoch);
-        let is_isolated = at.member.mode() == Mode::Isolated;
-        let oracle = self.oracle.clone();
-        let on_outcome = move |mut outcomes: Vec<_>| {
-            if let Some(Ok(Outcome::Bound { cltt, .. })) = outcomes.pop() {
-                let over = requested_at + u64::from(lease_seconds) * 1000;
-                oracle.promised(Promise {
-                    client,
-                    address,
-                    requested_at,
-                    acked_at: true_millis(),
-                    over,
-                    cltt,
-                    promised_by,
-                    start,
-                    epoch,
-                    is_isolated,
-                });
+        let on_their_way = Arc::clone(&self.copies);
+        let on_outcome = move |outcomes: Vec<_>| {
+            if outcomes.iter().all(|outcome| matches!(outcome, Ok(Outcome::Done { .. }))) {
+                on_their_way.lock().extend(copies);
             }
         };
-        at.member.propose_many(vec![command], Box::new(on_outcome));
-    }
-
-    /// Releases or declines an address, as after a DHCPRELEASE or a DHCPDECLINE.
-    fn give_up(&self, at: &Machine, client: u32, address: LeaseKey, declines: bool) {
-        self.oracle.given_up(client, address);
-        let client = key(client);
-        let base_index = at.member.with_view(|view| {
-            let binding = view.binding(address).filter(|binding| {
-                binding.client == client && binding.state == BindingState::Active
-            });
-            binding.map(|binding| binding.changed_index)
-        });
-        let Some(base_index) = base_index else { return };
-        let quarantine_seconds = QUARANTINE_SECONDS;
-        let end = match declines {
-            true => Command::Decline { address, client, base_index, quarantine_seconds },
-            false => Command::Release { address, client, base_index },
-        };
-        at.member.propose_many(vec![end], Box::new(drop));
+        at.member.propose_many(vec![command, Command::RecordEnd(exchange)], Box::new(on_outcome));
     }
 
     /// Renews every promise that still runs, at every server. All renewals must succeed, except
-    /// those of promises that a false partner-down has made a conflict.
+    /// those of withdrawn leases, and of promises that a false partner-down has made a conflict.
     pub(crate) async fn renew_all(&self, machines: &[Machine]) {
-        for promise in self.oracle.running(1_000) {
+        for promise in self.oracle.running(3_000) {
+            let request = self.request(promise.client, LEASE_SECONDS.0);
             for at in machines.iter().filter(|machine| machine.serves()) {
                 let is_conflict = at.member.with_view(|view| is_shown(view.globals(), &promise));
-                if is_conflict && self.oracle.was_asserted_falsely() {
+                if is_conflict && self.oracle.was_asserted_falsely()
+                    || request.is_withdrawn(at, promise.lease)
+                {
                     continue;
                 }
-                let command = bind(promise.client, promise.address);
-                let outcome = at.member.propose(command).await;
+                let bind = at.member.with_view(|view| request.bind(view, promise.lease));
+                let bind = Box::new(bind.expect("a running lease has a key"));
+                let outcome = at.member.propose(Command::Bind(bind)).await;
                 let declined = matches!(outcome, Ok(Outcome::Refused(Refusal::Declined)));
                 if !declined && !matches!(outcome, Ok(Outcome::Bound { .. })) {
                     self.oracle.fail(format!(
@@ -147,37 +190,4 @@ impl Clients {
             }
         }
     }
-}
-
-fn some_address(pool: KeyRange, draws: &mut Draws) -> LeaseKey {
-    let offset = draws.below(pool.size()) as u32;
-    pool.at((u32::from(pool.first) + offset).into())
-}
-
-/// Chooses an address in the order of RFC 2131 section 4.3.1: the client's present one, its
-/// previous one, a free one.
-pub(crate) fn choose(
-    at: &Machine,
-    client: u32,
-    start: LeaseKey,
-    pool: KeyRange,
-) -> Option<LeaseKey> {
-    let (key, me) = (key(client), at.member.member_id());
-    let now = at.member.lease_time();
-    at.member.with_view(|view| {
-        let usable = |address: &LeaseKey| {
-            may_bind(view, me, *address, &key, None).is_ok()
-                && view.may_offer(Claim::ipv4(*address, &key, None), now)
-        };
-        let newest = |active: bool| {
-            let records = view.bindings_of_client(&key).filter(|b| b.address.vpn == pool.vpn);
-            let matching =
-                records.filter(|binding| (binding.state == BindingState::Active) == active);
-            matching.filter(|binding| usable(&binding.address)).max_by_key(|b| b.cltt)
-        };
-        let had = newest(true).or_else(|| newest(false)).map(|binding| binding.address);
-        let late = pool.part(start.ip, pool.last);
-        let free = || view.next_free(me, late).or_else(|| view.next_free(me, pool));
-        had.or_else(|| free().filter(usable))
-    })
 }

@@ -1,10 +1,11 @@
 //! The faults of a run. The seed draws one after the other, and some time passes after each.
 
+use super::network::VARIANTS_LEN;
 use super::world::{AHEAD_MILLIS_MAX, Clocks, World};
 use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{SimMember, address};
 use openraft::AsyncRuntime;
-use replication_ledger::{LedgerView, MemberId};
+use replication_ledger::{Command, LedgerView, MemberId, Outcome};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -16,7 +17,7 @@ impl World {
         let one = self.draws.below(len) as usize;
         let other = (one + 1 + self.draws.below(len - 1) as usize) % self.machines.len();
         let (id, other_id) = (self.machines[one].id, self.machines[other].id);
-        match self.draws.below(18) {
+        match self.draws.below(24) {
             0 => self.lose_power(one).await,
             1 => {
                 for position in 0..self.machines.len() {
@@ -64,6 +65,15 @@ impl World {
                 self.oracle.note(|| format!("frames need {micros} us"));
                 self.around.network.set_latency(Duration::from_micros(micros));
             }
+            15..=17 => self.change_configuration(one),
+            18 => {
+                self.change_configuration(one);
+                let millis = self.draws.below(3_000);
+                self.live(millis).await;
+                self.change_configuration(other);
+            }
+            19 => self.back_up(one),
+            20 => self.damage(one).await,
             _ => {
                 self.oracle.note(|| "cuts are healed".to_owned());
                 self.around.network.heal_all();
@@ -141,6 +151,21 @@ impl World {
             self.oracle.note(|| format!("{id}'s wall clock is set to {ahead} ms ahead"));
             self.machines[position].set_ahead(ahead);
         }
+    }
+
+    /// Changes pools, identities and reservations at once.
+    fn change_configuration(&mut self, at: usize) {
+        let variant = self.draws.below(VARIANTS_LEN as u64) as usize;
+        self.oracle.note(|| format!("the next configuration is variant {variant}"));
+        let (settings, oracle) =
+            (Box::new(self.clients.network.settings(variant)), self.oracle.clone());
+        self.operate(at, at, "configures", |at, _| async move {
+            let replaces_revision = at.view().globals().settings.revision;
+            let outcome = at.propose(Command::Configure { replaces_revision, settings }).await;
+            let is_done = matches!(outcome, Ok(Outcome::Done { .. }));
+            oracle.count(|counts| counts.configurations += u64::from(is_done));
+            is_done
+        });
     }
 
     fn drain(&mut self, one: usize, other: usize) {

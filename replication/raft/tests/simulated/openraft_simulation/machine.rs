@@ -1,14 +1,17 @@
 //! A machine of the simulation. Its disk may be slow or refuse writes, and its wall clock may be
 //! set. It may lose power, which restarts its boot clock, and its process may stop.
 
-use super::oracle::BEGUN_AT_MILLIS;
+use super::oracle::{BEGUN_AT_MILLIS, true_millis};
 use crate::support::options;
 use crate::support::runtime::{SimRuntime, elapsed};
-use crate::support::simulated::{Counter, SimMember, address};
+use crate::support::simulated::{Counter, SimMember, address, keep_marks};
 use openraft::AsyncRuntime;
-use replication_ledger::Role;
+use replication_ledger::{Role, Timestamp};
 use replication_raft::transport::memory::{MemoryNetwork, MemoryTransport};
-use replication_raft::{Clock, Entropy, MemberHandle, MemberResources, MemoryLedger};
+use replication_raft::{
+    Clock, ClusterId, ClusterKey, Entropy, MemberHandle, MemberResources, MemoryLedger,
+    Restoration, StateMachineStore, restore_stores,
+};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -100,11 +103,48 @@ impl Machine {
         ahead_millis: u64,
         around: &Surroundings,
     ) -> Machine {
+        let stores = (MemoryLogStore::synchronous(), MemoryLedger::default());
+        Machine::with_stores(id, role, ahead_millis, around, stores).await
+    }
+
+    /// Starts the only server of a cluster that is restored from this backup.
+    pub(crate) async fn restored(
+        id: u64,
+        cluster: ClusterId,
+        backup: &MemoryLedger,
+        around: &Surroundings,
+    ) -> Machine {
+        let (log, ledger) = (MemoryLogStore::synchronous(), copy_of(backup));
+        let options = options(id, Role::Server, &address(id));
+        let transport = MemoryTransport::<SimRuntime>::new(Arc::clone(&around.network), "");
+        let restoration = Restoration {
+            member: options.id,
+            name: options.name,
+            address: options.listen,
+            server_identifier: options.server_identifier,
+            now: Timestamp(BEGUN_AT_MILLIS + true_millis()),
+            lease_seconds_max: 0,
+            renew_known: false,
+            resume: false,
+            draw: around.entropy.draw().expect("counts"),
+            transport: Arc::new(transport),
+            cluster_key: ClusterKey::draw(&*around.entropy).expect("counts"),
+        };
+        restore_stores(&ledger, &log, cluster, &restoration).expect("restores");
+        Machine::with_stores(id, Role::Server, 0, around, (log, ledger)).await
+    }
+
+    async fn with_stores(
+        id: u64,
+        role: Role,
+        ahead_millis: u64,
+        around: &Surroundings,
+        (log, ledger): (MemoryLogStore, MemoryLedger),
+    ) -> Machine {
         let sync_millis = Arc::new(AtomicU64::new(1));
         let ahead_millis = Arc::new(AtomicU64::new(ahead_millis));
-        let log = spinning(&sync_millis, MemoryLogStore::manual);
+        let log = spinning(&sync_millis, |on_sync_due| log.crash(Some(on_sync_due)));
         let faulty = Arc::new(FaultyLogStore::new(Arc::clone(&log) as Arc<dyn LogStore>));
-        let ledger = MemoryLedger::default();
         let clock = BootClock { boot: id << 32, began_nanos: true_nanos(), ahead_millis };
         let (boot, began_nanos) = (clock.boot, clock.began_nanos);
         let ahead_millis = Arc::clone(&clock.ahead_millis);
@@ -135,6 +175,20 @@ impl Machine {
         self.boot += 1;
         self.began_nanos = true_nanos();
         self.down().await;
+    }
+
+    /// Restarts the member after the worst damage: only the second copy of its marks is left.
+    pub(crate) async fn lose_stores(&mut self) {
+        let damaged = Arc::clone(&self.log);
+        self.down().await;
+        self.log = spinning(&self.sync_millis, MemoryLogStore::manual);
+        keep_marks(&damaged, &self.log);
+        self.ledger = MemoryLedger::default();
+        self.start().await;
+    }
+
+    pub(crate) fn copy_of_ledger(&self) -> MemoryLedger {
+        copy_of(&self.ledger)
     }
 
     /// SIGTERM: the process ends in good order, and nothing that was written is lost.
@@ -190,6 +244,12 @@ impl Machine {
     pub(crate) fn serves(&self) -> bool {
         self.up && self.role == Role::Server && self.member.mode().serves()
     }
+}
+
+fn copy_of(ledger: &MemoryLedger) -> MemoryLedger {
+    let copy = MemoryLedger::default();
+    copy.restore(ledger.snapshot()).expect("a snapshot is readable");
+    copy
 }
 
 async fn start(

@@ -6,14 +6,17 @@
 //!
 //! A seed draws a cluster (world.rs): a plain pair, a pair with a witness, or three servers. Its
 //! machines (machine.rs) have slow and failing disks and wrong clocks, and lose power. One fault
-//! follows the other (faults.rs). Operators drain members, hand over the lead and flush images.
-//! Some assert partner-down (partner_down.rs). Clients (clients.rs) use any server that they reach.
+//! follows the other (faults.rs). Meanwhile operators change the configuration (network.rs), drain
+//! members, hand over the lead and make backups. Half of the runs have one recovery or two in a
+//! row: a partner-down (partner_down.rs), a replacement, a damaged majority or a restore
+//! (recoveries.rs). Clients of both families (clients.rs) use any server that they reach.
 //! Leases last 20 to 60 s, and the MCLT is 30 s. So leases expire, addresses are reused, and
 //! authorities run out within a run.
 //!
 //! The oracle (oracle.rs) has the true time and every answer. It checks after every step that no
-//! two clients have one address. It also checks that the newest answer of all members names the
-//! client of the newest promise. At the end all faults are repaired. Then all members must be in
+//! two clients have overlapping leases. The newest answer of all members must name the client of
+//! the newest promise, and its line (answers.rs).
+//! At the end all faults are repaired. Then all members must be in
 //! quorum mode, with equal ledgers, empty journals and no conflict. Every promise that still runs
 //! must be in the ledgers for its full time, and any server must renew it.
 //!
@@ -25,11 +28,16 @@
 //! - *No process is paused (SIGSTOP).* The simulated runtime cannot stop the tasks of one member
 //!   only. The tests with real processes do that. They also have DHCP packets, TCP and RocksDB.
 
+mod answers;
 mod clients;
 mod faults;
 mod machine;
+mod network;
 mod oracle;
 mod partner_down;
+mod recoveries;
+mod requests;
+mod salt;
 mod service;
 mod world;
 
@@ -50,10 +58,17 @@ const TAIL_LEN: usize = 60;
 async fn play(seed: u64, oracle: Oracle) {
     let mut world = World::found(seed, oracle.clone()).await;
     let faults = 4 + world.draws.below(FAULTS_LEN);
-    let assertion = world.draws.below(12);
+    let recoveries = [0, 0, 1, 2][world.draws.below(4) as usize];
     for fault in 0..faults {
-        if fault == faults / 2 && assertion < 3 {
-            world.assert_partner_down(assertion < 2).await;
+        for _ in (0..recoveries).filter(|_| fault == faults / 2) {
+            let has_three = world.machines.len() == 3;
+            match world.draws.below(8) {
+                _ if oracle.failure().is_some() => {}
+                0 | 1 => world.restore().await,
+                2 | 3 if has_three => world.replace().await,
+                4 if has_three => world.damage_majority().await,
+                other => world.assert_partner_down(other != 7).await,
+            }
         }
         world.hurt().await;
         if fault % 3 == 0 {
@@ -70,8 +85,8 @@ async fn play(seed: u64, oracle: Oracle) {
 }
 
 /// Runs one seed. Returns the oracle, and the reason if the run failed.
-fn run(seed: u64) -> (Oracle, Option<String>) {
-    let oracle = Oracle::default();
+fn run(seed: u64, counts: Counts) -> (Oracle, Option<String>) {
+    let oracle = Oracle::counting_from(counts);
     let playing = oracle.clone();
     let played = catch_unwind(AssertUnwindSafe(|| {
         SimRuntime::with_seed(seed).block_on(play(seed, playing));
@@ -98,9 +113,8 @@ fn run_all(seeds: impl Iterator<Item = u64>) {
     let begun = Instant::now();
     let (mut len, mut counts, mut failures) = (0, Counts::default(), Vec::new());
     for seed in seeds {
-        let (oracle, failure) = run(seed);
-        len += 1;
-        counts.add(oracle.counts());
+        let (oracle, failure) = run(seed, counts);
+        (len, counts) = (len + 1, oracle.counts());
         if std::env::var_os("SIMULATE_TRACE").is_some() {
             println!("{}", oracle.trace().join("\n"));
         }
@@ -136,5 +150,6 @@ fn seeds_that_once_failed_hold() {
 
 #[test]
 fn a_seed_decides_everything() {
-    assert_eq!(run(3).0.trace(), run(3).0.trace());
+    let trace = || run(3, Counts::default()).0.trace();
+    assert_eq!(trace(), trace());
 }

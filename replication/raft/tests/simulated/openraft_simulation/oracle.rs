@@ -3,13 +3,12 @@
 //! The oracle is not a part of the cluster. It has the true time and every answer that was sent,
 //! which no member has. A promise begins when its answer is delivered. It ends when its client
 //! gives it up, or when it runs out. That time is counted from the request, as in RFC 2131 section
-//! 4.4.1.
+//! 4.4.1, and for DHCPv6 from the reply.
 
+use super::network::{Kind, Leased, hardware};
 use crate::support::runtime::elapsed;
 use parking_lot::Mutex;
-use replication_ledger::{
-    BindingState, Globals, LeaseKey, LedgerView, ReferenceTable, Timestamp, VpnNumber,
-};
+use replication_ledger::{BindingState, Globals, LedgerView, ReferenceTable, Timestamp};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -25,7 +24,8 @@ pub(crate) fn true_millis() -> u64 {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Promise {
     pub(crate) client: u32,
-    pub(crate) address: LeaseKey,
+    pub(crate) line: u8,
+    pub(crate) lease: Leased,
     /// The time of the request. All times here are in true milliseconds.
     pub(crate) requested_at: u64,
     /// The time of the answer.
@@ -48,12 +48,18 @@ pub(crate) struct Oracle(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
-    running: BTreeMap<LeaseKey, Vec<Promise>>,
-    given_up: BTreeMap<(u32, LeaseKey), u64>,
+    running: BTreeMap<Leased, Vec<Promise>>,
+    given_up: BTreeMap<(u32, Leased), u64>,
     /// The last client of each address.
-    last: BTreeMap<LeaseKey, (u32, u64)>,
+    last: BTreeMap<Leased, (u32, u64)>,
     /// Addresses that both sides of a false assertion have given to different clients.
-    disputed: BTreeSet<LeaseKey>,
+    disputed: BTreeSet<Leased>,
+    /// The line of each client that has moved, and the time of its last move.
+    lines: BTreeMap<u32, (u8, u64)>,
+    /// Promises that were requested before this time may be lost. They still exclude other clients.
+    kept_since: u64,
+    /// True after a restore or a damaged majority. Records of lagging members may then conflict.
+    has_lost_entries: bool,
     counts: Counts,
     /// True after a false partner-down. Then both sides may promise one address to two clients.
     falsely_asserted: bool,
@@ -63,31 +69,40 @@ struct State {
     trace: Vec<String>,
 }
 
-/// The counters of a run.
+/// The counters of one run, or of several.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     pub(crate) promises: u64,
+    /// Promises of IPv6 addresses and prefixes.
+    pub(crate) ipv6: u64,
     /// Promises that were made without a quorum.
     pub(crate) isolated: u64,
     /// Addresses that went to another client than before.
     pub(crate) reused: u64,
     pub(crate) given_up: u64,
+    pub(crate) revoked: u64,
+    /// Messages that reached a further server.
+    pub(crate) copies: u64,
+    /// Checks of the line of a client that has moved.
+    pub(crate) lines: u64,
+    pub(crate) configurations: u64,
+    pub(crate) replacements: u64,
+    pub(crate) restores: u64,
+    pub(crate) damaged: u64,
     pub(crate) overlaps: u64,
     pub(crate) conflicts: u64,
 }
 
-impl Counts {
-    pub(crate) fn add(&mut self, other: Counts) {
-        self.promises += other.promises;
-        self.isolated += other.isolated;
-        self.reused += other.reused;
-        self.given_up += other.given_up;
-        self.overlaps += other.overlaps;
-        self.conflicts += other.conflicts;
-    }
-}
-
 impl Oracle {
+    /// Returns a new oracle whose counters go on from these.
+    pub(crate) fn counting_from(counts: Counts) -> Oracle {
+        Oracle(Arc::new(Mutex::new(State { counts, ..State::default() })))
+    }
+
+    pub(crate) fn count(&self, change: impl FnOnce(&mut Counts)) {
+        change(&mut self.0.lock().counts);
+    }
+
     /// Adds a line to the trace, which is printed if the run fails.
     pub(crate) fn note(&self, line: impl FnOnce() -> String) {
         let now = true_millis();
@@ -121,6 +136,32 @@ impl Oracle {
         self.0.lock().falsely_asserted
     }
 
+    /// Records that a disk with the only copy of some promises is lost.
+    pub(crate) fn lost_journal(&self) {
+        self.0.lock().kept_since = true_millis() + 1;
+    }
+
+    /// Records that the cluster goes on without some committed entries.
+    pub(crate) fn lost_entries(&self) {
+        self.lost_journal();
+        self.0.lock().has_lost_entries = true;
+    }
+
+    pub(crate) fn line_of(&self, client: u32) -> u8 {
+        self.0.lock().lines.get(&client).map_or(0, |(line, _)| *line)
+    }
+
+    pub(crate) fn moved(&self, client: u32) {
+        let line = self.line_of(client).wrapping_add(1);
+        self.note(|| format!("c{client} moves to line {line}"));
+        self.0.lock().lines.insert(client, (line, true_millis()));
+    }
+
+    /// Returns the time at which a client moved last.
+    pub(crate) fn moved_at(&self, client: u32) -> Option<u64> {
+        self.0.lock().lines.get(&client).map(|(_, at)| *at)
+    }
+
     pub(crate) fn allow_clock_error(&self, millis: u64) {
         self.0.lock().clock_error = millis;
     }
@@ -134,7 +175,7 @@ impl Oracle {
             format!(
                 "c{} has {} from {}{how} until {}.{:03} (requested {from} ms ago)",
                 promise.client,
-                promise.address,
+                promise.lease,
                 promise.promised_by,
                 until / 1000,
                 until % 1000
@@ -148,7 +189,7 @@ impl Oracle {
 
     /// Records that a client gives up an address. Answers to its earlier requests do not count any
     /// more.
-    pub(crate) fn given_up(&self, client: u32, address: LeaseKey) {
+    pub(crate) fn given_up(&self, client: u32, address: Leased) {
         self.note(|| format!("c{client} gives up {address}"));
         let mut state = self.0.lock();
         state.counts.given_up += 1;
@@ -157,14 +198,14 @@ impl Oracle {
         running.retain(|known| known.client != client);
     }
 
-    /// Returns the address that a client believes to have in a VPN.
-    pub(crate) fn held_by(&self, client: u32, vpn: VpnNumber) -> Option<LeaseKey> {
+    /// Returns the lease of this kind that a client believes to have.
+    pub(crate) fn held_by(&self, client: u32, kind: Kind) -> Option<Leased> {
         let now = true_millis();
         let state = self.0.lock();
         let all = state.running.values().flatten();
         let theirs = all.filter(|known| known.client == client && known.over > now);
-        let theirs = theirs.filter(|known| known.address.vpn == vpn);
-        theirs.max_by_key(|known| known.acked_at).map(|known| known.address)
+        let theirs = theirs.filter(|known| known.lease.kind() == kind);
+        theirs.max_by_key(|known| known.acked_at).map(|known| known.lease)
     }
 
     /// Returns the newest promise of each address that runs for at least `millis` more. Those of a
@@ -176,27 +217,29 @@ impl Oracle {
         let newest = state.running.values().filter_map(|promises| {
             promises.iter().filter(|known| known.over > later).max_by_key(|known| known.cltt)
         });
-        newest.filter(|promise| !state.disputed.contains(&promise.address)).cloned().collect()
+        let newest = newest.filter(|promise| promise.requested_at >= state.kept_since);
+        newest.filter(|promise| !state.disputed.contains(&promise.lease)).cloned().collect()
     }
 
     /// Checks at the end of a run that a ledger has every promise that still runs, for its client
     /// and its time. After a false partner-down, a promise may be a recorded conflict instead.
     pub(crate) fn check_kept(&self, member: u64, table: &ReferenceTable, lease_time: Timestamp) {
-        let (falsely_asserted, clock_error) = {
-            let state = self.0.lock();
-            (state.falsely_asserted, state.clock_error)
-        };
+        let State { falsely_asserted, has_lost_entries, clock_error, kept_since, .. } =
+            *self.0.lock();
         let globals = table.globals();
-        if globals.conflicts > 0 && !falsely_asserted {
-            self.fail(format!("conflicts that nobody's mistake explains: {:?}", globals));
+        if globals.conflicts > 0 && !falsely_asserted && !has_lost_entries {
+            self.fail(format!(
+                "conflicts that nobody's mistake explains: {:?}",
+                globals.conflict_events
+            ));
         }
-        self.0.lock().counts.conflicts = globals.conflicts;
         let now = true_millis();
         let all: Vec<Promise> = self.0.lock().running.values().flatten().cloned().collect();
-        for promise in all.into_iter().filter(|known| known.over > now + clock_error) {
+        let all = all.into_iter().filter(|known| known.requested_at >= kept_since);
+        for promise in all.filter(|known| known.over > now + clock_error) {
             let shown = falsely_asserted && is_shown(globals, &promise);
             if !shown && !is_kept(table, &promise, lease_time, clock_error) {
-                let found = table.binding(promise.address);
+                let found = promise.lease.binding(table);
                 self.fail(format!("member {member} does not hold {promise:?} but {found:?}"));
             }
         }
@@ -213,23 +256,24 @@ fn is_kept(
     clock_error: u64,
 ) -> bool {
     let promised_until = lease_time.0 + promise.over.saturating_sub(true_millis());
-    table.binding(promise.address).is_some_and(|binding| {
+    promise.lease.binding(table).is_some_and(|binding| {
         matches!(binding.state, BindingState::Active | BindingState::Declined)
-            && binding.client == super::clients::key(promise.client)
+            && binding.hardware == hardware(promise.client)
             && binding.until.0 + clock_error >= promised_until
     })
 }
 
 /// True if the ledger has this promise as a conflict.
 pub(crate) fn is_shown(globals: &Globals, promise: &Promise) -> bool {
-    let client = super::clients::key(promise.client);
-    let mut shown = globals.conflict_events.iter();
-    shown.any(|kept| kept.address == promise.address && kept.client == client)
+    globals.conflict_events.iter().any(|kept| {
+        Leased::of(kept.address, kept.ipv6.as_deref()) == promise.lease
+            && kept.hardware == hardware(promise.client)
+    })
 }
 
 impl State {
     fn take(&mut self, promise: Promise) -> Option<String> {
-        let given_up = self.given_up.get(&(promise.client, promise.address));
+        let given_up = self.given_up.get(&(promise.client, promise.lease));
         if given_up.is_some_and(|at| *at >= promise.requested_at) {
             // This answers a request from before the client gave up the address. The client ignores
             // it.
@@ -238,24 +282,32 @@ impl State {
         self.counts.promises += 1;
         self.counts.isolated += u64::from(promise.is_isolated);
         let (now, clock_error) = (promise.acked_at, self.clock_error);
-        let running = self.running.entry(promise.address).or_default();
-        let last = self.last.insert(promise.address, (promise.client, promise.epoch));
-        let last = last.filter(|(client, _)| *client != promise.client);
-        self.counts.reused += u64::from(last.is_some());
-        if self.falsely_asserted && last.is_some_and(|(_, epoch)| epoch != promise.epoch) {
-            self.disputed.insert(promise.address);
-        }
+        self.counts.ipv6 += u64::from(promise.lease.kind().is_ipv6());
+        let last = self.last.get(&promise.lease).copied();
+        self.counts.reused += u64::from(last.is_some_and(|(client, _)| client != promise.client));
         let mut wrong = None;
-        let other =
-            running.iter().find(|k| k.client != promise.client && k.over > now + clock_error);
-        if let Some(other) = other {
+        let is_near = |lease: &Leased| lease.overlaps(promise.lease);
+        let near = self.running.iter().filter(|(lease, _)| is_near(lease)).flat_map(|it| it.1);
+        for other in near.filter(|it| it.client != promise.client && it.over > now + clock_error) {
             if self.falsely_asserted && other.epoch != promise.epoch {
                 self.counts.overlaps += 1;
-                self.disputed.insert(promise.address);
+                self.disputed.extend([promise.lease, other.lease]);
             } else {
                 wrong = Some(format!("two clients have one address: {other:?} and {promise:?}"));
             }
         }
+        let mut before = self.last.iter().map(|(lease, last)| (*lease, *last));
+        let differs = |(lease, (client, epoch)): (Leased, (u32, u64))| {
+            is_near(&lease)
+                && (lease, client) != (promise.lease, promise.client)
+                && epoch != promise.epoch
+        };
+        if self.falsely_asserted && before.any(differs) {
+            self.disputed.extend(self.last.keys().filter(|lease| is_near(lease)));
+            self.disputed.insert(promise.lease);
+        }
+        self.last.insert(promise.lease, (promise.client, promise.epoch));
+        let running = self.running.entry(promise.lease).or_default();
         running.retain(|known| known.over > now);
         running.push(promise);
         wrong

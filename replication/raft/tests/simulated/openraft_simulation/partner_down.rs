@@ -12,13 +12,8 @@ impl World {
     /// Lets one server continue as the only voter of a new epoch. If `truthful`, the machines of
     /// the others are off meanwhile.
     pub(crate) async fn assert_partner_down(&mut self, truthful: bool) {
-        self.mend().await;
-        self.undrain().await;
-        for machine in &self.machines {
-            in_quorum(&machine.member).await;
-        }
-        let servers = self.machines.iter().filter(|machine| machine.role == Role::Server).count();
-        let survivor = self.draws.below(servers as u64) as usize;
+        self.recover().await;
+        let survivor = self.draw_server();
         self.part(survivor, truthful).await;
         let id = self.machines[survivor].id;
         let at = self.machines[survivor].member.clone();
@@ -71,28 +66,32 @@ impl World {
         self.mend().await;
         let kept = self.machines.remove(survivor);
         let others = std::mem::replace(&mut self.machines, vec![kept]);
-        let token = self.machines[0].member.mint_join_token().expect("belongs to a cluster");
-        for other in &others {
-            self.hand_over(other, &token).await;
+        self.rejoin(others).await;
+    }
+
+    /// Lets former members hand over their promises, and adds a new member in place of each.
+    pub(crate) async fn rejoin(&mut self, former: Vec<Machine>) {
+        for other in &former {
+            let is_replaced = || other.member.is_replaced();
+            until::<SimRuntime>("it learns that it is replaced", is_replaced).await;
+            let silent = Mode::Silent(SilentReason::Replaced);
+            other.member.wait_for_mode(|mode| mode == silent, TIMEOUT).await;
+            self.hand_over(other).await;
         }
-        for (id, other) in (10..).zip(others) {
+        for other in former {
             drop(other.member.abandon().await);
-            self.add(id, other.role, 0).await;
-            let survivor = &self.machines[0].member;
-            in_quorum(survivor).await;
+            self.add(other.role, 0).await;
+            in_quorum(&self.machines[0].member).await;
         }
     }
 
-    async fn hand_over(&self, other: &Machine, token: &str) {
-        let is_replaced = || other.member.is_replaced();
-        until::<SimRuntime>("it learns of the newer epoch", is_replaced).await;
-        let silent = Mode::Silent(SilentReason::Replaced);
-        other.member.wait_for_mode(|mode| mode == silent, TIMEOUT).await;
-        let survivor = &self.machines[0].member;
+    pub(crate) async fn hand_over(&self, other: &Machine) {
         if other.role == Role::Witness {
             return;
         }
-        let handed = other.member.hand_over(survivor.peer_address(), token).await;
+        let receiver = &self.machines[0].member;
+        let token = receiver.mint_join_token().expect("belongs to a cluster");
+        let handed = other.member.hand_over(receiver.peer_address(), &token).await;
         self.oracle.note(|| format!("{} hands over: {handed:?}", other.id));
         handed.expect("hands over");
     }

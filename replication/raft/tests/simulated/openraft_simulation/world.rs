@@ -1,27 +1,23 @@
 //! A cluster with its clients, from its founding to the end of the run. At the end all faults are
 //! repaired, and all members must agree.
 
-use super::clients::{Clients, pools};
+use super::clients::Clients;
 use super::machine::{Machine, Surroundings};
-use super::oracle::{Oracle, Promise};
+use super::network::Network;
+use super::oracle::Oracle;
 use crate::support::runtime::SimRuntime;
 use crate::support::simulated::{Draws, SimMember, address};
-use crate::support::{FIRST, TIMEOUT, in_quorum, join, owned, red, until};
+use crate::support::{TIMEOUT, in_quorum, join, owned, until};
 use openraft::AsyncRuntime;
 use replication_ledger::{
-    Binding, Command, KeyRange, LeaseKey, LedgerView, MemberId, Outcome, Prefix, ReferenceTable,
-    Role, Settings, Subnet, Vpn,
+    Command, LeaseKey, LedgerView, MemberId, Outcome, ReferenceTable, Role, Salt,
 };
 use replication_member::Mode;
+use replication_raft::MemoryLedger;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// The MCLT, in seconds. It is short, so that an authority runs out within a run.
-pub(crate) const MCLT_SECONDS: u32 = 30;
-/// The margin of every wait, in seconds, as in production. An answer may be 2 s late, and a pause
-/// may last 5 s.
-pub(crate) const MARGIN_SECONDS: u32 = 10;
 /// The most by which a wall clock is ahead of the true time, in milliseconds.
 pub(crate) const AHEAD_MILLIS_MAX: u64 = 4_000;
 
@@ -53,6 +49,9 @@ pub(crate) struct World {
     pub(crate) comes_back: Vec<(u64, usize)>,
     /// Number of operators' requests that are not done yet.
     pub(crate) under_way: Arc<AtomicUsize>,
+    /// The operator's newest backup.
+    pub(crate) backup: MemoryLedger,
+    last_id: u64,
 }
 
 /// Average time between two steps, in milliseconds. In each step some clients act, and the oracle
@@ -69,9 +68,9 @@ impl World {
         if clocks == Clocks::Stepped {
             oracle.allow_clock_error(AHEAD_MILLIS_MAX);
         }
-        let pools = pools(12 + draws.below(40) as u32, draws.below(6) as u32);
-        oracle.note(|| format!("{shape:?}, clocks {clocks:?}, pools {pools:?}"));
-        let clients = Clients { oracle: oracle.clone(), pools };
+        let network = Network { len: 12 + draws.below(40) as u32 };
+        oracle.note(|| format!("{shape:?}, clocks {clocks:?}, {network:?}"));
+        let clients = Clients::new(oracle.clone(), network);
         let mut world = World {
             draws,
             oracle,
@@ -81,12 +80,15 @@ impl World {
             clocks,
             comes_back: Vec::new(),
             under_way: Arc::default(),
+            backup: MemoryLedger::default(),
+            last_id: 0,
         };
-        for (id, role) in (1..).zip(shape) {
+        for role in shape {
             let ahead = world.draw_ahead();
-            world.add(id, *role, ahead).await;
+            world.add(*role, ahead).await;
         }
-        world.configure().await;
+        world.configure(seed.into()).await;
+        world.back_up(0);
         world
     }
 
@@ -94,8 +96,15 @@ impl World {
         if self.clocks == Clocks::Right { 0 } else { self.draws.below(AHEAD_MILLIS_MAX + 1) }
     }
 
+    /// Returns an id that no member has had.
+    pub(crate) fn new_id(&mut self) -> u64 {
+        self.last_id += 1;
+        self.last_id
+    }
+
     /// Adds a new machine. It joins the cluster, or founds it if it is the first one.
-    pub(crate) async fn add(&mut self, id: u64, role: Role, ahead_millis: u64) {
+    pub(crate) async fn add(&mut self, role: Role, ahead_millis: u64) {
+        let id = self.new_id();
         let machine = Machine::new(id, role, ahead_millis, &self.around).await;
         match self.machines.first() {
             None => {
@@ -108,24 +117,11 @@ impl World {
         self.machines.push(machine);
     }
 
-    async fn configure(&self) {
+    async fn configure(&self, salt: u128) {
         let first = &self.machines[0].member;
-        let prefix = Prefix { address: FIRST.into(), len: 16 };
-        let subnet = |vpn: Vpn, pool: KeyRange| Subnet {
-            pools: vec![pool.addresses()],
-            vpn,
-            ..Subnet::new(prefix)
-        };
-        let [pool, of_red] = self.clients.pools;
-        let settings = Settings {
-            revision: 1,
-            subnets: vec![subnet(Vpn::GLOBAL, pool), subnet(red(), of_red)],
-            mclt_seconds: MCLT_SECONDS,
-            mclt_max_seconds: MCLT_SECONDS,
-            margin_seconds: MARGIN_SECONDS,
-            ..Settings::default()
-        };
-        let configure = Command::Configure { replaces_revision: 0, settings: Box::new(settings) };
+        let settings = Box::new(self.clients.network.settings(0));
+        let configure = Command::Configure { replaces_revision: 0, settings };
+        first.propose(Command::SetSalt(Salt(salt))).await.expect("a quorum takes it");
         let outcome = first.propose(configure).await.expect("a quorum takes it");
         assert!(matches!(outcome, Outcome::Done { .. }), "{outcome:?}");
         for server in self.machines.iter().filter(|machine| machine.role == Role::Server) {
@@ -152,9 +148,7 @@ impl World {
     pub(crate) async fn live(&mut self, millis: u64) {
         let mut left = millis;
         while self.oracle.failure().is_none() {
-            for _ in 0..self.draws.below(4) {
-                self.clients.act(&mut self.draws, &self.machines);
-            }
+            self.clients.step(&mut self.draws, &self.machines);
             if left == 0 {
                 return;
             }
@@ -189,39 +183,6 @@ impl World {
         }
     }
 
-    /// Checks invariant 6 of docs/develop/promises.md for the newest promise of each address, if
-    /// the member that made it has been running since. The newest answer of all running members
-    /// must name the client.
-    fn check_answers(&self) {
-        for promise in self.oracle.running(0) {
-            let knows = |machine: &Machine| {
-                machine.up && machine.id == promise.promised_by && machine.start == promise.start
-            };
-            if !self.machines.iter().any(knows) {
-                continue;
-            }
-            let (newest, at) = self.newest_answer(&promise);
-            if !is_truthful(newest.as_ref(), &promise) {
-                self.oracle
-                    .fail(format!("{at} answers {newest:?}, but it was promised: {promise:?}"));
-            }
-        }
-    }
-
-    /// After a false partner-down two logs go on, whose times cannot be compared. Then only the side
-    /// of the promise answers.
-    fn newest_answer(&self, promise: &Promise) -> (Option<Binding>, u64) {
-        let (address, is_split) = (promise.address, self.oracle.was_asserted_falsely());
-        let running = self.machines.iter().filter(|machine| {
-            machine.up && (!is_split || machine.member.status().epoch == promise.epoch)
-        });
-        let answers = running.map(|machine| {
-            let binding = machine.member.with_view(|view| view.binding(address).cloned());
-            (binding, machine.id)
-        });
-        answers.max_by_key(|(binding, _)| binding.as_ref().map(|b| b.cltt)).unwrap_or((None, 0))
-    }
-
     /// Ends all faults. From here on the cluster must recover by itself.
     pub(crate) async fn mend(&mut self) {
         self.oracle.note(|| "everything is mended".to_owned());
@@ -242,13 +203,28 @@ impl World {
         until::<SimRuntime>("operators have their answers", is_done).await;
     }
 
-    /// Ends the run. Checks invariants 4 to 6, and every promise that still runs.
-    pub(crate) async fn settle(&mut self) {
+    /// Ends all faults and drains, and waits until every member has a quorum and votes.
+    pub(crate) async fn recover(&mut self) {
         self.mend().await;
         self.undrain().await;
         for machine in &self.machines {
             in_quorum(&machine.member).await;
         }
+        until::<SimRuntime>("all vote and are whole", || self.all_vote_and_are_whole()).await;
+    }
+
+    pub(crate) fn all_vote_and_are_whole(&self) -> bool {
+        self.machines.iter().map(|machine| &machine.member).all(|member| {
+            let all_vote = member.status().members.iter().all(|seen| seen.voter);
+            let view = member.view();
+            let globals = view.globals();
+            all_vote && globals.draining.is_empty() && member.incomplete(globals).is_none()
+        })
+    }
+
+    /// Ends the run. Checks invariants 4 to 6, and every promise that still runs.
+    pub(crate) async fn settle(&mut self) {
+        self.recover().await;
         until::<SimRuntime>("journals are empty and ledgers equal", || {
             self.are_equal() && self.machines.iter().all(Machine::journal_is_empty)
         })
@@ -258,7 +234,10 @@ impl World {
             self.oracle.check_kept(machine.id, &machine.member.view(), lease_time);
         }
         self.check_answers();
+        let conflicts = self.machines[0].member.view().globals().conflicts;
+        self.oracle.count(|counts| counts.conflicts += conflicts);
         self.clients.renew_all(&self.machines).await;
+        self.check_waits_end().await;
     }
 
     fn are_equal(&self) -> bool {
@@ -300,8 +279,4 @@ impl World {
             drop(machine.member.abandon().await);
         }
     }
-}
-
-fn is_truthful(answer: Option<&Binding>, promise: &Promise) -> bool {
-    answer.is_some_and(|binding| binding.client == super::clients::key(promise.client))
 }
