@@ -25,7 +25,8 @@ struct Suite {
 #[derive(Default)]
 pub(crate) struct Suites {
     programs: BTreeSet<String>,
-    tests: BTreeMap<String, Vec<Suite>>,
+    /// The key is the profile, and the suite if only one was built.
+    tests: BTreeMap<(String, Option<String>), Vec<Suite>>,
 }
 
 impl Suites {
@@ -43,11 +44,17 @@ impl Suites {
         selection: Selection,
         arguments: &str,
     ) -> Result<Vec<(String, String)>> {
-        if !self.tests.contains_key(profile) {
-            self.tests.insert(profile.to_owned(), build_tests(profile)?);
+        // Optimizing the tests of every crate takes longer than most parts run.
+        let only = match selection {
+            Selection::Suite(name) if profile != "dev" => Some(name),
+            _ => None,
+        };
+        let key = (profile.to_owned(), only.map(str::to_owned));
+        if !self.tests.contains_key(&key) {
+            self.tests.insert(key.clone(), build_tests(profile, only)?);
         }
         let mut commands = Vec::new();
-        for suite in &self.tests[profile] {
+        for suite in &self.tests[&key] {
             let filter = match selection {
                 Selection::Suite(name) if name == suite.name => String::new(),
                 Selection::Remaining if !parts::gate_names(&suite.name) => String::new(),
@@ -91,12 +98,12 @@ impl Suite {
     }
 }
 
-fn build_tests(profile: &str) -> Result<Vec<Suite>> {
-    let json = "--message-format=json-render-diagnostics";
+fn build_tests(profile: &str, only: Option<&str>) -> Result<Vec<Suite>> {
+    let mut arguments = vec!["test", "--no-run", "--message-format=json-render-diagnostics"];
+    arguments
+        .extend(only.map_or(vec!["--lib", "--bins", "--test", "*"], |name| vec!["--test", name]));
     let mut suites = Vec::new();
-    for line in
-        cargo(profile, &["test", "--no-run", "--lib", "--bins", "--test", "*", json])?.lines()
-    {
+    for line in cargo(profile, &arguments)?.lines() {
         let message: Value = serde_json::from_str(line).context("cargo's output is not JSON")?;
         if message["profile"]["test"] == true
             && let Some(program) = message["executable"].as_str()
