@@ -92,3 +92,23 @@ fn a_member_that_the_backup_lacks_stops_and_hands_over_although_its_id_is_reused
     }
     hands_over(&cluster, 1, address)
 }
+
+// proves [AV-E3]
+#[test]
+fn a_second_restore_of_one_backup_raises_the_alert_where_it_meets_the_first() -> Result<()> {
+    let (mut cluster, backup) = grown_after_backup()?;
+    let address = Client::new(1).obtain(&cluster.relay(1, 0)?)?.yiaddr;
+    cluster.members[..2].iter_mut().try_for_each(MemberProcess::kill)?;
+    fs::remove_dir_all(cluster.members[1].data_dir())?;
+    restore(&mut cluster.members[1], &backup)?;
+    cluster.members[1].kill()?;
+    restore(&mut cluster.members[2], &backup)?;
+    cluster.members[0].start()?;
+    is_replaced(&cluster.members[0])?;
+    hands_over(&cluster, 0, address)?;
+    cluster.members[1].start()?;
+    wait::until("the alert", TIMEOUT, || {
+        (cluster.members[1].metric("leasehold_second_cluster", &[]).ok()?? == 1.0).then_some(())
+    })
+    .with_context(|| cluster.last_words())
+}

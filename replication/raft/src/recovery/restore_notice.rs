@@ -28,9 +28,20 @@ use bytes::Bytes;
 use openraft::AsyncRuntime;
 use replication_ledger::{LedgerView, MemberId, VpnNumber, renews_only_its_own};
 use replication_member::{Event, ReplacedReason};
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
+
+/// The answer to a notice. Releases before 0.3.0 know only the first two.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Answer {
+    /// The receiver is no former member. A new member may have the address of one.
+    Unconcerned = 0,
+    Replaced = 1,
+    /// The receiver runs in a higher lineage, perhaps after another restore of the same backup.
+    Outranks = 2,
+}
 
 /// Says that a cluster goes on in a newer lineage.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,11 +100,19 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 let Some(notice) = notice.filter(|notice| !notice.is_empty()) else { break };
                 let address = &node.address;
                 match self.send_notice(&notice, address).await {
-                    Ok(true) => tracing::warn!(event = "former_member_replaced", member, address),
-                    // A new member may have the address of a former one.
-                    Ok(false) => (),
-                    Err(TransportError::Peer { reason }) if refused.insert(*member) => {
-                        tracing::error!(event = "former_member_runs", member, address, reason);
+                    Ok(Answer::Replaced) => {
+                        tracing::warn!(event = "former_member_replaced", member, address);
+                    }
+                    // After a partner-down, this member's own lineage outranks its notice, too.
+                    Ok(Answer::Outranks) if self.is_of_own_lineage(notice) => {
+                        self.met_other_lineage(MemberId(*member));
+                    }
+                    Ok(_) => (),
+                    Err(TransportError::Peer { reason }) => {
+                        self.met_other_lineage(MemberId(*member));
+                        if refused.insert(*member) {
+                            tracing::error!(event = "former_member_runs", member, address, reason);
+                        }
                     }
                     // It is down, or was replaced before.
                     Err(error) => tracing::trace!(event = "notice_not_sent", member, %error),
@@ -114,38 +133,44 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if is_waiting { FormerMembers::new() } else { former.clone() }
     }
 
-    /// Returns true if this notice has replaced the member at this address.
-    async fn send_notice(&self, notice: &Bytes, address: &str) -> Result<bool, TransportError> {
+    fn is_of_own_lineage(&self, notice: Bytes) -> bool {
+        Notice::decode(notice).is_ok_and(|it| Some(it.lineage) == self.identity.lineage())
+    }
+
+    async fn send_notice(&self, notice: &Bytes, address: &str) -> Result<Answer, TransportError> {
         let lane = self.open_join_lane(address, self.peers.transport().authority()).await?;
         let answer = lane.call(kind::NOTICE, notice.clone(), limits::LAST_CALL_TIMEOUT).await?;
-        Ok(Reader::new("answer to a notice", answer).bool()?)
+        let code = Reader::new("answer to a notice", answer).u8()?;
+        let known = [Answer::Replaced, Answer::Outranks].into_iter().find(|it| *it as u8 == code);
+        Ok(known.unwrap_or(Answer::Unconcerned))
     }
 
     /// Accepts the notice that this member's cluster was restored, or says why not.
     pub(crate) fn receive_notice(&self, body: Bytes) -> Result<Bytes, String> {
         let notice = Notice::decode(body.clone()).map_err(|error| error.to_string())?;
-        if !self.check_notice(&notice)? {
-            return Ok(Bytes::from_static(&[0]));
+        let answer = self.check_notice(&notice)?;
+        if answer == Answer::Replaced {
+            let stored = self.log.put_mark(NOTICE, body, Some(Box::new(|_| ())));
+            self.notify(Event::Refused(ReplacedReason::NewerEpoch));
+            stored.map_err(|error| error.to_string())?;
         }
-        let stored = self.log.put_mark(NOTICE, body, Some(Box::new(|_| ())));
-        self.notify(Event::Refused(ReplacedReason::NewerEpoch));
-        stored.map(|()| Bytes::from_static(&[1])).map_err(|error| error.to_string())
+        Ok(Bytes::copy_from_slice(&[answer as u8]))
     }
 
-    /// Returns true if the notice replaces this member, and false if this member belongs to the new
-    /// lineage itself, or to a newer one.
-    fn check_notice(&self, notice: &Notice) -> Result<bool, String> {
+    /// An error means that this member is of a lower lineage, and goes on.
+    fn check_notice(&self, notice: &Notice) -> Result<Answer, String> {
         let Notice { lineage, writer, key, signature } = notice;
         let own = self.identity.lineage().filter(|own| own.cluster == lineage.cluster);
-        let own = own.ok_or("it belongs to another cluster")?;
-        if (own.epoch, own.draw) >= (lineage.epoch, lineage.draw) {
-            return Ok(false);
+        match own.map(|own| (own.epoch, own.draw).cmp(&(lineage.epoch, lineage.draw))) {
+            None | Some(Ordering::Equal) => return Ok(Answer::Unconcerned),
+            Some(Ordering::Greater) => return Ok(Answer::Outranks),
+            Some(Ordering::Less) => {}
         }
         if !self.identity.is_key_of_server(*writer, key) {
             return Err(format!("member {writer}, which wrote the backup, is no server here"));
         }
         match is_signed(key, &signed_octets(*lineage), signature) {
-            true => Ok(true),
+            true => Ok(Answer::Replaced),
             false => Err("the signature is wrong".to_owned()),
         }
     }
