@@ -4,7 +4,7 @@
 //! renewed the same lease, ended it, or begun another one. Whatever the merge does to the binding,
 //! the time of these DHCPACKs must be in some holding (AV-J2).
 
-use super::Arrived;
+use super::{Arrived, TRUE_CLTT_SINCE};
 use crate::apply::Applying;
 use crate::leases::held_since::Ending;
 use crate::view::LedgerTable;
@@ -146,9 +146,14 @@ impl<T: LedgerTable> Applying<'_, T> {
 
     /// Keeps the part of the record's time that the committed holding lacks.
     fn keep_uncovered(&mut self, arrived: &Arrived, span: Span, held: &Binding) {
-        let begin = held.held_since.wall(&self.table.globals().wall_clock);
+        let globals = self.table.globals();
+        let begin = held.held_since.wall(&globals.wall_clock);
         if !arrived.is_of(held) {
-            self.keep_holding(arrived, begin.clamp(span.last, span.end));
+            // The client may have returned to the committed line. Its last transaction there is the
+            // only known bound for that move.
+            let has_returned = globals.version >= TRUE_CLTT_SINCE && begin < span.last;
+            let left = if has_returned { globals.wall_clock.wall_of(held.cltt) } else { begin };
+            self.keep_holding(arrived, left.clamp(span.last, span.end));
         } else if span.begin.plus_millis(TOLERANCE_MILLIS) < begin {
             self.keep_holding(arrived, begin.min(span.end));
         }

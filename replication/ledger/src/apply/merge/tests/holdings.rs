@@ -162,6 +162,19 @@ fn a_move_to_another_line_during_an_isolation_begins_another_holding() {
 
 // proves [AV-J2]
 #[test]
+fn a_visit_to_another_line_lasts_until_the_client_is_heard_on_its_first_one() {
+    let mut cluster = Cluster::without_b();
+    cluster.commit(A, Command::RaiseVersion { version: Version(8) });
+    let record = journaled(&cluster, 1, (3100, 3100), 6000);
+    cluster.now = NOW + 3200;
+    cluster.bind(A, 1, 1);
+    cluster.now = NOW + 3300;
+    cluster.merge(JournalRecord { details: Details::relayed(vec![1, 1, 9].into()), ..record });
+    assert_eq!(Vec::from_iter(cluster.table.holdings.iter().map(times)), [(3100, 3200)]);
+}
+
+// proves [AV-J2]
+#[test]
 fn a_release_from_before_a_pause_does_not_end_a_holding_that_was_renewed_since() {
     let mut cluster = Cluster::without_b();
     let record = released(journaled(&cluster, 1, (3100, 3200), 0));
