@@ -7,6 +7,7 @@ use anyhow::{Result, bail};
 use clap::Args;
 use ops_api::cluster::{CLUSTER_PATH, Cluster};
 use ops_api::waits::{RESUME_COMMAND, RESUME_PATH, Resume, WaitPage};
+use std::collections::BTreeSet;
 
 /// What a resumption does, and what the operator risks.
 pub(super) const RISK: &str = "Without the wait, clients that renew keep their addresses, and new \
@@ -41,7 +42,7 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
         return Ok(());
     }
     let stated = cluster.waits.iter().map(|wait| format!("You state that {}.\n", wait.statement));
-    let consequences = stated.collect::<String>() + RISK;
+    let consequences = String::from_iter(BTreeSet::from_iter(stated)) + RISK;
     if arguments.check {
         cluster.waits.iter().for_each(|wait| println!("{}", wait::text(wait)));
         println!("{RISK}");
