@@ -432,9 +432,8 @@ fn a_ledger_is_rebuilt_from_a_log_that_is_complete() -> Result<()> {
     clients.add(&cluster, 0, 5)
 }
 
-// proves [AV-F4]
-#[test]
-fn partner_down_at_a_damaged_server_of_a_pair_is_lossy() -> Result<()> {
+/// Returns a pair whose second server is dead, and whose first one has lost five of ten clients.
+fn damaged_and_alone() -> Result<(Cluster, Clients)> {
     let mut cluster = Cluster::start(2, false)?;
     let mut clients = Clients::default();
     clients.add(&cluster, 0, 5)?;
@@ -445,8 +444,29 @@ fn partner_down_at_a_damaged_server_of_a_pair_is_lossy() -> Result<()> {
     clients.add(&cluster, 0, 5)?;
     cluster.members[1].kill()?;
     lose_the_end(&mut cluster.members[0], len)?;
+    Ok((cluster, clients))
+}
+
+// proves [AV-F4]
+#[test]
+fn partner_down_at_a_damaged_server_of_a_pair_is_lossy() -> Result<()> {
+    let (cluster, clients) = damaged_and_alone()?;
     cluster.members[0].succeed(&["cluster", "partner-down", "--yes", "--renew-known-leases"])?;
     in_mode(&cluster.members[0], "sole")?;
     clients.first_renews(&cluster, 0)?;
     takes_no_new_client(&cluster, 0)
+}
+
+// proves [AV-F4] [AV-W4]
+#[test]
+fn after_partner_down_and_resume_a_damaged_server_renews_known_and_lost_leases() -> Result<()> {
+    let (cluster, mut clients) = damaged_and_alone()?;
+    cluster.members[0].succeed(&["cluster", "partner-down", "--yes"])?;
+    in_mode(&cluster.members[0], "sole")?;
+    cluster.members[0].succeed(&["cluster", "resume", "--yes"])?;
+    for (client, address) in &clients.0 {
+        let ack = cluster.relay(1, 0)?.exchange(&client.request_extension(*address), TIMEOUT)?;
+        ensure!((ack.kind(), ack.yiaddr) == (kind::ACK, *address), "{ack:?}");
+    }
+    clients.add(&cluster, 0, 1)
 }
