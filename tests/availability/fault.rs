@@ -94,6 +94,12 @@ impl Fault {
         }
     }
 
+    /// Protects the files that a command has written from [`Fault::PowerLoss`], which knows only
+    /// the syncs of the member's own process.
+    pub(crate) fn note_synced(member: &MemberProcess) -> Result<()> {
+        files::note_synced(&member.data_dir(), &synced_file(member))
+    }
+
     /// Lets it happen to member `id`; a flapping cable has flapped when this returns.
     pub(crate) fn strike(self, lab: &Lab, cluster: &mut Cluster, id: u64) -> Result<()> {
         let others = lab.others(id);

@@ -41,6 +41,16 @@ pub(crate) fn lose_unsynced(data_dir: &Path, notes: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Replaces the notes of [`lose_unsynced`]: all present files count as synced.
+pub(crate) fn note_synced(data_dir: &Path, notes: &Path) -> Result<()> {
+    let mut numbers = Vec::new();
+    for path in files_in(data_dir)? {
+        let found = path.metadata()?;
+        numbers.extend([found.ino(), found.len()].map(u64::to_ne_bytes));
+    }
+    Ok(fs::write(notes, numbers.concat())?)
+}
+
 /// Flips a bit in one file of a member, cuts the file, or deletes it. Returns what was done.
 pub(crate) fn damage(data_dir: &Path, seed: u64) -> Result<String> {
     let mut random = Random::new(seed);

@@ -1,9 +1,11 @@
 //! The DHCPv6 clients of the soak: routers that want an address and a prefix.
 //!
 //! They take turns. Most of them renew, some release, and some fall silent but use their leases to
-//! the end. A new router takes the place of each that leaves. Every Reply is checked on arrival.
+//! the end. A new router takes the place of each that leaves. Some move to another line, or restart
+//! several times in a row. Each server gets its copy of a message after its own delay, and sometimes
+//! twice. Every Reply is checked on arrival.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::{IpAddr, SocketAddrV6, UdpSocket};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -29,6 +31,10 @@ const TURN: Duration = Duration::from_millis(10);
 const RETRY: Duration = Duration::from_millis(250);
 /// A Release is given up after this time. All other messages are repeated until they are answered.
 const RELEASE_PATIENCE: Duration = Duration::from_secs(1);
+/// The longest delay on the way to a server, in milliseconds.
+const DELAY_MILLIS_MAX: usize = 200;
+/// How often a router restarts in one loop.
+const RESTARTS: u8 = 5;
 /// Replies of a kind that must follow a fault: proof that service went on.
 const REPLIES_ENOUGH: u64 = 3;
 
@@ -65,6 +71,9 @@ struct Router {
     /// The length has changed since the router's last exchange began, so its prefix may be taken back.
     is_renumbered: bool,
     exchanges: u32,
+    moves: u8,
+    /// The restarts that are left of its loop.
+    restarts: u8,
     asking: Option<Question>,
 }
 
@@ -101,7 +110,8 @@ impl Routers {
         Routers { state, _task }
     }
 
-    /// Says that the delegated length is being changed (`None`), or what it is at all members.
+    /// Says that the configuration changes. `length` is the delegated length at all members, or
+    /// `None` while that is being changed.
     pub(crate) fn expect_length(&self, length: Option<u8>) {
         let mut state = lock(&self.state);
         state.length = length;
@@ -168,6 +178,7 @@ fn relay(state: &Mutex<State>, servers: &[SocketAddrV6], stop: &AtomicBool) -> R
     let socket = UdpSocket::bind("[::]:547")?;
     socket.set_read_timeout(Some(TURN / 2))?;
     let (mut buffer, mut place, mut next_turn) = ([0; 1500], 0, Instant::now());
+    let mut paths: Vec<_> = servers.iter().map(|server| (server, 0, VecDeque::new())).collect();
     while !stop.load(Ordering::Relaxed) {
         let received = socket.recv_from(&mut buffer);
         let (mut state, now) = (lock(state), Instant::now());
@@ -179,10 +190,21 @@ fn relay(state: &Mutex<State>, servers: &[SocketAddrV6], stop: &AtomicBool) -> R
         }
         (place, next_turn) = ((place + 1) % ROUTERS as usize, now + TURN);
         state.turn(place, now);
+        let due: Vec<_> = state.routers.iter_mut().filter_map(|router| router.due(now)).collect();
         // Datagrams for a server without a link fill the socket's buffer, and then others are lost.
         socket.set_nonblocking(true)?;
-        for datagram in state.routers.iter_mut().filter_map(|router| router.due(now)) {
-            servers.iter().for_each(|server| drop(socket.send_to(&datagram, server)));
+        for (server, delay, queue) in &mut paths {
+            if place == 0 {
+                *delay = state.random.below(2) * state.random.below(DELAY_MILLIS_MAX);
+            }
+            for datagram in &due {
+                let copy = (now + Duration::from_millis(*delay as u64), datagram.clone());
+                queue
+                    .extend(std::iter::repeat_n(copy, 1 + usize::from(state.random.below(8) == 0)));
+            }
+            while let Some((_, datagram)) = queue.pop_front_if(|(at, _)| *at <= now) {
+                drop(socket.send_to(&datagram, *server));
+            }
         }
         socket.set_nonblocking(false)?;
     }
@@ -206,9 +228,14 @@ impl State {
         match self.random.below(100) {
             _ if leases.is_empty() => router.ask(kind::SOLICIT, &[], now),
             0..2 if !self.is_resting => router.replace(),
-            2..25 if !self.is_resting => {
-                leases.iter().for_each(|lease| self.holders.ended(router.number, lease));
-                router.ask(kind::RELEASE, &leases, now);
+            draw @ 2..25 if !self.is_resting => {
+                router.restarts = if draw == 2 { RESTARTS } else { 0 };
+                router.release(&mut self.holders, now);
+            }
+            // [AV-S2] A lease takes a new identity only on its stored line.
+            25..28 if !self.is_resting && router.is_content(self.length) => {
+                router.moves = router.moves.wrapping_add(1);
+                router.ask(kind::RENEW, &leases, now);
             }
             _ => router.ask(kind::RENEW, &leases, now),
         }
@@ -227,6 +254,11 @@ impl State {
         let given = [answer.addresses(), answer.prefixes()].concat();
         match question.packet.kind {
             kind::SOLICIT => router.ask(kind::REQUEST, &given, now),
+            kind::RELEASE if router.restarts > 0 => {
+                router.restarts -= 1;
+                router.leases.clear();
+                router.ask(kind::SOLICIT, &[], now);
+            }
             kind::RELEASE => router.replace(),
             asked => {
                 let is_renumbered = question.was_renumbered || router.is_renumbered;
@@ -235,6 +267,9 @@ impl State {
                 let taken = router.take_reply(answer, kept_length, &mut self.holders, now);
                 taken.with_context(|| format!("{server} answered message type {asked}"))?;
                 *self.replies.entry((server, asked)).or_default() += u64::from(given.len() >= 2);
+                if router.restarts > 0 && !router.leases.is_empty() {
+                    router.release(&mut self.holders, now);
+                }
             }
         }
         Ok(())
@@ -248,6 +283,11 @@ impl Router {
 
     fn replace(&mut self) {
         *self = Router::new(self.number + ROUTERS);
+    }
+
+    fn release(&mut self, holders: &mut Holders6, now: Instant) {
+        self.leases.iter().for_each(|lease| holders.ended(self.number, lease));
+        self.ask(kind::RELEASE, &self.leases.clone(), now);
     }
 
     /// True if it has an address, and a prefix of today's length only.
@@ -266,7 +306,11 @@ impl Router {
         self.exchanges += 1;
         let (addresses, prefixes): (Vec<_>, Vec<_>) =
             leases.iter().map(|lease| (lease.address, lease.len)).partition(|(_, len)| *len == 128);
-        let mut packet = Packet6 { xid: self.exchanges, ..Client6::new(self.number).message(kind) }
+        let mut client = Client6::new(self.number);
+        let line =
+            client.relay_options.iter_mut().filter(|(code, _)| *code == option::INTERFACE_ID);
+        line.for_each(|(_, interface)| interface.push(self.moves));
+        let mut packet = Packet6 { xid: self.exchanges, ..client.message(kind) }
             .with_ia(option::IA_NA, 1, &addresses)
             .with_ia(option::IA_PD, 2, &prefixes);
         packet.layers[0].link = LINK;

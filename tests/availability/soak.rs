@@ -8,10 +8,17 @@
 //! to. A round of events ends with the checks of every story, for all DHCPACKs since the beginning
 //! (`stage.rs`). Clients of DHCPv6 come and go all the time, too (`routers.rs`).
 //!
+//! In the last third, members are also replaced, and each round ends with one or two recoveries of
+//! the whole cluster (`soak/recoveries.rs`). They come last, because their resumption changes the
+//! rules for two hours.
+//!
 //! The clients of the load never share a line or a relay agent with an attacker. The seed repeats
 //! the order of events, but not their timing. So a failure may need several runs.
 //!
 //! `SOAK_SECONDS` and `SOAK_SEED` in the environment set the length and the seed.
+
+mod recoveries;
+mod work;
 
 use std::path::PathBuf;
 use std::thread::JoinHandle;
@@ -22,17 +29,16 @@ use tests::client::{Client, Relay};
 use tests::cluster::has_its_share;
 use tests::lab::relay;
 use tests::load::AckTail;
-use tests::member::{MemberProcess, Role};
+use tests::member::Role;
 use tests::random::Random;
-use tests::requestor::{Key, bulk_query};
-use tests::stream::{Connection, Framing};
 use tests::tier::is_long;
 use tests::wait;
 
+use self::work::Network;
 use crate::attack::Attack;
 use crate::fault::Fault;
-use crate::routers::{self, Routers};
-use crate::stage::{self, Shape, Stage, hold_rest, wall_us};
+use crate::routers::Routers;
+use crate::stage::{Shape, Stage, hold_rest, wall_us};
 use crate::stories;
 
 /// Length of the events together, if `SOAK_SECONDS` does not say.
@@ -54,15 +60,10 @@ const DESCRIPTORS_MAX: usize = 256;
 const RATE: f64 = 300.0;
 /// Clients come and go, and most of them stay: addresses change hands.
 const WORK: &str = "dora=4,renew=9,release=3,query-ip=2,query-mac=2";
-/// Many fewer addresses than the stories have, so that released ones are needed again.
-const POOL: &str = "10.16.1.0-10.16.48.255";
 /// The first number of the clients that check invariant 7.
 const ODD_CLIENTS: u32 = 0x0200_0000;
 /// The version of this release. The next releases are this one, pretending.
 const VERSION: u64 = 8;
-
-/// The lengths that the prefix pool delegates in turn.
-const LENGTHS: [u8; 3] = [56, 60, 58];
 
 const FAULTS: [Fault; 7] = [
     Fault::Kill,
@@ -74,42 +75,17 @@ const FAULTS: [Fault; 7] = [
     Fault::Deaf,
 ];
 
-/// The work of an operator.
-#[derive(Clone, Copy, Debug)]
-enum Work {
-    /// A member is drained, stopped and started.
-    Restart,
-    /// The same, and it is of the next release when it comes back.
-    Upgrade,
-    Configure,
-    /// The delegated length changes, and a server is partitioned from the others.
-    Renumber,
-    Backup,
-    /// Another server leads.
-    Transfer,
-    /// A concentrator reads all leases.
-    Bulk,
-}
-
-const WORKS: [Work; 8] = [
-    Work::Restart,
-    Work::Upgrade,
-    Work::Upgrade,
-    Work::Configure,
-    Work::Renumber,
-    Work::Backup,
-    Work::Transfer,
-    Work::Bulk,
-];
-
 struct Soak {
     stage: Stage,
     random: Random,
     start: Instant,
     /// The release of each member.
     releases: Vec<u64>,
-    /// The present delegated length is first.
-    lengths: [u8; 3],
+    network: Network,
+    /// True if the backup is of the present members.
+    has_backup: bool,
+    /// Recoveries begin at this time.
+    recoveries_from: Instant,
     /// The most resident octets of a member, once the first ones are warm.
     resident_max: Option<u64>,
 }
@@ -135,26 +111,23 @@ pub(crate) fn play() -> Result<()> {
     let mut random = Random::new(seed);
     let shape = random.pick(&[Shape::Pair, Shape::PairWithWitness, Shape::Three]);
     println!("soak: {shape:?}");
-    let mut stage = Stage::set(shape, &network(1, LENGTHS[0]), Fault::PowerLoss)?;
+    let network = Network::default();
+    let mut stage = Stage::set(shape, &network.text(), Fault::PowerLoss)?;
     stage.routers =
-        Some(Routers::start(stage.lab.clients(), stage.cluster.servers6(), LENGTHS[0], seed));
+        Some(Routers::start(stage.lab.clients(), stage.cluster.servers6(), network.length(), seed));
     let releases = vec![VERSION; stage.cluster.members.len()];
     let mut soak = Soak {
         stage,
         random,
         start: Instant::now(),
         releases,
-        lengths: LENGTHS,
+        network,
+        has_backup: false,
+        recoveries_from: Instant::now() + duration * 2 / 3,
         resident_max: None,
     };
     let done = soak.go_on(duration).with_context(|| format!("SOAK_SEED={seed}"));
     done.with_context(|| soak.stage.cluster.last_words())
-}
-
-/// The configuration, with the last octet of the IPv4 router and the delegated length.
-fn network(router: usize, length: u8) -> String {
-    let pools = stage::NETWORK.replace("10.16.1.0-10.31.255.0", POOL);
-    pools.replace("[\"10.16.0.1\"]", &format!("[\"10.16.0.{router}\"]")) + &routers::network(length)
 }
 
 impl Soak {
@@ -179,6 +152,12 @@ impl Soak {
                 verdict.acks.len(),
                 verdict.changed_hands()
             ));
+            if Instant::now() >= self.recoveries_from {
+                (0..=self.random.below(2)).try_for_each(|_| self.recover())?;
+                self.routers().check(&self.stage.cluster.members)?;
+                self.stage.close(&earlier)?;
+                self.note("the recovered cluster has all leases");
+            }
             let file = self.stage.cluster.folder().join(format!("acks.{}", earlier.len()));
             std::fs::rename(self.stage.acks(), &file)?;
             earlier.push(file);
@@ -192,7 +171,11 @@ impl Soak {
         let attacker = attack.map(|attack| attack.start(&self.stage, self.random.draw()));
         let beside = attack.map_or(String::new(), |attack| format!(", beside {attack:?}"));
         let start = Instant::now();
-        if self.random.below(2) == 0 { self.fail(&beside) } else { self.work(&beside) }?;
+        match self.random.below(12) {
+            0 if start >= self.recoveries_from => self.replace(&beside),
+            0..6 => self.fail(&beside),
+            _ => self.work(&beside),
+        }?;
         let seconds = start.elapsed().as_secs() as u32 + 1;
         self.stage.ack_delay_seconds = self.stage.ack_delay_seconds.max(seconds);
         if attacker.is_some() {
@@ -254,109 +237,8 @@ impl Soak {
         })
     }
 
-    fn work(&mut self, beside: &str) -> Result<()> {
-        let work = self.random.pick(&WORKS);
-        let places = 0..self.releases.len();
-        let place = match work {
-            // The oldest one, so that no release is two ahead of another.
-            Work::Upgrade => places.min_by_key(|place| self.releases[*place]).unwrap_or(0),
-            _ => self.random.below(places.len()),
-        };
-        let name = self.stage.cluster.members[place].name.clone();
-        self.note(&format!("{work:?}, {name}{beside}"));
-        match work {
-            Work::Restart => self.restart(place),
-            Work::Upgrade => {
-                self.releases[place] += 1;
-                let release = self.releases[place].to_string();
-                let member = &mut self.stage.cluster.members[place];
-                member.set_environment("LEASEHOLD_PRETEND_VERSION", &release);
-                self.restart(place)
-            }
-            Work::Configure => {
-                let network = network(1 + self.random.below(250), self.lengths[0]);
-                self.stage.cluster.apply(&network)
-            }
-            Work::Renumber => self.renumber(),
-            Work::Backup => {
-                let file = self.stage.cluster.folder().join("backup");
-                let path = file.display().to_string();
-                let server = self.server();
-                server.succeed(&["cluster", "backup", &path, "--no-password"])?;
-                server.succeed(&["cluster", "restore", &path, "--check"])?;
-                Ok(std::fs::remove_file(file)?)
-            }
-            Work::Transfer => {
-                let server = self.server();
-                let id = server.id.to_string();
-                wait::success(|| server.succeed(&["cluster", "transfer", "--to", &id]).map(drop))
-            }
-            Work::Bulk => {
-                let server = self.server().addresses.leasequery;
-                let read = || {
-                    let mut connection =
-                        Connection::open_from(*relay(2).ip(), server, Framing::Two)?;
-                    connection.exchange(&bulk_query(&Key::All))
-                };
-                // A connection may lose its place to a new one.
-                let clients = self.stage.lab.clients();
-                let messages = wait::until("all leases", wait::TIMEOUT, || clients.run(read).ok())?;
-                ensure!(messages.len() > 48 * 256, "{} messages", messages.len());
-                Ok(())
-            }
-        }
-    }
-
     fn routers(&self) -> &Routers {
         self.stage.routers.as_ref().expect("the soak has routers")
-    }
-
-    /// The second server delegates the old length alone, while the majority delegates the new one.
-    /// A pair has no majority then, so it is partitioned just after the change.
-    fn renumber(&mut self) -> Result<()> {
-        self.routers().expect_length(None);
-        self.lengths.rotate_left(1);
-        let (network, stage) = (network(1, self.lengths[0]), &mut self.stage);
-        if !stage.shape.outvotes_one() {
-            stage.cluster.apply(&network)?;
-        }
-        Fault::Split.strike(&stage.lab, &mut stage.cluster, 2)?;
-        stage.isolated(2)?;
-        if stage.shape.outvotes_one() {
-            stage.cluster.apply(&network)?;
-        }
-        wait::hold(Duration::from_millis(self.random.below(HOLD_MILLIS_MAX) as u64));
-        Fault::Split.heal(&stage.lab, &mut stage.cluster, 2)?;
-        self.is_healthy()?;
-        self.routers().expect_length(Some(self.lengths[0]));
-        // Each server must have prefixes of the new length before the next fault.
-        self.stage.servers_but(0).try_for_each(|server| self.routers().served(Some(server.id)))
-    }
-
-    /// A server that the random numbers choose.
-    fn server(&mut self) -> &MemberProcess {
-        let members = &self.stage.cluster.members;
-        let servers = members.iter().filter(|member| member.role == Role::Server).count();
-        &members[self.random.below(servers)]
-    }
-
-    fn restart(&mut self, place: usize) -> Result<()> {
-        let cluster = &mut self.stage.cluster;
-        let id = cluster.members[place].id.to_string();
-        let is_server = cluster.members[place].role == Role::Server;
-        if is_server {
-            wait::success(|| cluster.members[place].succeed(&["cluster", "drain"]).map(drop))?;
-        }
-        let status = cluster.members[place].stop()?;
-        ensure!(status.success(), "m{id} ended with {status}");
-        self.stage.served(&AckTail::at_end(&self.stage.acks()), None)?;
-        let cluster = &mut self.stage.cluster;
-        cluster.members[place].start()?;
-        cluster.wait_ready()?;
-        if is_server {
-            wait::success(|| cluster.members[place].succeed(&["cluster", "undrain"]).map(drop))?;
-        }
-        Ok(())
     }
 
     /// Every member is ready, every server has its share, and clients are served.
@@ -364,7 +246,7 @@ impl Soak {
         let cluster = &self.stage.cluster;
         cluster.wait_ready()?;
         for server in cluster.members.iter().filter(|member| member.role == Role::Server) {
-            has_its_share(&cluster.members[0], server.id)?;
+            has_its_share(&cluster.members[0], self.stage.member_id(server.id))?;
         }
         self.stage.merged()?;
         self.stage.served(&AckTail::at_end(&self.stage.acks()), None)

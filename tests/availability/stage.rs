@@ -84,6 +84,8 @@ pub(crate) struct Stage {
     /// The clients of DHCPv6, if there are any.
     pub(crate) routers: Option<Routers>,
     load: Option<Background>,
+    /// The id of each member in the cluster. After a rejoin it differs from that in the lab.
+    member_ids: Vec<u64>,
 }
 
 impl Stage {
@@ -112,11 +114,29 @@ impl Stage {
             member.limit_descriptors(DESCRIPTORS);
             member.start()?;
         }
-        let stage = Stage { lab, cluster, shape, ack_delay_seconds: 0, routers: None, load: None };
+        let member_ids = cluster.members.iter().map(|member| member.id).collect();
+        let (ack_delay_seconds, routers, load) = (0, None, None);
+        let stage = Stage { lab, cluster, shape, ack_delay_seconds, routers, load, member_ids };
         stage.cluster.form()?;
         stage.cluster.apply(network)?;
         stage.cluster.wait_ready()?;
         Ok(stage)
+    }
+
+    /// Returns the id under which the cluster knows this member of the lab.
+    pub(crate) fn member_id(&self, id: u64) -> u64 {
+        self.member_ids[id as usize - 1]
+    }
+
+    pub(crate) fn unused_member_id(&self) -> u64 {
+        self.member_ids.iter().max().map_or(1, |id| id + 1)
+    }
+
+    /// Asks a member for its new id.
+    pub(crate) fn read_member_id(&mut self, place: usize) -> Result<()> {
+        let status = tests::cluster::status(&self.cluster.members[place])?;
+        self.member_ids[place] = status["member"].as_u64().context("no id")?;
+        Ok(())
     }
 
     /// Where the main load's ACKs are.
@@ -169,7 +189,12 @@ impl Stage {
             let enough = |kind: AckKind| seen.get(kind.name()).is_some_and(|n| *n >= ACKS_ENOUGH);
             (enough(AckKind::Dora) && enough(AckKind::Renew)).then_some(())
         })
-        .and_then(|()| self.routers.iter().try_for_each(|routers| routers.served(by)))
+        .and_then(|()| {
+            // [AV-Q7] An isolated server that can be outvoted leaves DHCPv6 to the others.
+            let defers = |id: &u64| self.shape.outvotes_one() && self.is_isolated(*id);
+            let mut routers = self.routers.iter();
+            routers.try_for_each(|routers| routers.served(by.filter(|id| !defers(id))))
+        })
         .with_context(|| self.cluster.last_words())
     }
 
@@ -198,21 +223,26 @@ impl Stage {
             .with_context(|| member.last_words())
     }
 
+    fn is_isolated(&self, id: u64) -> bool {
+        let member = &self.cluster.members[id as usize - 1];
+        member.metric("leasehold_mode", &["mode=\"isolated\""]).is_ok_and(|it| it == Some(1.0))
+    }
+
     /// Waits until a member says that it is isolated.
     pub(crate) fn isolated(&self, id: u64) -> Result<()> {
         let member = &self.cluster.members[id as usize - 1];
         wait::until(&format!("isolated m{id}"), wait::TIMEOUT, || {
-            let mode = member.metric("leasehold_mode", &["mode=\"isolated\""]).ok()??;
-            (mode == 1.0).then_some(())
+            self.is_isolated(id).then_some(())
         })
         .with_context(|| member.last_words())
     }
 
     /// Waits until a member has a quorum, under another leader than member `lost`.
     pub(crate) fn follows_another(&self, member: &MemberProcess, lost: u64) -> Result<()> {
+        let lost_id = self.member_id(lost);
         wait::until(&format!("a quorum without m{lost}"), wait::TIMEOUT, || {
             let status = tests::cluster::status(member).ok()?;
-            (status["mode"] == "quorum" && status["leader"].as_u64()? != lost).then_some(())
+            (status["mode"] == "quorum" && status["leader"].as_u64()? != lost_id).then_some(())
         })
         .with_context(|| self.cluster.last_words())
     }
