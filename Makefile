@@ -47,6 +47,7 @@ help:
 
 toolchain:
 	@tests/install-toolchain.sh
+	@tests/claim-target.sh
 
 compilers: toolchain
 	@tests/install-packages.sh build

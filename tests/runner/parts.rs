@@ -148,6 +148,7 @@ pub(crate) const PARTS: &[Part] = &[
             Script("doc", "storage/bin/cargo test --locked --workspace --doc"),
             Script("install-toolchain", "tests/install-toolchain-test.sh"),
             Script("with-rocksdb", "tests/with-rocksdb-test.sh"),
+            Script("claim-target", "tests/claim-target-test.sh"),
         ],
         ..QUICK
     },
