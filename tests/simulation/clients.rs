@@ -179,7 +179,11 @@ impl World {
             let max = limit.lease_seconds_max(time.boot, MCLT_SECONDS)?;
             bind.lease_seconds = bind.lease_seconds.min(max);
         }
-        node.journal.promise(number, &node.table, command, time, limit).ok()
+        let recorded = node.journal.promise(number, &node.table, command, time, limit);
+        if let Err(refusal) = &recorded {
+            trace!(self, "the journal of member {me} refuses it: {refusal:?}");
+        }
+        recorded.ok()
     }
 
     /// Chooses an address in one VPN as the allocator does: the reserved one, the one that the

@@ -98,7 +98,7 @@ impl Isolated {
     /// the member might not be allowed to give out.
     fn take_away(&mut self, applied: &Globals, journal: &Journal) {
         self.globals.buckets = BucketMap::default().shared_by(&[self.me]);
-        let singles = self.narrowing.single_addresses().chain(journal.new_addresses());
+        let singles = self.narrowing.single_addresses().chain(journal.allocated_addresses());
         let mut away: Vec<KeyRange> = singles.map(KeyRange::one).collect();
         away.extend(self.narrowing.ranges().iter().chain(&self.barred));
         away.extend(self.narrowing.keys_of_hosts(&applied.spaces).map(KeyRange::one));
@@ -335,7 +335,7 @@ impl Isolated {
         record: &JournalRecord,
         now: PromiseTime,
     ) -> Option<u64> {
-        if applied.binding(record.address).is_none() {
+        if applied.is_free(record.address) {
             // The address is no longer offered to new clients, and the search for free addresses
             // skips it.
             self.give_away(KeyRange::one(record.address));

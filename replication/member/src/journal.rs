@@ -99,6 +99,8 @@ pub(crate) struct Kept {
     first: Option<FirstTransaction>,
     /// The number of older records of the address that stay on the disk.
     former_holdings: u8,
+    /// True if the applied state had the address as free.
+    was_free: bool,
 }
 
 impl Kept {
@@ -236,6 +238,7 @@ impl Journal {
             off_millis: record.off_millis,
             first: record.first,
             former_holdings: former_holdings + u8::from(stays),
+            was_free: applied.is_free(address),
         };
         self.records.insert(address, kept);
         self.last_sequence = self.last_sequence.max(record.sequence);
@@ -338,6 +341,12 @@ impl Journal {
     pub(crate) fn new_addresses(&self) -> impl Iterator<Item = LeaseKey> + '_ {
         let new = self.records.iter().filter(|(_, kept)| kept.binding.changed_index == 0);
         new.map(|(address, _)| *address)
+    }
+
+    /// Addresses that have a record, and are free in the applied state. This includes those that
+    /// have had a client before.
+    pub(crate) fn allocated_addresses(&self) -> impl Iterator<Item = LeaseKey> + '_ {
+        self.records.iter().filter(|(_, kept)| kept.was_free).map(|(address, _)| *address)
     }
 
     /// How many more promises run for this class than in the applied state; negative if fewer.

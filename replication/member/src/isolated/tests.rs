@@ -242,6 +242,26 @@ fn a_promise_ends_by_its_limit_and_what_expired_is_not_revived_under_one() {
     check(40_041, PromiseLimit::Until(BootTime(90_000_000)), Err(Refusal::NotWhileIsolated));
 }
 
+// proves [AV-I2]
+#[test]
+fn an_address_that_had_a_former_client_is_not_free_after_a_promise() {
+    let (mut member, pool) = (IsolatedMember::new(&[], vec![]), range(1, 8));
+    member.table.amend(ip(2), |binding| binding.state = BindingState::Free);
+    let free = |it: &IsolatedMember| (it.view().next_free(A, pool), it.view().free_count(A, pool));
+    assert_eq!(free(&member), (Some(ip(2)), 3));
+    let record = member.promise(&bind(2, 7), 10);
+    assert_eq!(free(&member), (Some(ip(3)), 2));
+
+    member.isolated.update(&member.table, &member.journal, Narrowing::default());
+    assert_eq!(free(&member), (Some(ip(3)), 2), "after a change of the applied state");
+
+    let mut restarted = IsolatedMember::new(&[], vec![]);
+    restarted.journal = Journal::load(&member.table, A, [record].into_iter(), 1, at(20));
+    restarted.table = member.table;
+    restarted.isolated.update(&restarted.table, &restarted.journal, Narrowing::default());
+    assert_eq!(free(&restarted), (Some(ip(3)), 2), "after a restart");
+}
+
 // proves [AV-I3] [AV-I6]
 #[test]
 fn the_view_shows_the_journal_over_the_applied_state() {
