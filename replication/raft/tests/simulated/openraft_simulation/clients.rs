@@ -113,6 +113,11 @@ impl Clients {
                 copies.push((true_millis() + draws.below(DELAY_MILLIS_MAX), server.id, message));
             }
         }
+        // Another lineage cannot know that the first copy of a release was committed.
+        let epoch = |id| servers.iter().find(|it| it.id == id).map(|it| it.member.status().epoch);
+        if matches!(message, Message::End(..)) {
+            copies.retain(|(_, id, _)| epoch(*id) == epoch(first.id));
+        }
         self.oracle.count(|counts| counts.copies += copies.len() as u64);
         self.deliver(first, message, copies);
     }
