@@ -130,7 +130,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         name: "GrantUnsettled",
         breaks: "AV-Q5: space changes hands before its old owner is known to know",
         file: "replication/ledger/src/leases/reuse.rs",
-        text: "Some(last) => settled_by(globals, last, index),",
+        text: "Some(last) => globals.members.get(&last).is_none_or(|it| is_bound_by(globals, it, index)),",
         by: "Some(_) => return true,",
         noticed: Noticed::Story("PoolAfterBackup"),
     },

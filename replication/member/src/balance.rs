@@ -7,8 +7,8 @@
 use crate::limits;
 use replication_ledger::{
     Command, Globals, KeyRange, KeyUse, Layout, LeaseKey, LedgerView, MemberId, MemberRecord,
-    Ownership, authority_over, clear_parts, ipv6_wait, is_clear, may_grant, settled_everywhere,
-    waits_for_unseen, waits_for_unseen_in,
+    Ownership, authority_over, clear_parts, ipv6_wait, is_clear, may_grant, moves_are_suspended,
+    settled_everywhere, waits_for_unseen, waits_for_unseen_in,
 };
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -158,7 +158,7 @@ pub fn plan_disowns(
         if commands.len() >= limits::MOVES_MAX {
             break;
         }
-        if is_moving(globals, pool) {
+        if must_wait(globals, pool) {
             continue;
         }
         let mine = view.free_count(me, pool);
@@ -188,7 +188,7 @@ pub fn plan_last_addresses(
     let mut commands = Vec::new();
     for pool in starved.filter_map(pool_of).collect::<BTreeSet<_>>() {
         // Of two or more, `plan_disowns` gives half.
-        if view.free_count(me, pool) == 1 && !is_moving(globals, pool) {
+        if view.free_count(me, pool) == 1 && !must_wait(globals, pool) {
             let last = view.next_free(me, pool).map(KeyRange::one);
             let range = last.filter(|last| held_in(*last).is_empty());
             commands.extend(range.map(|range| Command::Disown { range }));
@@ -197,17 +197,19 @@ pub fn plan_last_addresses(
     commands
 }
 
-fn is_moving(globals: &Globals, pool: KeyRange) -> bool {
-    // IPv6 keys may wait for weeks (AV-S3, AV-S8). The rest of their pool is balanced meanwhile.
-    let may_wait = globals.spaces.is_ipv6(pool.vpn) && !waits_for_unseen(globals);
+/// True if a server should not disown addresses of this pool now.
+fn must_wait(globals: &Globals, pool: KeyRange) -> bool {
+    // Keys may wait for weeks (AV-S3, AV-S8). The rest of their pool is balanced meanwhile.
+    let may_wait = globals.spaces.is_ipv6(pool.vpn) || waits_for_unseen(globals);
     let serves = |id| globals.members.get(&id).is_some_and(MemberRecord::serves);
     let epoch_index = globals.assertion.map_or(0, |assertion| assertion.index);
-    globals.ownership.within(pool).any(|(_, ownership)| match ownership {
+    let is_moving = |(_, ownership)| match ownership {
         Ownership::Disowned { last, index } => {
             !may_wait || last.is_some_and(serves) && index > epoch_index
         }
         Ownership::Owned(_) | Ownership::Reserved => false,
-    })
+    };
+    moves_are_suspended(globals) || globals.ownership.within(pool).any(is_moving)
 }
 
 /// For a drained server: disowns everything that it owns, free or not, except for addresses on

@@ -7,8 +7,8 @@
 //! or its *authority must be over*.
 //!
 //! The waits of AV-Q4, AV-Q5 and AV-Q9 are decided only here. Only `apply` and the planning
-//! functions call this module. After a lossy recovery no address changes hands until all promises
-//! are over that the survivor never saw.
+//! functions call this module. After a lossy recovery no address is freed until all promises are
+//! over that the survivor never saw. Only the free addresses that it could use move meanwhile.
 //!
 //! The wait survives failures:
 //!
@@ -17,7 +17,7 @@
 //! - Removed members count until their authority is over.
 
 use crate::cluster::partner_down::{waits_for_unseen, waits_for_unseen_in};
-use crate::{Globals, KeyRange, MemberId, MemberRecord, Ownership, Timestamp};
+use crate::{Globals, KeyRange, MemberId, MemberRecord, Ownership, Timestamp, Version};
 
 /// True if this lost member cannot make promises without a quorum any more. Since its loss, the
 /// largest MCLT and the margin must have passed, with 1/1000 more for slow clocks.
@@ -44,25 +44,31 @@ pub fn settled_everywhere(globals: &Globals, index: u64) -> bool {
         && globals.servers().all(|(_, member)| is_bound_by(globals, member, index))
 }
 
-/// True if this server has settled the log index or has no authority left. A member that never
-/// existed counts as settled. Always false while a lossy recovery waits.
-pub fn settled_by(globals: &Globals, member: MemberId, index: u64) -> bool {
-    let bound = |member| is_bound_by(globals, member, index);
-    !waits_for_unseen(globals) && globals.members.get(&member).is_none_or(bound)
+/// True if no range can get a new owner. Before version 8, a lossy recovery stops all moves.
+pub fn moves_are_suspended(globals: &Globals) -> bool {
+    globals.version < Version(8) && waits_for_unseen(globals)
 }
 
 /// True if this range is disowned, and nobody can promise its keys any more.
 pub fn may_grant(globals: &Globals, range: KeyRange, ownership: Ownership) -> bool {
     let Ownership::Disowned { last, index } = ownership else { return false };
     let is_settled = match last {
-        Some(last) => settled_by(globals, last, index),
+        Some(last) => globals.members.get(&last).is_none_or(|it| is_bound_by(globals, it, index)),
         None => settled_everywhere(globals, index),
     };
-    // [AV-S8] Keys that a member of this epoch could give out may move while IPv6 still waits.
-    // Otherwise a new server would get none for weeks.
-    let was_usable = last.and_then(|last| globals.members.get(&last)).is_some_and(|it| !it.removed)
-        && globals.assertion.is_some_and(|assertion| index > assertion.index);
-    is_settled && (was_usable || !waits_for_unseen_in(globals, range.vpn))
+    is_settled
+        && !moves_are_suspended(globals)
+        && (was_usable(globals, ownership) || !waits_for_unseen_in(globals, range.vpn))
+}
+
+/// True if a present member could give out these keys after the last recovery, until they were
+/// disowned.
+// [AV-Q5] They need not wait for unseen promises. Otherwise a new server would have no free address
+// for the longest lease time.
+pub(crate) fn was_usable(globals: &Globals, ownership: Ownership) -> bool {
+    let Ownership::Disowned { last: Some(last), index } = ownership else { return false };
+    globals.members.get(&last).is_some_and(|it| !it.removed)
+        && globals.assertion.is_some_and(|assertion| index > assertion.index)
 }
 
 /// The servers that have not settled this log index, and still have authority.

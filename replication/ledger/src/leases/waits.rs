@@ -3,7 +3,7 @@
 //! Nothing here decides anything. The waits for a member's own phase are in `replication/member`.
 
 use crate::cluster::partner_down::{promised_in_this_epoch, renews_only_its_own, unseen_until};
-use crate::leases::reuse::{authority_end, unsettled_servers};
+use crate::leases::reuse::{authority_end, moves_are_suspended, unsettled_servers, was_usable};
 use crate::spaces::overlap::overlapping_bindings;
 use crate::{
     BindingState, Globals, KeyRange, LeaseKey, LedgerView, MemberId, Ownership, Timestamp,
@@ -63,8 +63,9 @@ pub fn wait_of(view: &impl LedgerView, address: LeaseKey) -> Option<Wait> {
     match globals.ownership.of(address)? {
         Ownership::Owned(owner) if globals.members.get(&owner)?.serves() => None,
         Ownership::Owned(owner) => unseen.or_else(|| for_owner(owner, u64::MAX)),
-        Ownership::Disowned { last: Some(owner), index } => {
-            unseen.or_else(|| for_owner(owner, index))
+        ownership @ Ownership::Disowned { last: Some(owner), index } => {
+            let moves = was_usable(globals, ownership) && !moves_are_suspended(globals);
+            unseen.filter(|_| !moves).or_else(|| for_owner(owner, index))
         }
         Ownership::Disowned { last: None, index } => {
             for_all(index).or_else(|| overlapped(view, address))

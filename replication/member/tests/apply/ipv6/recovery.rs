@@ -100,6 +100,32 @@ fn a_new_server_gets_prefixes_while_ipv6_waits() {
     assert_eq!([A, member].map(|owner| cluster.table.free_count(owner, pool)), [4, 3]);
 }
 
+// proves [AV-Q5]
+#[test]
+fn a_new_server_shares_the_survivors_addresses_during_the_wait() {
+    // Version 7 cannot move them, so the survivor keeps them.
+    for (version, expected) in [(7, [[4, 0], [7, 0]]), (8, [[2, 2], [4, 3]])] {
+        let (mut cluster, member) = (survivor(), MemberId(4));
+        cluster.command(A, Command::RaiseVersion { version: Version(version) });
+        let (name, role) = ("new".to_owned(), Role::Server);
+        cluster.done(A, Command::Enroll { member, name, role, server_identifier: None, key: None });
+        cluster.done(A, Command::ContactRestored { member, session: Session(1) });
+        for seconds in [1, 1, 4000, 1, 1] {
+            for command in plan_disowns(&cluster.table, A, |_| Vec::new()) {
+                cluster.done(A, command);
+            }
+            cluster.go_on(seconds, &[A, member]);
+        }
+        let free = [ip("10.0.0.1"), cluster.key(prefix("100::/56"))].map(|key| {
+            let pool = Layout::of(&cluster.table).pool_of(key).expect("a pool");
+            [A, member].map(|owner| cluster.table.free_count(owner, pool))
+        });
+        assert_eq!(free, expected, "version {version}");
+        assert_eq!(is_bound(cluster.bind(member, "10.0.0.4", 3)), version == 8);
+        assert_eq!(cluster.bind(member, "10.0.0.8", 2), refused(Refusal::Disowned), "it was B's");
+    }
+}
+
 // proves [AV-S8]
 #[test]
 fn after_a_resumption_ipv6_leases_are_adopted_for_longer() {
