@@ -58,6 +58,7 @@ struct State {
     length: Option<u8>,
     /// Routers finish what they do, and begin only what they need to have both leases.
     is_resting: bool,
+    may_move: bool,
     /// Replies with both leases, by server and by the type of the question.
     replies: BTreeMap<(IpAddr, u8), u64>,
     failure: Option<anyhow::Error>,
@@ -72,6 +73,8 @@ struct Router {
     is_renumbered: bool,
     exchanges: u32,
     moves: u8,
+    /// True until both leases were renewed on the new line.
+    is_moving: bool,
     /// The restarts that are left of its loop.
     restarts: u8,
     asking: Option<Question>,
@@ -98,6 +101,7 @@ impl Routers {
             random: Random::new(seed),
             length: Some(length),
             is_resting: false,
+            may_move: true,
             replies: BTreeMap::new(),
             failure: None,
         }));
@@ -116,6 +120,18 @@ impl Routers {
         let mut state = lock(&self.state);
         state.length = length;
         state.routers.iter_mut().for_each(|router| router.is_renumbered = true);
+    }
+
+    /// Keeps routers on their lines while `change` changes their identity at all members.
+    // [AV-S2] A lease takes a new identity only on its stored line.
+    pub(crate) fn change_identity(&self, change: impl FnOnce() -> Result<()>) -> Result<()> {
+        lock(&self.state).may_move = false;
+        self.until("the end of all moves", |state| state.routers.iter().all(|it| !it.is_moving))?;
+        change()?;
+        let length = lock(&self.state).length;
+        self.expect_length(length);
+        lock(&self.state).may_move = true;
+        Ok(())
     }
 
     /// Waits until new routers were served and old ones renewed, by this server or by any.
@@ -232,9 +248,8 @@ impl State {
                 router.restarts = if draw == 2 { RESTARTS } else { 0 };
                 router.release(&mut self.holders, now);
             }
-            // [AV-S2] A lease takes a new identity only on its stored line.
-            25..28 if !self.is_resting && router.is_content(self.length) => {
-                router.moves = router.moves.wrapping_add(1);
+            25..28 if self.may_move && !self.is_resting && router.is_content(self.length) => {
+                (router.moves, router.is_moving) = (router.moves.wrapping_add(1), true);
                 router.ask(kind::RENEW, &leases, now);
             }
             _ => router.ask(kind::RENEW, &leases, now),
@@ -262,6 +277,7 @@ impl State {
             kind::RELEASE => router.replace(),
             asked => {
                 let is_renumbered = question.was_renumbered || router.is_renumbered;
+                router.is_moving &= given.len() < 2;
                 let kept_length = self.length.filter(|_| !is_renumbered);
                 router.is_renumbered |= is_renumbered && answer.prefixes().is_empty();
                 let taken = router.take_reply(answer, kept_length, &mut self.holders, now);

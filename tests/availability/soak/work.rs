@@ -114,8 +114,11 @@ impl Soak {
             Work::Configure => {
                 self.network.router = 1 + self.random.below(250);
                 self.network.identity = self.random.pick(&IDENTITIES);
-                self.routers().expect_length(Some(self.network.length()));
-                self.stage.cluster.apply(&self.network.text())
+                let cluster = &self.stage.cluster;
+                self.routers().change_identity(|| {
+                    cluster.apply(&self.network.text())?;
+                    cluster.wait_level()
+                })
             }
             Work::Reserve => self.reserve(),
             Work::Renumber => self.renumber(),
