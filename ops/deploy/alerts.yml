@@ -41,7 +41,9 @@ groups:
         annotations:
           summary: "No DHCP server is serving clients, or Prometheus cannot reach any that is"
           action: "Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets."
+          description: "Clients cannot get or renew leases."
           page: docs/operate/monitoring.md#leaseholdnoserverserving
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoserverserving
       - alert: LeaseholdMemberDown
         expr: up{job="leasehold"} == 0
         for: 1m
@@ -49,7 +51,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           action: "Look at its log. The others serve its clients if a majority of the members is up."
+          description: "The member is down or cannot be scraped. Redundancy is reduced."
           page: docs/operate/monitoring.md#leaseholdmemberdown
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
       - alert: LeaseholdNoQuorum
         expr: max by (cluster) (leasehold_mode{mode=~"quorum|sole"}) == 0
         for: 15s
@@ -57,7 +61,9 @@ groups:
         annotations:
           summary: "No majority of the members is in contact"
           action: "Bring members or their network back. Until then, leases last for at most `cluster.mclt`."
+          description: "Clients get short leases, and configuration changes are refused. Only a pair without a witness can continue like this indefinitely."
           page: docs/operate/monitoring.md#leaseholdnoquorum
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoquorum
       - alert: LeaseholdIsolated
         expr: leasehold_mode{mode="isolated"} == 1
         for: 1m
@@ -65,7 +71,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} serves without a majority of the members"
           action: "Check the network between the members. Its leases are short, and the others do not know them yet."
+          description: "The server grants short leases that are stored only on its own disk."
           page: docs/operate/monitoring.md#leaseholdisolated
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolated
       - alert: LeaseholdIsolatedServiceEnds
         expr: |
           leasehold_isolated_service_remaining_seconds < 900
@@ -74,21 +82,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} will serve nobody in {{ $value | humanizeDuration }}"
           action: "Bring it into contact with a majority before that."
+          description: "Clients that reach only this server are about to lose service."
           page: docs/operate/monitoring.md#leaseholdisolatedserviceends
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolatedserviceends
       - alert: LeaseholdPartnerMayServe
         expr: leasehold_partner_may_serve == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} started without its partner, which may be serving separately"
           action: "Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop this one."
+          description: "If both servers are running, two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdpartnermayserve
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve
       - alert: LeaseholdSecondCluster
         expr: leasehold_second_cluster == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has met a separate copy of its cluster that keeps running"
           action: "Run `leasehold status` on it, and switch off the side that should not serve."
+          description: "Both clusters allocate from the same pools, so two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdsecondcluster
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
       - alert: LeaseholdJournalGrows
         expr: leasehold_journal_unmerged_records > 1000
         for: 1m
@@ -96,7 +110,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has given {{ $value }} leases that no other member knows"
           action: "Bring it into contact with the others, and do not delete its data directory."
+          description: "These leases are lost if the disk of this server fails."
           page: docs/operate/monitoring.md#leaseholdjournalgrows
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdjournalgrows
       - alert: LeaseholdSilent
         expr: leasehold_silent{reason!="disk failed"} == 1
         for: 30s
@@ -104,21 +120,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} serves nobody: {{ $labels.reason }}"
           action: "`leasehold cluster status` on it says what to do."
+          description: "The member answers no DHCP requests. Any other servers take over its clients."
           page: docs/operate/monitoring.md#leaseholdsilent
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsilent
       - alert: LeaseholdDiskFailed
         expr: leasehold_silent{reason="disk failed"} == 1
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.instance }} refuses writes, so it serves nobody"
           action: "Check the disk and its free space. Then restart the member."
+          description: "The member cannot store leases. Any other servers take over its clients."
           page: docs/operate/monitoring.md#leaseholddiskfailed
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskfailed
       - alert: LeaseholdFilesDamaged
         expr: leasehold_damaged_folders > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has set damaged files aside"
           action: "Read the errors in its log, and check the disk. Then empty the folder `damaged` of its data directory."
+          description: "The member has quarantined corrupt files. Its disk or memory may be failing."
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
       - alert: LeaseholdDiskSlow
         expr: |
           rate(leasehold_log_fsync_seconds_sum[2m]) / rate(leasehold_log_fsync_seconds_count[2m]) > 0.05
@@ -128,7 +150,9 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a write"
           action: "Find out what else uses the disk. Clients wait for each write."
+          description: "Slow writes delay every lease. The member stops serving while a write takes more than 1 second."
           page: docs/operate/monitoring.md#leaseholddiskslow
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskslow
       - alert: LeaseholdDiskNearlyFull
         expr: leasehold_disk_free_bytes < 1e9
         for: 1m
@@ -136,7 +160,9 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
           action: "Make room. A member whose disk is full serves nobody."
+          description: "The member stops serving when its disk is full."
           page: docs/operate/monitoring.md#leaseholddisknearlyfull
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddisknearlyfull
       - alert: LeaseholdNoContact
         # A member whose disk has failed leaves the others. Another alert says so.
         expr: |
@@ -150,7 +176,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and member {{ $labels.peer }} both run, but do not reach each other"
           action: "Check the network and the firewall between the two: TCP port 6747."
+          description: "The cluster is partitioned, and may not survive another failure."
           page: docs/operate/monitoring.md#leaseholdnocontact
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnocontact
       - alert: LeaseholdOneWayContact
         expr: leasehold_peer_one_way_contact == 1
         for: 1m
@@ -158,7 +186,9 @@ groups:
         annotations:
           summary: "Only one of {{ $labels.instance }} and member {{ $labels.peer }} can connect to the other"
           action: "`leasehold cluster status` says which one cannot. Check `peer.advertise` and the firewall."
+          description: "Clients are served, but the next leader election may fail."
           page: docs/operate/monitoring.md#leaseholdonewaycontact
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdonewaycontact
       - alert: LeaseholdMemberFarAway
         expr: max by (cluster) (leasehold_peer_round_trip_seconds and leasehold_peer_contact == 1) > 0.25
         for: 1m
@@ -166,7 +196,9 @@ groups:
         annotations:
           summary: "The round trip between two members takes {{ $value | humanizeDuration }}"
           action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
+          description: "Replies to clients are slow, and a failover may not succeed."
           page: docs/operate/monitoring.md#leaseholdmemberfaraway
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
       - alert: LeaseholdLinkSlow
         expr: leasehold_peer_slow_link == 1
         for: 1m
@@ -174,7 +206,9 @@ groups:
         annotations:
           summary: "Large messages of member {{ $labels.peer }} reach {{ $labels.instance }} too slowly"
           action: "`leasehold cluster status` there shows the pace. A cluster is made for at least 1 Mbit/s."
+          description: "Snapshots and large configuration changes delay replication."
           page: docs/operate/monitoring.md#leaseholdlinkslow
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
       - alert: LeaseholdClockSkew
         expr: max by (cluster) (abs(leasehold_peer_clock_skew_seconds)) > 5
         for: 1m
@@ -182,14 +216,18 @@ groups:
         annotations:
           summary: "The clocks of two members are {{ $value | humanizeDuration }} apart"
           action: "`leasehold cluster status` says which. Check time synchronisation there."
+          description: "Leases are not affected, but timestamps in logs and in the lease history are unreliable."
           page: docs/operate/monitoring.md#leaseholdclockskew
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclockskew
       - alert: LeaseholdCertificateEnds
         expr: leasehold_certificate_end_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
           action: "Replace the file that `leasehold cluster status` names, and run `systemctl reload leasehold`."
+          description: "API clients or leasequery requestors will reject the certificate once it expires."
           page: docs/operate/monitoring.md#leaseholdcertificateends
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdcertificateends
       - alert: LeaseholdPoolNearlyFull
         expr: leasehold:subnet_free:ratio < 0.05 or leasehold:subnet_free6:ratio < 0.05
         for: 5m
@@ -197,7 +235,9 @@ groups:
         annotations:
           summary: "Subnet {{ $labels.subnet }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its addresses left"
           action: "Add a pool to the subnet, or shorten the lease times."
+          description: "New clients get no address once the pools of this subnet are exhausted."
           page: docs/operate/monitoring.md#leaseholdpoolnearlyfull
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpoolnearlyfull
       - alert: LeaseholdNoAddress
         expr: sum by (cluster) (increase(leasehold_dhcp_drops_total{reason="no_address"}[5m])) > 0
         for: 1m
@@ -210,7 +250,9 @@ groups:
             {{- if lt $i 10 }}{{ $full.Labels.subnet }}{{ with $full.Labels.vpn }} in VPN {{ . }}{{ end }}{{ end }}
             {{- end }}
           action: "`leasehold why` names the clients. Add a pool to their subnet."
+          description: "New DHCPv4 clients in these subnets get no lease. Existing leases are renewed."
           page: docs/operate/monitoring.md#leaseholdnoaddress
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress
       - alert: LeaseholdClientsUnserved
         expr: max by (cluster, kind) (leasehold_problems{kind=~"unserved|unseen_leases|buffer"}) > 0
         for: 2m
@@ -218,7 +260,9 @@ groups:
         annotations:
           summary: "Not all clients are served ({{ $labels.kind }})"
           action: "`leasehold status` names the cause and what to do."
+          description: "Some clients get no lease, for a reason other than the configured policy."
           page: docs/operate/monitoring.md#leaseholdclientsunserved
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
       - alert: LeaseholdDefaultLimitRefuses
         expr: |
           sum by (cluster, key) (increase(leasehold_dhcp_default_limit_refusals_total[15m])
@@ -227,14 +271,18 @@ groups:
         annotations:
           summary: "The default of {{ $labels.key }} leaves clients without an address"
           action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+          description: "A line or MAC address has reached a default lease limit, and gets no further leases."
           page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
       - alert: LeaseholdLeaseConflict
         expr: max by (cluster) (increase(leasehold_lease_conflicts_total[5m])) > 0
         labels: { severity: critical }
         annotations:
           summary: "Two clients have the same address"
           action: "`leasehold lease conflicts` lists both. Release the wrong lease, or restart one client."
+          description: "Both clients may have connectivity problems until one gets another address."
           page: docs/operate/monitoring.md#leaseholdleaseconflict
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdleaseconflict
       - alert: LeaseholdLinkNotServed
         expr: leasehold_dhcp_interface_serving == 0 or leasehold_dhcp6_interface_serving == 0
         for: 1m
@@ -242,7 +290,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve the clients on {{ $labels.interface }}"
           action: "The event `interface_not_serving` in its log says why."
+          description: "Directly attached clients on this interface depend on the other servers."
           page: docs/operate/monitoring.md#leaseholdlinknotserved
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinknotserved
       - alert: LeaseholdWebhookFails
         expr: leasehold_hook_failed_requests > 0
         for: 10m
@@ -250,7 +300,9 @@ groups:
         annotations:
           summary: "The webhook at {{ $labels.host }} takes no events"
           action: "The event `hook_failed` in the log of the leader says why. Nothing is lost; the events wait."
+          description: "The receiver is missing lease events. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholdwebhookfails
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdwebhookfails
       - alert: LeaseholdDnsUpdatesFail
         # A server that does not answer is tried again after a minute, a refused update after up to an hour.
         expr: |
@@ -265,14 +317,18 @@ groups:
         annotations:
           summary: "Names of clients do not get into DNS: {{ $labels.result }}"
           action: "`leasehold dns list` shows the names, and the log of the leader says why."
+          description: "DNS records of clients are missing or outdated. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholddnsupdatesfail
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddnsupdatesfail
       - alert: LeaseholdAdminCallsRefused
         expr: increase(leasehold_admin_refused_calls_total[5m]) > 10
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} refuses calls of its admin port"
           action: "The event `admin_refused` names the sender. Give it a token, or close the port to it."
+          description: "A caller has no valid token. It may be misconfigured, or guessing tokens."
           page: docs/operate/monitoring.md#leaseholdadmincallsrefused
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdadmincallsrefused
 
   - name: leasehold-ipv6
     rules:
@@ -299,7 +355,9 @@ groups:
         annotations:
           summary: "Prefix pool {{ $labels.pool }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} has {{ $value | humanizePercentage }} of its prefixes left"
           action: "Add a prefix pool to its subnets, or shorten the valid lifetime."
+          description: "New routers get no delegated prefix once this pool is exhausted."
           page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdprefixpoolnearlyfull
       - alert: LeaseholdNoIpv6Lease
         expr: |
           sum by (cluster, reason) (increase(leasehold_dhcp6_refusals_total{reason=~"no_address|no_prefix"}[15m])
@@ -309,7 +367,9 @@ groups:
         annotations:
           summary: "DHCPv6 clients get no lease because their pools are full ({{ $labels.reason }})"
           action: "`leasehold status` names the pools and a client. Add a pool."
+          description: "New DHCPv6 clients get no address or prefix. Existing leases are renewed."
           page: docs/operate/monitoring.md#leaseholdnoipv6lease
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoipv6lease
       - alert: LeaseholdFamilyMissing
         expr: leasehold_problems{kind="missing_family"} > 0
         for: 5m
@@ -317,7 +377,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not serve an address family of the configuration"
           action: "Add `[dhcp]` or `[dhcp6]` to its member.toml, as `leasehold status` says."
+          description: "This server cannot take over the clients of that address family."
           page: docs/operate/monitoring.md#leaseholdfamilymissing
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
       - alert: LeaseholdDuidsChange
         expr: |
           sum by (cluster) (increase(leasehold_dhcp6_duid_changes_total[15m])) > 20
@@ -326,7 +388,9 @@ groups:
         annotations:
           summary: "IPv6 leases often pass from one DUID to another"
           action: "Check that one device is behind each identity of `identify_by`."
+          description: "Several devices may share one identity, and so one address or prefix."
           page: docs/operate/monitoring.md#leaseholdduidschange
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
   # A week of finer values would be too much for Prometheus with thousands of subnets.
   - name: leasehold-forecast
@@ -347,7 +411,9 @@ groups:
         annotations:
           summary: "{{ with $labels.pool }}Prefix pool {{ . }}{{ else }}Subnet {{ $labels.subnet }}{{ end }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} will be full within a week"
           action: "Add a pool to the subnet, or shorten the lease times."
+          description: "The forecast extends the usage trend of the last seven days."
           page: docs/operate/monitoring.md#leaseholdpoolfillsup
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpoolfillsup
 
   - name: leasehold-relay
     rules:
@@ -358,7 +424,9 @@ groups:
         annotations:
           summary: "The access concentrator {{ $labels.instance }} does not answer"
           action: "Look at its log. Its subscribers stay on line, but nobody new gets an address."
+          description: "New subscribers behind this concentrator get no address, and leases may not be renewed."
           page: docs/operate/monitoring.md#leaseholdrelaydown
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelaydown
       - alert: LeaseholdRelayOpen
         expr: leasehold_relay_open == 1 or leasehold_relay_open6 == 1
         for: 1m
@@ -366,7 +434,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} lets the packets of everybody pass"
           action: "The events `guard_opened` and `guard_refused` in its log say why."
+          description: "Source address validation is off, so subscribers can spoof addresses."
           page: docs/operate/monitoring.md#leaseholdrelayopen
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelayopen
       - alert: LeaseholdRelayServerSilent
         expr: leasehold_relay_server_silent == 1
         for: 1m
@@ -374,4 +444,6 @@ groups:
         annotations:
           summary: "DHCP server {{ $labels.server }} does not answer {{ $labels.instance }}"
           action: "Check that server and the way to it."
+          description: "Subscribers behind this concentrator depend on the other DHCP servers."
           page: docs/operate/monitoring.md#leaseholdrelayserversilent
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelayserversilent

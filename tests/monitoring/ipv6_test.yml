@@ -28,7 +28,9 @@ tests:
             exp_annotations:
               summary: Prefix pool homes has 4% of its prefixes left
               action: "Add a prefix pool to its subnets, or shorten the valid lifetime."
+              description: "New routers get no delegated prefix once this pool is exhausted."
               page: docs/operate/monitoring.md#leaseholdprefixpoolnearlyfull
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdprefixpoolnearlyfull
 
   - name: LeaseholdNoIpv6Lease
     interval: 1m
@@ -49,7 +51,9 @@ tests:
             exp_annotations:
               summary: DHCPv6 clients get no lease because their pools are full (no_prefix)
               action: "`leasehold status` names the pools and a client. Add a pool."
+              description: "New DHCPv6 clients get no address or prefix. Existing leases are renewed."
               page: docs/operate/monitoring.md#leaseholdnoipv6lease
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoipv6lease
 
   - name: LeaseholdFamilyMissing
     interval: 1m
@@ -66,7 +70,9 @@ tests:
             exp_annotations:
               summary: a does not serve an address family of the configuration
               action: "Add `[dhcp]` or `[dhcp6]` to its member.toml, as `leasehold status` says."
+              description: "This server cannot take over the clients of that address family."
               page: docs/operate/monitoring.md#leaseholdfamilymissing
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
 
   - name: LeaseholdDuidsChange
     interval: 1m
@@ -83,7 +89,9 @@ tests:
             exp_annotations:
               summary: IPv6 leases often pass from one DUID to another
               action: "Check that one device is behind each identity of `identify_by`."
+              description: "Several devices may share one identity, and so one address or prefix."
               page: docs/operate/monitoring.md#leaseholdduidschange
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
   - name: LeaseholdLinkNotServed
     interval: 1m
@@ -100,7 +108,9 @@ tests:
             exp_annotations:
               summary: a does not serve the clients on eth1
               action: "The event `interface_not_serving` in its log says why."
+              description: "Directly attached clients on this interface depend on the other servers."
               page: docs/operate/monitoring.md#leaseholdlinknotserved
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinknotserved
 
   - name: LeaseholdDefaultLimitRefuses
     interval: 1m
@@ -117,4 +127,6 @@ tests:
             exp_annotations:
               summary: The default of prefixes_per_line leaves clients without an address
               action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+              description: "A line or MAC address has reached a default lease limit, and gets no further leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

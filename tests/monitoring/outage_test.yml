@@ -30,7 +30,9 @@ tests:
             exp_annotations: &annotations
               summary: No DHCP server is serving clients, or Prometheus cannot reach any that is
               action: Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets.
+              description: "Clients cannot get or renew leases."
               page: docs/operate/monitoring.md#leaseholdnoserverserving
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoserverserving
           - { exp_labels: { severity: critical, cluster: removed }, exp_annotations: *annotations }
           - { exp_labels: { severity: critical, cluster: silent }, exp_annotations: *annotations }
           - { exp_labels: { severity: critical, cluster: witness }, exp_annotations: *annotations }
@@ -66,7 +68,9 @@ tests:
             exp_annotations:
               summary: a has met a separate copy of its cluster that keeps running
               action: Run `leasehold status` on it, and switch off the side that should not serve.
+              description: "Both clusters allocate from the same pools, so two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdsecondcluster
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
 
   - name: a sign that the partner serves separately is reported at once
     interval: 15s
@@ -81,4 +85,6 @@ tests:
             exp_annotations:
               summary: a started without its partner, which may be serving separately
               action: Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop this one.
+              description: "If both servers are running, two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdpartnermayserve
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve

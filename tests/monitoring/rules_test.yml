@@ -25,7 +25,9 @@ tests:
             exp_annotations:
               summary: The round trip between two members takes 300ms
               action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
+              description: "Replies to clients are slow, and a failover may not succeed."
               page: docs/operate/monitoring.md#leaseholdmemberfaraway
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
 
   - name: a slow link is named at its receiver
     interval: 15s
@@ -42,7 +44,9 @@ tests:
             exp_annotations:
               summary: Large messages of member 2 reach a too slowly
               action: "`leasehold cluster status` there shows the pace. A cluster is made for at least 1 Mbit/s."
+              description: "Snapshots and large configuration changes delay replication."
               page: docs/operate/monitoring.md#leaseholdlinkslow
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
 
   - name: a member that starts again at once disturbs nobody
     interval: 15s
@@ -66,7 +70,9 @@ tests:
             exp_annotations:
               summary: a does not answer
               action: Look at its log. The others serve its clients if a majority of the members is up.
+              description: "The member is down or cannot be scraped. Redundancy is reduced."
               page: docs/operate/monitoring.md#leaseholdmemberdown
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
 
   - name: members that are only out of reach for Prometheus are not out of contact
     interval: 15s
@@ -92,7 +98,9 @@ tests:
             exp_annotations:
               summary: "Names of clients do not get into DNS: no_zone"
               action: "`leasehold dns list` shows the names, and the log of the leader says why."
+              description: "DNS records of clients are missing or outdated. DHCP service is not affected."
               page: docs/operate/monitoring.md#leaseholddnsupdatesfail
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddnsupdatesfail
       - { eval_time: 100m, alertname: LeaseholdDnsUpdatesFail, exp_alerts: *no_zone }
 
   - name: clients without an address fire an alert, and a drained member does not
@@ -110,7 +118,9 @@ tests:
             exp_annotations:
               summary: Not all clients are served (unseen_leases)
               action: "`leasehold status` names the cause and what to do."
+              description: "Some clients get no lease, for a reason other than the configured policy."
               page: docs/operate/monitoring.md#leaseholdclientsunserved
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
 
   - name: one refusal by a default limit is enough
     interval: 15s
@@ -127,7 +137,9 @@ tests:
             exp_annotations:
               summary: The default of addresses_per_circuit_id leaves clients without an address
               action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+              description: "A line or MAC address has reached a default lease limit, and gets no further leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
 
   - name: clients without an address are reported with the subnets whose pools are full
     interval: 15s
@@ -162,4 +174,6 @@ tests:
             exp_annotations:
               summary: "Clients get no address because their pools are full: 10.1.0.0/24, 10.2.0.0/24 in VPN blue"
               action: "`leasehold why` names the clients. Add a pool to their subnet."
+              description: "New DHCPv4 clients in these subnets get no lease. Existing leases are renewed."
               page: docs/operate/monitoring.md#leaseholdnoaddress
+              runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress

@@ -52,6 +52,9 @@ fn every_alert_has_its_section_in_the_page() {
     let expected: Vec<String> =
         alerts.iter().map(|alert| format!("{PAGE}#{}", alert.to_lowercase())).collect();
     assert_eq!(values(&rules, "page"), expected, "the annotation `page` of each alert");
+    let installed = |page: &String| page.replace("docs/", "file:///usr/share/doc/leasehold/");
+    assert_eq!(values(&rules, "runbook_url"), expected.iter().map(installed).collect::<Vec<_>>());
+    assert_eq!(values(&rules, "description").len(), alerts.len(), "each alert has a description");
     let sections = page.lines().filter_map(|line| line.strip_prefix("### "));
     let sections: BTreeSet<&str> = sections.collect();
     let alerts: BTreeSet<&str> = alerts.iter().map(String::as_str).collect();
