@@ -57,7 +57,7 @@ groups:
       - alert: LeaseholdNoQuorum
         expr: max by (cluster) (leasehold_mode{mode=~"quorum|sole"}) == 0
         for: 15s
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: "No majority of the members is in contact"
           action: "Bring members or their network back. Until then, leases last for at most `cluster.mclt`."
@@ -116,7 +116,7 @@ groups:
       - alert: LeaseholdSilent
         expr: leasehold_silent{reason!="disk failed"} == 1
         for: 30s
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} serves nobody: {{ $labels.reason }}"
           action: "`leasehold cluster status` on it says what to do."
@@ -125,7 +125,7 @@ groups:
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsilent
       - alert: LeaseholdDiskFailed
         expr: leasehold_silent{reason="disk failed"} == 1
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} refuses writes, so it serves nobody"
           action: "Check the disk and its free space. Then restart the member."

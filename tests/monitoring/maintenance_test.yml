@@ -1,0 +1,37 @@
+# Maintenance and the failure of one member raise warnings, but no critical alert.
+rule_files: [../../ops/deploy/alerts.yml]
+evaluation_interval: 15s
+
+tests:
+  - name: one server of a pair reboots for five minutes, and starts slowly
+    interval: 15s
+    input_series:
+      - { series: 'up{job="leasehold", instance="a"}', values: 1x40 }
+      - { series: 'leasehold_mode{instance="a", mode="quorum"}', values: 1x3 0x27 1x8 }
+      - { series: 'leasehold_mode{instance="a", mode="isolated"}', values: 0x3 1x27 0x8 }
+      - { series: 'up{job="leasehold", instance="b"}', values: 1x3 0x19 1x16 }
+      - { series: 'leasehold_silent{instance="b", reason="starting"}', values: 0x3 stale _x19 1x7 0x8 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="LeaseholdIsolated", severity="warning"}', value: 1 }
+          - { labels: '{alertname="LeaseholdMemberDown", severity="warning"}', value: 1 }
+          - { labels: '{alertname="LeaseholdNoQuorum", severity="warning"}', value: 1 }
+          - { labels: '{alertname="LeaseholdSilent", severity="warning"}', value: 1 }
+
+  - name: a failed disk is critical only at the last server
+    interval: 15s
+    input_series:
+      - { series: 'up{job="leasehold", cluster="pair", instance="a"}', values: 1x10 }
+      - { series: 'leasehold_mode{cluster="pair", instance="a", mode="quorum"}', values: 1x10 }
+      - { series: 'leasehold_silent{cluster="pair", instance="b", reason="disk failed"}', values: 1x10 }
+      - { series: 'up{job="leasehold", cluster="single", instance="c"}', values: 1x10 }
+      - { series: 'leasehold_silent{cluster="single", instance="c", reason="disk failed"}', values: 1x10 }
+    promql_expr_test:
+      - expr: count by (cluster, alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{cluster="pair", alertname="LeaseholdDiskFailed", severity="warning"}', value: 1 }
+          - { labels: '{cluster="single", alertname="LeaseholdDiskFailed", severity="warning"}', value: 1 }
+          - { labels: '{cluster="single", alertname="LeaseholdNoServerServing", severity="critical"}', value: 1 }
