@@ -54,6 +54,30 @@ groups:
           description: "The member is down or cannot be scraped. Redundancy is reduced."
           page: docs/operate/monitoring.md#leaseholdmemberdown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
+      - alert: LeaseholdMemberMissing
+        # The other members report this one. If a target is down, LeaseholdMemberDown fires instead.
+        expr: |
+          max by (cluster, peer) (leasehold_peer_contact) == 0
+            unless on (cluster, peer) label_replace(leasehold_member_info, "peer", "$1", "member", "(.+)")
+            unless on (cluster) up{job="leasehold"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Member {{ $labels.peer }} is unreachable, and is not a Prometheus target"
+          action: "Find it with `leasehold cluster status`. Start it, or remove it with `leasehold cluster remove`."
+          description: "A missing member still counts towards the quorum, so the cluster tolerates one failure less."
+          page: docs/operate/monitoring.md#leaseholdmembermissing
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmembermissing
+      - alert: LeaseholdMemberDrained
+        expr: max by (cluster, member) (leasehold_member_drained) == 1
+        for: 2h
+        labels: { severity: warning }
+        annotations:
+          summary: "Member {{ $labels.member }} has been drained for more than two hours"
+          action: "When its maintenance is finished, run `leasehold cluster undrain {{ $labels.member }}`."
+          description: "A drained server does not take over if another one fails. A pair has no failover meanwhile."
+          page: docs/operate/monitoring.md#leaseholdmemberdrained
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdrained
       - alert: LeaseholdNoQuorum
         expr: max by (cluster) (leasehold_mode{mode=~"quorum|sole"}) == 0
         for: 15s

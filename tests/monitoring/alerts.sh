@@ -252,6 +252,25 @@ stage_member_down() {
   over
 }
 
+stage_drained() {
+  admin server1 cluster drain server2
+  fires "a server stays drained" LeaseholdMemberDrained
+  admin server1 cluster undrain server2
+  over
+}
+
+# The witness comes back empty and joins under a new ID, which leaves its old ID behind.
+stage_missing() {
+  end witness
+  empty_member witness 30
+  start witness
+  admin server1 cluster token | admin witness cluster join --peer 192.0.2.1:6747
+  write_authorities
+  fires "a member was reinstalled" LeaseholdMemberMissing
+  admin server1 cluster remove 3 --yes
+  over
+}
+
 stage_isolated() {
   local to=(--server 192.0.2.2:67)
   cut server2
@@ -478,6 +497,6 @@ is_in() { inside "$1" curl -ks "https://192.0.2.$(number "$1"):6780/readyz" | gr
 # shellcheck source=faults6.sh
 . "$here/faults6.sh"
 
-STAGES=${STAGES:-member_down isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board counted
-  pool6 family link6 relay6 counted6 conflict}
+STAGES=${STAGES:-member_down drained isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board counted
+  pool6 family link6 relay6 counted6 missing conflict}
 for stage in $STAGES; do "stage_$stage"; done

@@ -35,3 +35,34 @@ tests:
           - { labels: '{cluster="pair", alertname="LeaseholdDiskFailed", severity="warning"}', value: 1 }
           - { labels: '{cluster="single", alertname="LeaseholdDiskFailed", severity="warning"}', value: 1 }
           - { labels: '{cluster="single", alertname="LeaseholdNoServerServing", severity="critical"}', value: 1 }
+
+  - name: a drain is reported once, after two hours
+    interval: 1m
+    input_series:
+      - { series: 'leasehold_member_drained{instance="a", member="1"}', values: 1x30 0x100 }
+      - { series: 'leasehold_member_drained{instance="a", member="2"}', values: 1x130 }
+      - { series: 'leasehold_member_drained{instance="b", member="2"}', values: 1x60 stale }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="LeaseholdMemberDrained", alertstate="firing"}', eval_time: 110m, exp_samples: [] }
+      - expr: count by (alertname, member) (ALERTS{alertname="LeaseholdMemberDrained", alertstate="firing"})
+        eval_time: 125m
+        exp_samples:
+          - { labels: '{alertname="LeaseholdMemberDrained", member="2"}', value: 1 }
+
+  - name: a dead member is reported if no other alert covers it
+    interval: 1m
+    input_series:
+      - { series: 'leasehold_peer_contact{cluster="reinstalled", instance="a", peer="3"}', values: 0x10 }
+      - { series: 'leasehold_peer_contact{cluster="reinstalled", instance="b", peer="3"}', values: 0x10 }
+      - { series: 'leasehold_peer_contact{cluster="reachable", instance="a", peer="3"}', values: 0x10 }
+      - { series: 'leasehold_peer_contact{cluster="reachable", instance="b", peer="3"}', values: 1x10 }
+      - { series: 'leasehold_peer_contact{cluster="partitioned", instance="a", peer="3"}', values: 0x10 }
+      - { series: 'leasehold_member_info{cluster="partitioned", instance="c", member="3"}', values: 1x10 }
+      - { series: 'leasehold_peer_contact{cluster="target", instance="a", peer="3"}', values: 0x10 }
+      - { series: 'up{job="leasehold", cluster="target", instance="c"}', values: 0x10 }
+      - { series: 'leasehold_peer_contact{cluster="removed", instance="a", peer="3"}', values: 0 NaN NaN NaN NaN NaN NaN NaN }
+    promql_expr_test:
+      - expr: count by (cluster, peer) (ALERTS{alertname="LeaseholdMemberMissing", alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{cluster="reinstalled", peer="3"}', value: 1 }
