@@ -364,6 +364,9 @@ groups:
         expr: |
           leasehold:subnet_free_addresses6 / (leasehold:subnet_free_addresses6 + sum by (cluster, vpn, subnet) (
             max by (cluster, vpn, subnet, pool, state) (leasehold_leases6{kind="address", state!="free"})))
+      # Both address families. It is in this group because it needs the rule above.
+      - record: leasehold:subnet_utilization:ratio
+        expr: 1 - (leasehold:subnet_free:ratio or leasehold:subnet_free6:ratio) >= 0
       - record: leasehold:pool_free_prefixes
         expr: sum by (cluster, vpn, pool) (max by (cluster, vpn, pool, owner) (leasehold_free_prefixes))
       - record: leasehold:pool_used_prefixes
