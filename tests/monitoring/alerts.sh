@@ -497,6 +497,7 @@ is_in() { inside "$1" curl -ks "https://192.0.2.$(number "$1"):6780/readyz" | gr
 # shellcheck source=faults6.sh
 . "$here/faults6.sh"
 
-STAGES=${STAGES:-member_down drained isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board counted
-  pool6 family link6 relay6 counted6 missing conflict}
+# `counted6` precedes `counted`, whose IPv4 names would take all attempts to reach the DNS server.
+STAGES=${STAGES:-member_down drained isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board
+  pool6 family link6 relay6 counted6 counted missing conflict}
 for stage in $STAGES; do "stage_$stage"; done
