@@ -263,6 +263,9 @@ page docs/operate/certificates.md "Call the admin port from other machines"
 page docs/operate/certificates.md "Certificates of your own"
 page docs/operate/admin-port.md "Tokens of one member"
 page docs/operate/monitoring.md "Let Prometheus read the members"
+on a cp /usr/share/doc/leasehold/examples/alerts.yml /etc/prometheus/leasehold-alerts.yml
+page docs/operate/monitoring.md "Load the alerts and the dashboard"
+on a grep -q 'runbook_url: .*https://docs.example.net/leasehold/' /etc/prometheus/leasehold-alerts.yml
 
 connect office 192.0.2.30/24
 machine office package
