@@ -2,6 +2,7 @@
 
 use crate::clock::{Clocks, Entropy};
 use crate::consensus::RaftHandle;
+use crate::consensus::leadership::LeadershipChanges;
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{MemberAddress, Metrics};
 use crate::elections::Heard;
@@ -38,6 +39,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) clocks: Clocks,
     pub(crate) entropy: Arc<dyn Entropy>,
     pub(crate) raft: RaftHandle<RT, S>,
+    pub(crate) leadership: LeadershipChanges<RT>,
     pub(crate) peers: Peers<RT>,
     pub(crate) proposals: Arc<ProposalGate>,
     pub(crate) sending: Arc<Sending<RT, S>>,

@@ -15,6 +15,7 @@
 
 use crate::clock::Clocks;
 use crate::consensus::RaftHandle;
+use crate::consensus::leadership::LeadershipChanges;
 use crate::consensus::log_tail::{Curbs, LogTail};
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{Metrics, voter_sets};
@@ -57,6 +58,7 @@ pub(crate) struct Driver<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) sender: mpsc::UnboundedSender<Event>,
     pub(crate) requests: mpsc::UnboundedSender<DriverRequest>,
     pub(crate) raft: RaftHandle<RT, S>,
+    pub(crate) leadership: LeadershipChanges<RT>,
     pub(crate) ledger: Arc<S>,
     pub(crate) log: Arc<dyn LogStore>,
     pub(crate) clocks: Clocks,
@@ -85,7 +87,7 @@ const SHOWN_INTERVAL_MILLIS: i64 = 250;
 impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
     /// Runs until the member stops.
     pub(crate) async fn run(mut self) {
-        let mut leadership = self.raft.server_metrics();
+        let mut leadership = self.leadership.clone();
         let mut next: Vec<Event> = Vec::new();
         while !self.lifecycle.is_stopping() {
             let number = self.publication.load().standing.number;

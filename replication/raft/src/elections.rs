@@ -47,12 +47,12 @@ struct Timer<RT: AsyncRuntime> {
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// Task: sends heartbeats while this member leads, and begins an election when no leader does.
     pub(crate) async fn keep_a_leader(self: Arc<Self>, seed: u128) {
-        let mut changes = self.raft.server_metrics();
+        let (metrics, mut changes) = (self.raft.server_metrics(), self.leadership.clone());
         let mut timer: Timer<RT> =
             Timer { vote: None, since: RT::Instant::now(), draw: seed, has_tried_alone: false };
         while !self.lifecycle.is_stopping() {
             let (state, vote, voters) = {
-                let metrics = changes.borrow_and_update();
+                let metrics = metrics.borrow_watched();
                 let voters: Vec<u64> = metrics.membership_config.voter_ids().collect();
                 (metrics.state, metrics.vote, voters)
             };

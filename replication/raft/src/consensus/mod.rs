@@ -3,6 +3,7 @@
 pub(crate) mod codec;
 pub(crate) mod disk_ledger;
 pub(crate) mod entry_responder;
+pub(crate) mod leadership;
 pub(crate) mod log_adapter;
 pub(crate) mod log_tail;
 pub(crate) mod memory_ledger;

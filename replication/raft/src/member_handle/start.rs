@@ -3,6 +3,7 @@
 
 use super::{MemberHandle, Questions};
 use crate::clock::{Clock, Clocks, Entropy};
+use crate::consensus::leadership;
 use crate::consensus::log_adapter::LogAdapter;
 use crate::consensus::log_tail::LogTail;
 use crate::consensus::settings::raft_config;
@@ -189,6 +190,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         .await
         .map_err(stopped)?;
         started.started();
+        let leadership = leadership::watch::<RT, S>(&raft);
         let builder: Arc<EntryBuilder> = Arc::default();
         let sending = Arc::new(Sending {
             me: me.0,
@@ -213,6 +215,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             sender: events.clone(),
             requests,
             raft: raft.clone(),
+            leadership: leadership.clone(),
             ledger: Arc::clone(&ledger),
             log: Arc::clone(&log),
             clocks: clocks.clone(),
@@ -240,6 +243,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             clocks,
             entropy,
             raft,
+            leadership: leadership.clone(),
             peers,
             proposals,
             sending: Arc::clone(&sending),
@@ -258,7 +262,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         });
         drop(RT::spawn(Arc::clone(&context).serve(listener)));
         drop(RT::spawn(Arc::clone(&context).keep_a_leader(seed)));
-        drop(RT::spawn(Arc::clone(&sending).send_proposals()));
+        drop(RT::spawn(Arc::clone(&sending).send_proposals(leadership)));
         drop(RT::spawn(sending.write_entries()));
         drop(RT::spawn(Arc::clone(&context).report_to_peers()));
         drop(RT::spawn(Arc::clone(&context).notify_former_members()));

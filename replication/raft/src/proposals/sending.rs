@@ -11,6 +11,7 @@ use super::gate::ProposalGate;
 use crate::clock::Clocks;
 use crate::consensus::RaftHandle;
 use crate::consensus::entry_responder::{EntryProgress, EntryResponder};
+use crate::consensus::leadership::LeadershipChanges;
 use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{EncodedBatch, Types};
 use crate::lifecycle::Lifecycle;
@@ -83,9 +84,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Sending<RT, S> {
     }
 
     /// Task: sends this member's proposals to the leader.
-    pub(crate) async fn send_proposals(self: Arc<Self>) {
+    pub(crate) async fn send_proposals(self: Arc<Self>, mut leadership: LeadershipChanges<RT>) {
         const INTERVAL: Duration = Duration::from_millis(25);
-        let mut leadership = self.raft.server_metrics();
         let mut forwards: Arc<Forwards> = Arc::default();
         let mut last = Route::Nowhere;
         while !self.lifecycle.is_stopping() {

@@ -160,9 +160,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     async fn keep_voters(&self, mut stored: Option<Voters>) {
-        let mut changes = self.raft.server_metrics();
+        let (metrics, mut changes) = (self.raft.server_metrics(), self.leadership.clone());
         loop {
-            let membership = Arc::clone(&changes.borrow_and_update().membership_config);
+            let membership = Arc::clone(&metrics.borrow_watched().membership_config);
             let others = membership.voter_ids().filter(|id| *id != self.me().0);
             let others = others.filter_map(|id| Some((id, membership.get_node(&id)?.clone())));
             let voters = membership.log_id().map(|_| others.collect::<Voters>());
