@@ -42,7 +42,7 @@ pub fn plan_hand_over<'a>(
     let standing = all.bindings_from(LeaseKey::FIRST);
     let standing = standing
         .filter(move |binding| receiver.needs_log && binding.changed_index > known_index)
-        .filter(|binding| binding.state == BindingState::Active)
+        .filter(move |binding| may_be_in_use(binding, now))
         .map(move |binding| record_of(all, binding, me, session, now));
     let unmerged = journal.filter(move |record| record.sequence > receiver.merged_sequence);
     // Promises from the log come first: the journal is newer, and may end them.
@@ -67,6 +67,17 @@ pub fn journal_to_hand_over(
     journal.into_iter().map(move |it| JournalRecord { sequence: it.sequence + shift, ..it })
 }
 
+/// True if the client may still use the address.
+// [AV-R2] The client of a revoked lease may not have been told, so it is handed over as a promise.
+// The revocation is lost with the lineage, like the configuration that has caused it.
+fn may_be_in_use(binding: &Binding, now: PromiseTime) -> bool {
+    match binding.state {
+        BindingState::Active => true,
+        BindingState::Reset => binding.until > now.lease,
+        _ => false,
+    }
+}
+
 /// Converts a promise from the log into a journal record.
 fn record_of(
     all: &impl LedgerView,
@@ -76,6 +87,7 @@ fn record_of(
     now: PromiseTime,
 ) -> JournalRecord {
     let reservation = Reserved::of(all, binding.address);
+    let is_revoked = binding.state == BindingState::Reset;
     JournalRecord {
         member,
         session,
@@ -86,7 +98,7 @@ fn record_of(
         hardware: binding.hardware,
         until: now.running_of(binding.until),
         cltt: now.running_of(binding.cltt),
-        since: now.running_of(binding.state_since),
+        since: now.running_of(if is_revoked { binding.cltt } else { binding.state_since }),
         // [AV-T2] The lease has also run while this machine was off since its last contact.
         off_millis: now.contact_off_millis,
         base_index: binding.changed_index,

@@ -2,7 +2,7 @@
 
 use super::*;
 use replication_ledger::{LossyRecovery, Merged, ipv6_wait};
-use replication_member::{Receiver, plan_assertion, plan_hand_over, plan_merges};
+use replication_member::{PromiseTime, Receiver, plan_assertion, plan_hand_over, plan_merges};
 
 /// The longest IPv4 lease.
 const DAY: u32 = 86_400;
@@ -124,6 +124,24 @@ fn a_new_server_shares_the_survivors_addresses_during_the_wait() {
         assert_eq!(is_bound(cluster.bind(member, "10.0.0.4", 3)), version == 8);
         assert_eq!(cluster.bind(member, "10.0.0.8", 2), refused(Refusal::Disowned), "it was B's");
     }
+}
+
+// proves [AV-R2]
+#[test]
+fn a_revoked_lease_is_handed_over_until_its_time_is_over() {
+    let mut lost = Cluster::with_ipv6(settings6(56));
+    assert!(is_bound(lost.lease6("100:f00::/56", 9)));
+    assert!(is_bound(lost.bind(A, "10.0.0.4", 3)));
+    let keys: Vec<_> = lost.table.bindings_from(LeaseKey::FIRST).map(|it| it.address).collect();
+    keys.iter().for_each(|key| lost.done(A, Command::Reset { address: *key }));
+    let receiver = Receiver { merged_sequence: 0, epoch_index: 0, known_index: 0, needs_log: true };
+    let (_, now) = isolated(&lost, Narrowing::default());
+    let later = PromiseTime { lease: now.lease.plus_seconds(365 * DAY), ..now };
+    let handed = |now| -> Vec<_> {
+        let records = plan_hand_over(&lost.table, std::iter::empty(), B, Session(1), receiver, now);
+        records.map(|record| record.address).collect()
+    };
+    assert_eq!((keys.len(), handed(now), handed(later)), (2, keys, vec![]));
 }
 
 // proves [AV-S8]
