@@ -17,7 +17,7 @@ impl World {
     }
 
     /// Lets every client send a request in the busy VPN.
-    fn all_renew(&mut self, me: usize) {
+    pub(crate) fn all_renew(&mut self, me: usize) {
         for client in 0..self.clients.len() {
             self.client_requests_in(me, client, self.busy_vpn);
             self.quiet_second();

@@ -183,7 +183,7 @@ impl World {
         if let Err(refusal) = &recorded {
             trace!(self, "the journal of member {me} refuses it: {refusal:?}");
         }
-        recorded.ok()
+        recorded.ok()?
     }
 
     /// Chooses an address in one VPN as the allocator does: the reserved one, the one that the
@@ -296,7 +296,8 @@ impl World {
                 self.propose_as(me, Proposer::Client(number), commands, Waiter::Nobody);
             }
             Mode::Isolated => {
-                if let Some(recorded) = self.record(me, number, &mut commands[0]) {
+                for command in &mut commands {
+                    let Some(recorded) = self.record(me, number, command) else { continue };
                     let (record, replaces) = (Box::new(recorded.record), recorded.replaces);
                     let now = self.now;
                     self.nodes[me].disk.write(Write::Journal { record, replaces }, now);

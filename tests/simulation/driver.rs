@@ -193,7 +193,8 @@ impl World {
         let len = 1 + self.draws.below(8);
         let journal = &self.nodes[me].disk.durable.journal;
         let records = journal.range(follows + 1..).take(len).map(|(_, record)| record.clone());
-        let commands = plan_merges(records.collect::<Vec<_>>(), follows, now);
+        let mut commands = self.nodes[me].journal.plan_ends(&self.nodes[me].table, now.lease);
+        commands.extend(plan_merges(records.collect::<Vec<_>>(), follows, now));
         self.propose_as(me, Proposer::Member, commands, Waiter::Member(ticket));
     }
 

@@ -116,7 +116,11 @@ impl Run {
             has_packets: is_set("SIMULATE_PACKETS")
                 || matches!(
                     story,
-                    Some(Story::Ipv6(Story6::RenewOfUnseenLease | Story6::ReleaseArrivesTwice))
+                    Some(Story::Ipv6(
+                        Story6::RenewOfUnseenLease
+                            | Story6::ReleaseArrivesTwice
+                            | Story6::ReleaseArrivesAfterMerge
+                    ))
                 ),
             has_ipv6: is_set("SIMULATE_IPV6") || matches!(story, Some(Story::Ipv6(_))),
             has_churn: is_set("SIMULATE_CHURN"),

@@ -252,8 +252,8 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.table.record_event(Event::AddressRegistered(holding));
                 Ok(Outcome::Done { count: 1 })
             }
+            // A returning member sends it before its new session is committed.
             Command::RecordEnd(exchange) => {
-                self.check_session(sender, session)?;
                 self.table.globals_mut().recent_ends.add(exchange, self.now);
                 Ok(Outcome::Done { count: 1 })
             }

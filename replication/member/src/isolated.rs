@@ -67,7 +67,8 @@ impl Isolated {
         narrowing: Narrowing,
         barred: Vec<KeyRange>,
     ) -> Isolated {
-        let globals = applied.globals().clone();
+        let mut globals = applied.globals().clone();
+        globals.recent_ends.extend(&journal.recent_ends);
         let (lease_limit_seconds, is_limited) = (0, true);
         let mut isolated =
             Isolated { me, session, narrowing, barred, globals, lease_limit_seconds, is_limited };
@@ -91,6 +92,7 @@ impl Isolated {
         self.globals.ownership.clone_from(&globals.ownership);
         self.globals.imports.clone_from(&globals.imports);
         self.globals.recent_ends.clone_from(&globals.recent_ends);
+        self.globals.recent_ends.extend(&journal.recent_ends);
         self.take_away(globals, journal);
     }
 
@@ -341,6 +343,12 @@ impl Isolated {
             self.give_away(KeyRange::one(record.address));
         }
         journal.take(applied, record, now)
+    }
+
+    /// Makes further copies of a DHCPv6 Release or Decline end nothing.
+    pub(crate) fn record_end(&mut self, journal: &mut Journal, exchange: u64, now: Timestamp) {
+        journal.recent_ends.add(exchange, now);
+        self.globals.recent_ends.add(exchange, now);
     }
 
     /// Sets the limit that offers have to follow. To be called when the limit changes, and at least

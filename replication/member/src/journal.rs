@@ -22,7 +22,7 @@ use crate::authority::BootTime;
 use replication_ledger::{
     Binding, BindingState, Claim, ClassNumber, ClientKey, Command, FirstTransaction,
     HardwareAddress, HeldSince, JournalKind, JournalRecord, LeaseKey, LedgerView, Line, LineCounts,
-    MemberId, Merge, Prefix6, RunningTime, Timestamp, VpnNumber, merged_sequence,
+    MemberId, Merge, Prefix6, RecentEnds, RunningTime, Timestamp, VpnNumber, merged_sequence,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -85,6 +85,8 @@ pub struct Journal {
     on_lines: BTreeMap<u64, (i32, i32)>,
     /// The newest record number that was ever used.
     last_sequence: u64,
+    /// The DHCPv6 exchanges that have ended leases in this journal. They are not on the disk.
+    pub(crate) recent_ends: RecentEnds,
 }
 
 /// The newest record of one address.

@@ -19,9 +19,10 @@ use crate::journal::{Journal, PromiseTime};
 use crate::member_view::MemberView;
 use crate::narrowing::Narrowing;
 use replication_ledger::{
-    Command, JournalRecord, KeyRange, LedgerView, MemberId, Outcome, Refusal, Session,
+    Command, JournalRecord, KeyRange, LedgerView, MemberId, Outcome, Refusal, Session, Timestamp,
     merged_sequence,
 };
+use std::collections::BTreeSet;
 
 /// The journal of a member, with the restrictions for new records while the gate is open.
 #[derive(Clone, Debug)]
@@ -122,7 +123,7 @@ impl JournalGate {
     }
 
     /// Carries out a command without a quorum, if this member may. The caller must write the record
-    /// at once, in the order of the numbers.
+    /// at once, in the order of the numbers. [`Command::RecordEnd`] has no record.
     ///
     /// # Errors
     /// The reason why this member may not. It is never a reason for a DHCPNAK, because the others
@@ -134,7 +135,7 @@ impl JournalGate {
         command: &Command,
         now: PromiseTime,
         limit: PromiseLimit,
-    ) -> Result<Recorded, Refusal> {
+    ) -> Result<Option<Recorded>, Refusal> {
         let JournalGate { journal, open, .. } = self;
         let open =
             open.as_mut().filter(|open| open.number == number).ok_or(Refusal::NoAuthority)?;
@@ -160,12 +161,16 @@ impl JournalGate {
                 let record = isolated.end(applied, journal, *address, client, quarantine, now)?;
                 (record, Outcome::Done { count: 1 }, None)
             }
+            Command::RecordEnd(exchange) => {
+                isolated.record_end(journal, *exchange, now.lease);
+                return Ok(None);
+            }
             // All other commands need a quorum.
             _ => return Err(Refusal::NotWhileIsolated),
         };
         let replaces = isolated.record(applied, journal, &record, now);
         let outcome = HeldOutcome { outcome, number, sequence: record.sequence, answer_before };
-        Ok(Recorded { record, replaces, outcome })
+        Ok(Some(Recorded { record, replaces, outcome }))
     }
 
     /// Returns an outcome if its client may be answered now. The records up to the number `durable`
@@ -183,6 +188,15 @@ impl JournalGate {
     pub fn view<'a, V: LedgerView>(&'a self, applied: &'a V) -> MemberView<'a, V> {
         let isolated = self.open.as_ref().map(|open| &open.isolated);
         MemberView::new(applied, &self.journal, self.me, isolated)
+    }
+
+    /// Returns the commands that must precede each merge of this journal.
+    // [AV-Q3] A merge may show another server a lease that its client has released and got again.
+    // That server must then know the Release, because its copy may still be on the way.
+    pub fn plan_ends(&self, applied: &impl LedgerView, now: Timestamp) -> Vec<Command> {
+        let known: BTreeSet<u64> = applied.globals().recent_ends.exchanges(now).collect();
+        let exchanges = self.journal.recent_ends.exchanges(now);
+        exchanges.filter(|exchange| !known.contains(exchange)).map(Command::RecordEnd).collect()
     }
 
     /// Deletes all records, if the gate is closed and the ledger has merged them all up to this

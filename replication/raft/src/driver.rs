@@ -375,11 +375,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Driver<RT, S> {
     /// slow disk does not delay the driver.
     fn merge_journal(&self, ticket: Ticket, follows: u64) {
         let now = self.promise_time();
+        let mut commands = {
+            let view = self.ledger.view();
+            self.journal.gate.read().plan_ends(&*view, now.lease)
+        };
         let (proposals, on_outcome) = (Arc::clone(&self.proposals), self.on_outcome(ticket));
         self.disk_worker().queue(move |log| {
             let records = read_journal(log, follows).take(limits::MERGE_RECORDS_MAX);
             let records = records.collect::<Result<Vec<_>, _>>()?;
-            proposals.propose(Proposer::Member, plan_merges(records, follows, now), on_outcome);
+            commands.extend(plan_merges(records, follows, now));
+            proposals.propose(Proposer::Member, commands, on_outcome);
             Ok(())
         });
     }

@@ -203,6 +203,46 @@ impl World {
         })
     }
 
+    // proves [AV-Q3]
+    /// Routers release their prefixes at an isolated server, and get them again. After its merge,
+    /// another server gets a copy of each Release.
+    pub(super) fn release_arrives_after_merge(&mut self) -> Option<()> {
+        self.undisturbed(|world| {
+            let me = world.any_server()?;
+            let other = world.server_besides(me)?;
+            world.all_renew(other);
+            world.cut_off(me);
+            world.others_elect(me);
+            let (boot_id, mut copies) = (world.nodes[me].clocks.boot_id, Vec::new());
+            for client in 0..world.clients.len() {
+                let last = world.nodes[me].journal.last_sequence();
+                world.client_gives_up(me, client, false);
+                let copy = world.packets.as_mut()?.replies.last_end.take();
+                if world.nodes[me].journal.last_sequence() > last {
+                    copies.extend(copy);
+                }
+            }
+            (0..5).for_each(|_| world.quiet_second());
+            for client in 0..world.clients.len() {
+                world.solicit(me, world.nodes[me].standing.number, client, world.busy_vpn);
+            }
+            world.quiet_second();
+            world.mend_all();
+            (0..10).for_each(|_| world.quiet_second());
+            // A restart forgets the exchanges.
+            let node = &world.nodes[me];
+            (node.clocks.boot_id == boot_id && node.journal.records_len() == 0).then_some(())?;
+            for copy in copies {
+                if let Some(Decided::Propose(commands, _)) = world.receive6(other, &copy)
+                    && commands.iter().any(|it| matches!(it, Command::Release { .. }))
+                {
+                    world.fail(format!("a late copy of a Release ends a lease: {commands:?}"));
+                }
+            }
+            Some(())
+        })
+    }
+
     /// Sends a Reply that has waited for these outcomes, if they permit it. After a refusal, the
     /// message is decided once more, as in `server-net`.
     pub(crate) fn answer_held6(

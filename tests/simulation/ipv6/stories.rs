@@ -29,10 +29,12 @@ pub(crate) enum Story6 {
     LongLifetimesLost,
     /// A copy of a Release reaches another server after the client has got its lease again.
     ReleaseArrivesTwice,
+    /// The same, but an isolated server has answered the first copy.
+    ReleaseArrivesAfterMerge,
 }
 
 impl Story6 {
-    pub(crate) const ALL: [Story6; 10] = [
+    pub(crate) const ALL: [Story6; 11] = [
         Story6::LengthChanges,
         Story6::LengthChangesWhileAway,
         Story6::ImportOfNewLength,
@@ -43,6 +45,7 @@ impl Story6 {
         Story6::RenewOfUnseenLease,
         Story6::LongLifetimesLost,
         Story6::ReleaseArrivesTwice,
+        Story6::ReleaseArrivesAfterMerge,
     ];
 }
 
@@ -60,6 +63,7 @@ impl World {
             Story6::RenewOfUnseenLease => self.renew_of_unseen_lease(),
             Story6::LongLifetimesLost => self.long_lifetimes_lost(),
             Story6::ReleaseArrivesTwice => self.release_arrives_twice(),
+            Story6::ReleaseArrivesAfterMerge => self.release_arrives_after_merge(),
         }
     }
 

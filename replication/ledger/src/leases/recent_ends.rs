@@ -22,10 +22,21 @@ impl RecentEnds {
 
     /// True if this exchange has already ended its leases.
     pub fn contains(&self, exchange: u64, now: Timestamp) -> bool {
-        self.0.iter().any(|(known, until)| *known == exchange && *until > now)
+        self.exchanges(now).any(|known| known == exchange)
     }
 
-    pub(crate) fn add(&mut self, exchange: u64, now: Timestamp) {
+    /// The exchanges that are still kept.
+    pub fn exchanges(&self, now: Timestamp) -> impl Iterator<Item = u64> {
+        self.0.iter().filter(move |(_, until)| *until > now).map(|(exchange, _)| *exchange)
+    }
+
+    /// Appends the exchanges of another list. The result is for lookups only: it is not ordered.
+    pub fn extend(&mut self, other: &RecentEnds) {
+        self.0.extend(&other.0);
+    }
+
+    /// Keeps an exchange from now on.
+    pub fn add(&mut self, exchange: u64, now: Timestamp) {
         if self.0.len() >= LEN_MAX {
             self.0.pop_front();
         }

@@ -61,7 +61,7 @@ fn the_journal_permits_an_ack_only_for_a_durable_record() {
         let (mut gate, now) = isolated(&cluster, Narrowing::default());
         let command = bind("10.0.0.1", 1);
         let recorded = gate.promise(5, &cluster.table, &command, now, PromiseLimit::Open);
-        let held = recorded.expect("the address is its own").outcome;
+        let held = recorded.ok().flatten().expect("the address is its own").outcome;
         if closes {
             gate.close();
         }
@@ -87,7 +87,7 @@ fn the_journal_takes_an_endless_lease_only_if_the_client_has_it() {
     let (mut gate, now) = isolated(&cluster, Narrowing::default());
     let mut until = |command| {
         let recorded = gate.promise(5, &cluster.table, &command, now, PromiseLimit::Open);
-        recorded.map(|recorded| recorded.record.until)
+        recorded.map(|recorded| recorded.expect("a promise has a record").record.until)
     };
     assert_eq!(until(endless("10.0.0.1", 1)), Ok(RunningTime::NEVER));
     assert_eq!(until(endless("10.0.0.2", 2)), Err(Refusal::NoAuthority), "its lease has an end");

@@ -269,7 +269,8 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
         let now = standing.promise_time(boot, wall, view.globals().log_time);
         for command in commands {
             match gate.promise(number, view, command, now, standing.limit) {
-                Ok(Recorded { record, replaces, outcome }) => {
+                Ok(None) => outcomes.push(None),
+                Ok(Some(Recorded { record, replaces, outcome })) => {
                     outcomes.push(Some(outcome));
                     recorded.push((record, replaces));
                 }
@@ -287,7 +288,7 @@ impl<S: StateMachineStore> IsolatedPromises<S> {
     }
 
     /// Writes records, each in place of the one with the other number. `outcomes` has `None` for a
-    /// refused command.
+    /// command without a record.
     fn write(
         &self,
         recorded: Vec<(JournalRecord, Option<u64>)>,

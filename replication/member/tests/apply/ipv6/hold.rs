@@ -73,7 +73,7 @@ fn a_merge_does_not_turn_a_hold_into_a_lease() {
         assert!(is_bound(cluster.grant6(bind.clone())));
         let (mut gate, mut now) = isolated(&cluster, Narrowing::default());
         let renewed = gate.promise(5, &cluster.table, &promise(bind), now, PromiseLimit::Open);
-        let record = renewed.expect("a renewal").record;
+        let record = renewed.ok().flatten().expect("a renewal").record;
         cluster.go_on(VALID_SECONDS + 100, &[A, B]);
         now.running = now.running.plus_millis(i64::from(VALID_SECONDS + 100) * 1000);
         for merge in replication_member::plan_merges([record], 0, now) {

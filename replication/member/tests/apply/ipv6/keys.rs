@@ -88,6 +88,7 @@ fn a_journaled_lease_is_found_without_its_space() {
         let command = promise(cluster.bind6(lease, 1));
         gate.promise(5, &cluster.table, &command, now, PromiseLimit::Open)
             .expect("A owns it")
+            .expect("a promise has a record")
             .record
     });
     let gate = JournalGate::new(A, Journal::load(&older.table, A, records.into_iter(), 2, now));

@@ -55,14 +55,22 @@ pub(super) fn release<'m, V: LedgerView>(
         }
     }
     let plan = success(request, unknown);
-    match commands.len() {
+    let record = context.globals().version >= RecentEnds::SINCE;
+    let record = record.then_some(Command::RecordEnd(exchange));
+    let mut named = ias.iter().flat_map(Association::named_options);
+    let is_on_link =
+        |it: IaLease<'_>| place_of(link, Prefix6::new(it.address, it.length)).is_some();
+    match (commands.len(), record) {
         // The client repeats its message, which the member that knows the lease may have missed.
-        0 if !context.mode.commits() => Err(DropReason::LeaseUncertain),
-        0 => Ok(Intent::Reply(plan)),
-        len => {
-            if context.mode.commits() && context.globals().version >= RecentEnds::SINCE {
-                commands.push(Command::RecordEnd(exchange));
-            }
+        (0, _) if !context.mode.commits() => Err(DropReason::LeaseUncertain),
+        // [AV-Q3] This member may not have applied the lease yet. After the Reply, the client can
+        // get it again before another server's copy arrives.
+        (0, Some(record)) if named.any(is_on_link) => {
+            Ok(Intent::Promise { commands: vec![record], reply: LeaseReply::new(plan, 1) })
+        }
+        (0, _) => Ok(Intent::Reply(plan)),
+        (len, record) => {
+            commands.extend(record);
             let optional_len = commands.len() - len;
             let reply = LeaseReply { optional_len, ended, ..LeaseReply::new(plan, len) };
             Ok(Intent::Promise { commands, reply })

@@ -266,6 +266,18 @@ fn a_late_copy_of_a_release_does_not_end_the_next_lease() {
     assert_eq!(fixture.binding(prefix[0]).state, BindingState::Released);
 }
 
+// proves [AV-Q3]
+#[test]
+fn a_release_that_got_no_binding_does_not_end_a_later_lease() {
+    let mut fixture = Fixture6::new().upgraded();
+    let prefix = Fixture6::new().upgraded().obtain(&router(1));
+    let release = router(1).then(Type::RELEASE, &prefix);
+    assert_eq!(fixture.reply(&release).statuses(), [StatusCode::NO_BINDING]);
+    assert_eq!(fixture.obtain(&router(1)), prefix);
+    fixture.reply(&release);
+    assert_eq!(fixture.binding(prefix[0]).state, BindingState::Active);
+}
+
 // proves [AV-W4]
 #[test]
 fn a_refused_adoption_is_one_conflict() {
