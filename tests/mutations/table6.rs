@@ -165,6 +165,22 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Story("ReleaseArrivesTwice"),
     },
     Mutation {
+        name: "JournaledReleaseForgotten",
+        breaks: "AV-Q3: a copy of a Release that was only journaled ends the next lease",
+        file: "replication/member/src/isolated.rs",
+        text: "journal.recent_ends.add(exchange, now);",
+        by: "journal.recent_ends.add(!exchange, now);",
+        noticed: Noticed::Story("ReleaseArrivesAfterMerge"),
+    },
+    Mutation {
+        name: "RevokedNotHandedOver",
+        breaks: "AV-R2: a hand-over omits a revoked lease that its client may still use",
+        file: "replication/member/src/hand_over.rs",
+        text: "BindingState::Reset => binding.until > now.lease,",
+        by: "BindingState::Reset => binding.until > now.lease && false,",
+        noticed: Noticed::Test(&["--package", "replication-member", "a_revoked_lease_is_handed"]),
+    },
+    Mutation {
         name: "RenamedOnAnyLine",
         breaks: "AV-S2: after a change of identity, a clone takes the prefix of another line",
         file: "server/rules/src/v6/allocation/search.rs",
