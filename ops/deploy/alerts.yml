@@ -165,6 +165,16 @@ groups:
           description: "The member has quarantined corrupt files. Its disk or memory may be failing."
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
+      - alert: LeaseholdBackupOverdue
+        expr: time() - max by (cluster) (leasehold_backup_last_success_timestamp_seconds{kind="scheduled"} > 0) > 36 * 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The last scheduled backup is {{ $value | humanizeDuration }} old"
+          action: "Read `journalctl -u leasehold-backup` on the server that takes the backups."
+          description: "If all members are lost, so are the leases and changes since that backup."
+          page: docs/operate/monitoring.md#leaseholdbackupoverdue
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdbackupoverdue
       - alert: LeaseholdDiskSlow
         expr: |
           rate(leasehold_log_fsync_seconds_sum[2m]) / rate(leasehold_log_fsync_seconds_count[2m]) > 0.05

@@ -48,6 +48,7 @@ mod reply_source;
 mod restart_alone;
 mod resume;
 mod routed_site;
+mod scheduled_backup;
 mod secrets;
 mod single_sign_on;
 mod subnets;

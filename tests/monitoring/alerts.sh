@@ -259,6 +259,13 @@ stage_drained() {
   over
 }
 
+stage_backup() {
+  date -d '2 days ago' +%s >"$STATE/server1/data/last-scheduled-backup"
+  fires "scheduled backups have stopped" LeaseholdBackupOverdue
+  admin server1 cluster backup --into "$WORK/backups" --no-password
+  over
+}
+
 # The witness comes back empty and joins under a new ID, which leaves its old ID behind.
 stage_missing() {
   end witness
@@ -498,6 +505,6 @@ is_in() { inside "$1" curl -ks "https://192.0.2.$(number "$1"):6780/readyz" | gr
 . "$here/faults6.sh"
 
 # `counted6` precedes `counted`, whose IPv4 names would take all attempts to reach the DNS server.
-STAGES=${STAGES:-member_down drained isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board
+STAGES=${STAGES:-member_down drained backup isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board
   pool6 family link6 relay6 counted6 counted missing conflict}
 for stage in $STAGES; do "stage_$stage"; done

@@ -330,6 +330,10 @@ run b "leasehold setup eth1 --join 192.0.2.1:6747 --id 5"
 page docs/operate/maintenance.md "Take a server out for good"
 
 page docs/operate/backup.md "Make a backup"
+page docs/operate/backup.md "Scheduled backups"
+run a "leasehold cluster restore --check --password-file /etc/leasehold/backup.password /var/lib/leasehold-backups/*"
+on a test -s /var/lib/leasehold/last-scheduled-backup
+on a systemctl is-active leasehold-backup.timer
 machine c package
 copy a /root/dhcp-2026-12-20 c /root
 for each in a witness; do on $each systemctl stop leasehold; done

@@ -24,6 +24,8 @@ pub const DRAIN_PATH: &str = "/v1/cluster/drain";
 pub const UNDRAIN_PATH: &str = "/v1/cluster/undrain";
 /// The backup file.
 pub const BACKUP_PATH: &str = "/v1/cluster/backup";
+/// Takes the report that a backup was verified and stored.
+pub const BACKUP_REPORT_PATH: &str = "/v1/cluster/backup/report";
 /// Removes a member.
 pub const REMOVE_PATH: &str = "/v1/cluster/remove";
 /// Turns legacy output on or off.
@@ -297,4 +299,22 @@ pub struct JoinToken {
 pub struct Transferred {
     /// The id of the new leader.
     pub leader: u64,
+}
+
+/// Body of `POST /v1/cluster/backup/report`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BackupReport {
+    /// Whether further backups are expected.
+    pub kind: BackupKind,
+}
+
+/// The reason for a backup.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum BackupKind {
+    /// A single backup.
+    Manual,
+    /// One of a series. An alert fires if the series stops.
+    Scheduled,
 }

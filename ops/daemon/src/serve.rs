@@ -149,6 +149,7 @@ pub async fn serve(
         certificates: certificates.clone(),
         console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),
         stopping: stopping.clone(),
+        data_dir: config.data_dir.clone(),
         rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
     };
     let admin = port::serve(admin, tls_in_force, admin_places, router(api), stopped(stopping));

@@ -30,6 +30,8 @@ Requires(post): systemd
 %if "%{name}" == "leasehold"
 %dir /etc/leasehold/tls
 /usr/lib/leasehold
+/usr/lib/systemd/system/leasehold-backup.service
+/usr/lib/systemd/system/leasehold-backup.timer
 /usr/lib/sysctl.d/30-leasehold.conf
 %endif
 
@@ -52,6 +54,9 @@ fi
 %preun
 if [ "$1" = 0 ]; then
   [ ! -d /run/systemd/system ] || systemctl disable --now %{name}.service || :
+%if "%{name}" == "leasehold"
+  [ ! -d /run/systemd/system ] || systemctl disable --now leasehold-backup.timer || :
+%endif
 %if "%{name}" == "leasehold-relay"
   # Without the program, the filter would drop all DHCP messages.
   leasehold-relay unguard || :

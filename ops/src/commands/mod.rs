@@ -129,7 +129,11 @@ pub fn run() -> ExitCode {
         return done.map_or_else(|error| failed(&error), |()| ExitCode::SUCCESS);
     }
     let command = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit()).command;
-    if !matches!(command, Command::Serve(_) | Command::Demo(_) | Command::Leasequery(_)) {
+    // A backup that was cut off by a closed pipe must not look successful.
+    let is_backup = matches!(command, Command::Cluster(cluster::Command::Backup(_)));
+    if !is_backup
+        && !matches!(command, Command::Serve(_) | Command::Demo(_) | Command::Leasequery(_))
+    {
         end_with_closed_pipe();
     }
     let done = match command {

@@ -159,6 +159,9 @@ pub(crate) enum ApiError {
         /// The error of the system.
         cause: String,
     },
+    /// The time of a backup cannot be stored.
+    #[error("cannot write to the data directory")]
+    NotRecorded { source: std::io::Error },
     /// The ledger refused the change.
     #[error("refused: {0}")]
     Refused(Refusal),
@@ -253,6 +256,7 @@ impl ApiError {
             ApiError::OtherBase { .. } | ApiError::ObjectChanged { .. } => {
                 (StatusCode::PRECONDITION_FAILED, "changed-meanwhile")
             }
+            ApiError::NotRecorded { .. } => (StatusCode::INTERNAL_SERVER_ERROR, "failed"),
             ApiError::TokensNotWritten { .. } => (StatusCode::CONFLICT, "tokens-not-written"),
             ApiError::Refused(Refusal::HostChanged | Refusal::HostExists)
             | ApiError::HostRefused {

@@ -13,6 +13,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use replication_ledger::{Command, LedgerView, Outcome, Salt, Timestamp, Version};
 use replication_raft::{Entropy, ProposeError, ReplicationError, SystemClock};
 use server_net::Reconfigurer;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use tokio::sync::watch;
@@ -39,6 +40,7 @@ pub(crate) struct Api {
     pub(crate) console_url: Option<String>,
     /// True when the member stops. Then answers without an end are ended, too.
     pub(crate) stopping: watch::Receiver<bool>,
+    pub(crate) data_dir: PathBuf,
     /// The steps by which this member gets a new id.
     pub(crate) rejoin: Rejoin,
     /// Tells DHCPv6 clients to renew.

@@ -86,6 +86,7 @@ impl Called {
             certificates: Certificates::default(),
             console_url: None,
             stopping,
+            data_dir: member.directory().to_owned(),
             rejoin: crate::rejoin::Rejoin::new(member.directory().to_owned(), Some(MemberId(1))),
         };
         let socket = member.runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"));

@@ -2,6 +2,7 @@
 //!
 //! The other crates declare their own metrics. The gauges here need the whole member.
 
+pub(crate) mod last_backup;
 pub(crate) mod member_gauges;
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
@@ -132,6 +133,12 @@ fn describe() {
         Unit::Bytes,
         "Free space on the disk of the data directory."
     );
+    describe_gauge!(
+        "leasehold_backup_last_success_timestamp_seconds",
+        Unit::Seconds,
+        "When a backup from this member was last verified and stored, in seconds since 1970; 0 if \
+         never."
+    );
     gauge(
         "leasehold_damaged_folders",
         "Folders in `damaged` of the data directory. Each has the files that one repair set aside.",
@@ -199,12 +206,13 @@ pub(crate) fn show_verdict(verdict: &Verdict) {
     }
 }
 
-/// Shows the free space on the disk of the data directory, and the damaged files in it. If the disk
-/// hangs, this call waits.
+/// Shows the free space on the disk of the data directory, the damaged files in it, and the last
+/// backups. If the disk hangs, this call waits.
 pub(crate) fn show_disk(data_dir: &Path) {
     let free = DiskSpace::of(data_dir).map_or(f64::NAN, |disk| disk.free_bytes as f64);
     gauge!("leasehold_disk_free_bytes").set(free);
     gauge!("leasehold_damaged_folders").set(storage::repairs_kept(data_dir) as f64);
+    last_backup::show(data_dir);
 }
 
 fn one_if(holds: bool) -> f64 {

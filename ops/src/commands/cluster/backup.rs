@@ -1,44 +1,22 @@
-//! `leasehold cluster backup` and `restore`: the whole ledger as a file, and a cluster from it when
-//! no member is left.
+//! `leasehold cluster restore`: creates a cluster from a backup when no member is left.
 
-use super::backup_file::{BackupFile, Encryption};
+use super::backup_file::BackupFile;
 use super::migration;
 use super::resume::RISK;
-use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::{ask, confirm};
 use crate::terminal::secret_input;
 use anyhow::{Context, Result, bail};
 use clap::Args;
-use ops_api::cluster::{BACKUP_PATH, CLUSTER_PATH};
 use ops_config::MemberConfig;
 use ops_config::value::{display_duration, duration};
 use ops_daemon::error::ServeError;
 use ops_daemon::restore::{self, Statements};
 use replication_ledger::{MemberId, Timestamp};
 use replication_raft::{ReplicationError, Restored};
-use serde::Deserialize;
 use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use storage::v5::{self, Migration};
 use storage::{BackupSummary, check_backup};
-
-#[derive(Debug, Args)]
-pub(crate) struct BackupArguments {
-    /// The file to write, which must not exist yet
-    file: PathBuf,
-    /// File with the password that encrypts the backup. Default: ask on the terminal
-    #[arg(long, value_name = "FILE")]
-    password_file: Option<PathBuf>,
-    /// Do not encrypt, and leave out the keys of the cluster: a restore then lacks all secrets of
-    /// the configuration
-    #[arg(long, conflicts_with = "password_file")]
-    no_password: bool,
-    /// Leave out ended leases, see `lease history`
-    #[arg(long)]
-    without_history: bool,
-    #[command(flatten)]
-    target: AdminTarget,
-}
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArguments {
@@ -97,52 +75,8 @@ pub(super) fn wait_after(restored: &Restored) -> Option<String> {
     (seconds > 0).then(|| format!("new clients get no address for {time}\n{next}"))
 }
 
-/// The part of the cluster's status that decides the form of a backup.
-#[derive(Deserialize)]
-struct ActiveVersion {
-    version: u8,
-}
-
-pub(crate) fn backup(arguments: &BackupArguments) -> Result<()> {
-    let api = AdminClient::new(&arguments.target)?;
-    let path = &arguments.file;
-    if path.exists() {
-        bail!("{} is there already; name a new file", path.display());
-    }
-    let encryption = match arguments.no_password {
-        true => Encryption::None,
-        false => {
-            let password = new_password(arguments)?;
-            Encryption::for_version(api.get::<ActiveVersion>(CLUSTER_PATH)?.version, password)?
-        }
-    };
-    let (has_keys, has_history) = (!arguments.no_password, !arguments.without_history);
-    let query = format!("{BACKUP_PATH}?keys={has_keys}&history={has_history}");
-    let part = part_of(path);
-    let written = BackupFile::write(&part, encryption, |mut file| api.copy(&query, &mut file));
-    let summary =
-        written.and_then(|file| reject_empty(check_backup(&file)?)).inspect_err(|_| {
-            // An incomplete backup is useless. The error is reported anyway.
-            let _ = std::fs::remove_file(&part);
-        })?;
-    std::fs::rename(&part, path)
-        .with_context(|| format!("cannot rename {} to {}", part.display(), path.display()))?;
-    println!("{}: {}", path.display(), describe(&summary));
-    println!(
-        "{}",
-        match has_keys {
-            true => "it is encrypted: without the password nobody can restore it",
-            false => {
-                "it lacks the keys of the cluster: after a restore, secrets must be applied again, \
-                 and former members get no notice"
-            }
-        }
-    );
-    Ok(())
-}
-
 /// Release 0.2.0 writes a well-formed but empty backup while a member waits for its data.
-fn reject_empty(summary: BackupSummary) -> Result<BackupSummary> {
+pub(super) fn reject_empty(summary: BackupSummary) -> Result<BackupSummary> {
     if summary.index == 0 {
         bail!(
             "the backup is empty: member {} had no copy of the database at the time. Use a backup \
@@ -153,18 +87,7 @@ fn reject_empty(summary: BackupSummary) -> Result<BackupSummary> {
     Ok(summary)
 }
 
-fn new_password(arguments: &BackupArguments) -> Result<String> {
-    secret_input::new_password("--password-file", arguments.password_file.as_deref())
-        .context("a backup has the keys of the cluster and needs a password, or --no-password")
-}
-
-fn part_of(path: &Path) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(".part");
-    name.into()
-}
-
-fn describe(summary: &BackupSummary) -> String {
+pub(super) fn describe(summary: &BackupSummary) -> String {
     let origin = &summary.origin;
     let taken = date(origin.taken_at_seconds);
     format!(

@@ -3,6 +3,7 @@
 mod age_encryption;
 pub(crate) mod backup;
 mod backup_file;
+mod backup_folder;
 mod certificates;
 mod drain;
 pub(crate) mod legacy_output;
@@ -13,13 +14,14 @@ mod password_encryption;
 pub(crate) mod rejoin;
 mod replace;
 mod resume;
+mod take_backup;
 
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::{confirm, explain};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
 use crate::terminal::secret_input;
 use anyhow::Result;
-use backup::{BackupArguments, RestoreArguments};
+use backup::RestoreArguments;
 use certificates::CertificatesArguments;
 use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
@@ -40,6 +42,7 @@ use replication_ledger::Version;
 use resume::ResumeArguments;
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
+use take_backup::BackupArguments;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -208,7 +211,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             println!("next: `leasehold cluster status`; the members record all new addresses");
         }
         Command::Certificates(arguments) => certificates::run(&arguments)?,
-        Command::Backup(arguments) => backup::backup(&arguments)?,
+        Command::Backup(arguments) => take_backup::run(&arguments)?,
         Command::Restore(arguments) => backup::restore(&arguments)?,
         Command::LegacyOutput(arguments) => legacy_output::run(&arguments)?,
     }

@@ -4,17 +4,18 @@
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, Operation};
-use crate::http::request::Query;
+use crate::http::request::{self, Query};
 use crate::http::routes::Route;
-use crate::http::state::Api;
+use crate::http::state::{Api, blocking};
+use crate::metrics::last_backup;
 use crate::process::{events, targets};
 use axum::Extension;
 use axum::body::{Body, Bytes};
 use axum::extract::State;
-use axum::http::header;
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures_util::stream;
-use ops_api::cluster::BACKUP_PATH;
+use ops_api::cluster::{BACKUP_PATH, BACKUP_REPORT_PATH, BackupReport};
 use ops_api::tokens::Permission::Admin;
 use replication_raft::ReplicationError;
 use serde::Deserialize;
@@ -46,7 +47,22 @@ pub(super) fn routes() -> Vec<Route> {
             .returns_text(200, "application/octet-stream", "The file")
             .refuses(CHANGE)
             .route(Admin, send),
+        Operation::post(BACKUP_REPORT_PATH, "Records for the metrics that a backup was stored")
+            .body::<BackupReport>()
+            .returns_nothing()
+            .route(Admin, record),
     ]
+}
+
+/// Only the caller knows whether the file has arrived intact.
+async fn record(
+    State(api): State<Api>,
+    request::Body(BackupReport { kind }): request::Body<BackupReport>,
+) -> Result<StatusCode, ApiError> {
+    let (data_dir, seconds) = (api.data_dir.clone(), api.now().seconds());
+    let recorded = blocking(move || last_backup::record(&data_dir, kind, seconds)).await;
+    recorded.map_err(|source| ApiError::NotRecorded { source })?;
+    Ok(StatusCode::NO_CONTENT)
 }
 
 async fn send(

@@ -1,0 +1,146 @@
+//! `leasehold cluster backup`: writes a verified backup to a file, a folder or standard output.
+
+use super::backup::{describe, reject_empty};
+use super::backup_file::{BackupFile, Encryption};
+use super::backup_folder::{BackupFolder, PART_SUFFIX};
+use crate::client::{AdminClient, AdminTarget};
+use crate::terminal::secret_input;
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use ops_api::cluster::{BACKUP_PATH, BACKUP_REPORT_PATH, BackupKind, BackupReport, CLUSTER_PATH};
+use serde::Deserialize;
+use std::fs::{self, File};
+use std::io::{self, IsTerminal, Write};
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+use storage::{BackupSummary, check_backup};
+
+#[derive(Debug, Args)]
+pub(crate) struct BackupArguments {
+    /// The file to write, which must not exist yet, or `-` for standard output
+    #[arg(required_unless_present = "into")]
+    file: Option<PathBuf>,
+    /// Write a file with the cluster ID and the time in its name to this folder
+    #[arg(long, value_name = "DIR", conflicts_with = "file")]
+    into: Option<PathBuf>,
+    /// With --into: afterwards delete all but the newest N backups of this cluster there
+    #[arg(long, value_name = "N", conflicts_with = "file")]
+    keep: Option<NonZeroUsize>,
+    /// File with the password that encrypts the backup. Default: ask on the terminal
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<PathBuf>,
+    /// Do not encrypt, and leave out the keys of the cluster: a restore then lacks all secrets of
+    /// the configuration
+    #[arg(long, conflicts_with = "password_file")]
+    no_password: bool,
+    /// Leave out ended leases, see `lease history`
+    #[arg(long)]
+    without_history: bool,
+    #[command(flatten)]
+    target: AdminTarget,
+}
+
+/// The part of the cluster's status that decides the form and the name of a backup.
+#[derive(Deserialize)]
+struct Status {
+    cluster: Option<String>,
+    version: u8,
+}
+
+pub(crate) fn run(arguments: &BackupArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let kind = match (&arguments.into, &arguments.file) {
+        (Some(folder), _) => to_folder(&api, arguments, folder).map(|()| BackupKind::Scheduled),
+        (None, Some(file)) if file.as_os_str() != "-" => {
+            to_file(&api, arguments, file).map(|()| BackupKind::Manual)
+        }
+        (None, _) => to_standard_output(&api, arguments).map(|()| BackupKind::Manual),
+    }?;
+    // The backup is valid even if this fails, as it does at a member of an older release.
+    if let Err(error) = api.post_for_nothing(BACKUP_REPORT_PATH, &BackupReport { kind }) {
+        eprintln!("warning: the member's metrics will not show this backup: {error:#}");
+    }
+    Ok(())
+}
+
+fn to_folder(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Result<()> {
+    let cluster = api.get::<Status>(CLUSTER_PATH)?.cluster;
+    let cluster = cluster.context("the member belongs to no cluster yet")?;
+    let folder = BackupFolder::open(path, &cluster)?;
+    let file = folder.file_at(jiff::Timestamp::now());
+    to_file(api, arguments, &file)?;
+    if let Some(keep) = arguments.keep {
+        folder.prune(&file, keep)?.iter().for_each(|old| println!("{}: deleted", old.display()));
+    }
+    Ok(())
+}
+
+fn to_file(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Result<()> {
+    if path.is_dir() {
+        bail!("{0} is a folder; name a new file, or use --into {0}", path.display());
+    } else if path.exists() {
+        bail!("{} is there already; name a new file", path.display());
+    }
+    let mut part = path.as_os_str().to_owned();
+    part.push(PART_SUFFIX);
+    let part = Path::new(&part);
+    let summary = download(api, arguments, part).inspect_err(|_| {
+        // An incomplete backup is useless. The error is reported anyway.
+        let _ = fs::remove_file(part);
+    })?;
+    fs::rename(part, path)
+        .with_context(|| format!("cannot rename {} to {}", part.display(), path.display()))?;
+    // Older backups may be deleted next, so the new name must survive a power failure. A folder
+    // that cannot be opened, such as a write-only drop box, cannot be pruned either.
+    let folder = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    if let Ok(opened) = File::open(folder) {
+        opened.sync_all().with_context(|| format!("cannot sync {}", folder.display()))?;
+    }
+    println!("{}: {}\n{}", path.display(), describe(&summary), keys_note(arguments));
+    Ok(())
+}
+
+/// The backup passes through a temporary file, so that nothing is written before it is verified.
+fn to_standard_output(api: &AdminClient, arguments: &BackupArguments) -> Result<()> {
+    if io::stdout().is_terminal() {
+        bail!("a backup is binary data; redirect standard output, or name a file");
+    }
+    let folder = tempfile::tempdir().context("cannot create a temporary folder; set TMPDIR")?;
+    let part = folder.path().join("backup");
+    let summary = download(api, arguments, &part)?;
+    let mut file = File::open(&part).with_context(|| format!("cannot read {}", part.display()))?;
+    drop(folder);
+    let mut out = io::stdout().lock();
+    let copied = io::copy(&mut file, &mut out).and_then(|_| out.flush());
+    copied.context("cannot write the backup to standard output")?;
+    eprintln!("{}\n{}", describe(&summary), keys_note(arguments));
+    Ok(())
+}
+
+/// Writes the backup to `path`, and reads it back to verify it.
+fn download(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Result<BackupSummary> {
+    let encryption = match arguments.no_password {
+        true => Encryption::None,
+        false => {
+            let file = arguments.password_file.as_deref();
+            let password = secret_input::new_password("--password-file", file).context(
+                "a backup has the keys of the cluster and needs a password, or --no-password",
+            )?;
+            Encryption::for_version(api.get::<Status>(CLUSTER_PATH)?.version, password)?
+        }
+    };
+    let (has_keys, has_history) = (!arguments.no_password, !arguments.without_history);
+    let query = format!("{BACKUP_PATH}?keys={has_keys}&history={has_history}");
+    let file = BackupFile::write(path, encryption, |mut file| api.copy(&query, &mut file))?;
+    reject_empty(check_backup(&file)?)
+}
+
+fn keys_note(arguments: &BackupArguments) -> &'static str {
+    match arguments.no_password {
+        false => "it is encrypted: without the password nobody can restore it",
+        true => {
+            "it lacks the keys of the cluster: after a restore, secrets must be applied again, and \
+             former members get no notice"
+        }
+    }
+}
