@@ -7,6 +7,7 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::consensus::types::{MemberAddress, Metrics};
 use crate::elections::Heard;
 use crate::error::{ProposeError, ReplicationError};
+use crate::existing_cluster::ClusterCalls;
 use crate::lifecycle::Lifecycle;
 use crate::member_handle::Questions;
 use crate::peers::identity::Identity;
@@ -57,6 +58,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) last_refusal: Mutex<Option<(Option<u64>, &'static str, BootTime)>>,
     /// The releases of other members, each with the run of the process that has named it.
     pub(crate) releases: Mutex<BTreeMap<MemberId, (u128, String)>>,
+    pub(crate) cluster_calls: Mutex<ClusterCalls>,
     pub(crate) slow_links: Mutex<SlowLinks>,
     pub(crate) meetings: Mutex<Option<Meetings>>,
     /// The last sign of life of another leader.

@@ -30,6 +30,7 @@ mod disk_worker;
 mod driver;
 mod elections;
 mod error;
+mod existing_cluster;
 #[cfg(any(test, fuzzing))]
 pub mod fuzz;
 mod images;

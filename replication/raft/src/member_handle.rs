@@ -201,6 +201,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         self.context.second_cluster()
     }
 
+    /// Returns the address from which an existing cluster calls this member, if it belongs to none.
+    /// Within a second of the start, this waits for such a call.
+    pub async fn existing_cluster(&self) -> Option<std::net::IpAddr> {
+        self.context.existing_cluster().await
+    }
+
     /// Tells the member what the packet path has seen. Each call causes a turn of the driver.
     pub fn observe(&self, observation: Observation) {
         self.context.notify(Event::Observed(observation));

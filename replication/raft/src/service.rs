@@ -42,6 +42,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if self.is_out() {
             return;
         }
+        // A member with the cluster's own authority closes the connection before its hello.
+        if connection.certificate.as_ref().is_some_and(|shown| shown.claims_cluster()) {
+            self.called_by_cluster(&connection);
+        }
         let welcomed = RT::timeout(
             limits::CONNECT_DEADLINE,
             welcome(&mut connection, self.identity.version()),
@@ -54,6 +58,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Ok(Err(error)) => return tracing::debug!(event = "peer_hello_failed", %error),
             Err(_) => return,
         };
+        if hello.lineage.is_some() {
+            self.called_by_cluster(&connection);
+        }
         // [AV-F2] It talks only to members that are repairing their logs, too.
         let may_ask = hello.lane == Lane::Control && hello.is_repairing();
         if self.identity.guard.is_unknown() && !may_ask {

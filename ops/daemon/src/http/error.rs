@@ -159,6 +159,14 @@ pub(crate) enum ApiError {
         /// The error of the system.
         cause: String,
     },
+    /// A new cluster was requested at a machine that an existing one knows.
+    #[error(
+        "a member of an existing cluster is calling this peer port from {caller}, so this machine \
+         was probably reinstalled. A second cluster would assign addresses that are in use. Stop \
+         the service here, run `leasehold cluster replace NAME` at {caller}, and then `leasehold \
+         setup --join {caller}` here. To create a new cluster anyway, add --force"
+    )]
+    ClusterExists { caller: std::net::IpAddr },
     /// The time of a backup cannot be stored.
     #[error("cannot write to the data directory")]
     NotRecorded { source: std::io::Error },
@@ -256,6 +264,7 @@ impl ApiError {
             ApiError::OtherBase { .. } | ApiError::ObjectChanged { .. } => {
                 (StatusCode::PRECONDITION_FAILED, "changed-meanwhile")
             }
+            ApiError::ClusterExists { .. } => (StatusCode::CONFLICT, "cluster-exists"),
             ApiError::NotRecorded { .. } => (StatusCode::INTERNAL_SERVER_ERROR, "failed"),
             ApiError::TokensNotWritten { .. } => (StatusCode::CONFLICT, "tokens-not-written"),
             ApiError::Refused(Refusal::HostChanged | Refusal::HostExists)

@@ -95,6 +95,12 @@ impl Operation {
         if has_parameters { operation.refuses(&[400]) } else { operation }
     }
 
+    /// Like [`Operation::query`], for a call that was released without parameters. It goes on
+    /// ignoring unknown ones.
+    pub(super) fn added_query<T: IntoParams>(self) -> Self {
+        Operation { has_query: false, ..self.query::<T>() }
+    }
+
     /// Adds parameters in the query of the URL.
     pub(super) fn query<T: IntoParams>(mut self) -> Operation {
         for parameter in T::into_params(|| Some(ParameterIn::Query)) {

@@ -15,6 +15,7 @@ use crate::context::{Context, stopped};
 use crate::disk_worker::DiskWorker;
 use crate::driver::{self, Driver, ModeListener, OfferedCheck};
 use crate::error::ReplicationError;
+use crate::existing_cluster::ClusterCalls;
 use crate::lifecycle::Lifecycle;
 use crate::marks::{self, StoredMarks, Voters};
 use crate::peers::identity::Identity;
@@ -234,6 +235,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         };
         driver::start(driver, has_threads.then(|| lifecycle.thread_begins())).map_err(stopped)?;
         let seed = entropy.draw().map_err(stopped)?;
+        let cluster_calls = Mutex::new(ClusterCalls::new(clocks.boot()));
         let context = Arc::new(Context {
             identity,
             own,
@@ -256,6 +258,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             tokens: Mutex::default(),
             last_refusal: Mutex::default(),
             releases: Mutex::default(),
+            cluster_calls,
             slow_links: Mutex::default(),
             meetings: Mutex::default(),
             heard: Mutex::default(),

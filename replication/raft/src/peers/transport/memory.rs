@@ -155,6 +155,7 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
             let (near_out, far_in) = wire::<RT>(&network, &from, &to);
             let (far_out, near_in) = wire::<RT>(&network, &to, &from);
             let connection = |outgoing, incoming| Connection {
+                caller: None,
                 outgoing,
                 incoming,
                 certificate: None,

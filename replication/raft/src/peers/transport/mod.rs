@@ -140,6 +140,8 @@ pub struct Connection {
     pub incoming: mpsc::Receiver<Frame>,
     /// The certificate of the peer. None in a simulation.
     pub certificate: Option<ShownCertificate>,
+    /// The source address of an accepted TCP connection.
+    pub(crate) caller: Option<std::net::IpAddr>,
     /// How much the peer may send.
     pub(crate) allowance: Arc<Allowance>,
     /// The place that the connection has until the peer is known to be a member.

@@ -255,7 +255,7 @@ async fn accept(listener: TcpListener, tls: Arc<ArcSwap<Tls>>, sender: mpsc::Sen
             accepted = listener.accept() => accepted,
             () = sender.closed() => return,
         };
-        let (stream, _) = match accepted {
+        let (stream, from) = match accepted {
             Ok(accepted) => accepted,
             Err(error) => {
                 // The process may have no free file descriptor, or the peer has reset the
@@ -274,8 +274,10 @@ async fn accept(listener: TcpListener, tls: Arc<ArcSwap<Tls>>, sender: mpsc::Sen
             };
             match secured {
                 Ok((stream, shown)) => {
+                    let mut connection = run(stream, shown, Some((stranger, place)));
+                    connection.caller = Some(from.ip().to_canonical());
                     // Sending fails if the listener was dropped meanwhile.
-                    drop(sender.send(run(stream, shown, Some((stranger, place)))).await);
+                    drop(sender.send(connection).await);
                 }
                 // Strangers can cause this as often as they like, so it is no warning.
                 Err(error) => tracing::debug!(event = "peer_connection_failed", %error),
@@ -345,7 +347,7 @@ where
         }
     });
     let certificate = Some(certificate);
-    Connection { outgoing, incoming, certificate, allowance, stranger, error, pace }
+    Connection { outgoing, incoming, certificate, caller: None, allowance, stranger, error, pace }
 }
 
 async fn write_frames(

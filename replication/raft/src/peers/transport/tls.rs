@@ -44,6 +44,8 @@ pub struct ShownCertificate {
     leaf: CertificateDer<'static>,
     /// The authority that this member trusts has signed it.
     is_certified: bool,
+    /// It came with the certificate of a cluster's authority. Anybody can claim that.
+    claims_cluster: bool,
     key: Option<Fingerprint>,
 }
 
@@ -57,6 +59,10 @@ impl ShownCertificate {
     /// it may use a new key each time.
     pub fn key(&self) -> Option<Fingerprint> {
         self.key
+    }
+
+    pub(crate) fn claims_cluster(&self) -> bool {
+        self.claims_cluster
     }
 
     pub(crate) fn certificate(&self) -> &CertificateDer<'static> {
@@ -163,7 +169,10 @@ impl Tls {
             true => None,
             false => Some(fingerprint_of_key(leaf)?),
         };
-        Ok(ShownCertificate { leaf: leaf.clone().into_owned(), is_certified, key })
+        // The operator's own authority also certifies machines that have not joined yet.
+        let claims_cluster =
+            !self.is_own_authority && !issuers.is_empty() && is_named(leaf, ANY_MEMBER);
+        Ok(ShownCertificate { leaf: leaf.clone().into_owned(), is_certified, claims_cluster, key })
     }
 
     /// True if these certificates belong to the peer that the connection must reach.

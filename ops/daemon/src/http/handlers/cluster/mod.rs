@@ -8,7 +8,7 @@ mod status;
 use crate::http::auth::tokens::CallerName;
 use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, MEMBERSHIP, Operation};
-use crate::http::request::Body;
+use crate::http::request::{Body, Query};
 use crate::http::routes::Route;
 use crate::http::state::{Api, commit};
 use crate::process::{events, targets};
@@ -23,7 +23,17 @@ use ops_api::cluster::{
 use ops_api::tokens::Permission::{Admin, Operate, Read};
 use replication_ledger::{Command, LedgerView, MemberId, Outcome};
 use replication_raft::ReplicationError;
+use serde::Deserialize;
 use status::{all_certificates, from_status};
+use utoipa::IntoParams;
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct InitQuery {
+    /// Also if members of an existing cluster are calling this member.
+    force: bool,
+}
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
@@ -38,6 +48,7 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(MEMBERSHIP)
             .route(Admin, address),
         Operation::post(INIT_PATH, "Makes a cluster of this member alone")
+            .added_query::<InitQuery>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Admin, init),
@@ -130,7 +141,11 @@ async fn address(
 async fn init(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Query(InitQuery { force }): Query<InitQuery>,
 ) -> Result<Json<Cluster>, ApiError> {
+    if !force && let Some(caller) = api.backend.member.existing_cluster().await {
+        return Err(ApiError::ClusterExists { caller });
+    }
     api.backend.init().await?;
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
