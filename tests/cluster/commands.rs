@@ -149,7 +149,8 @@ fn the_page_of_commands_is_current() -> Result<()> {
     let common: Vec<_> = uses.keys().copied().filter(is_common).collect();
     let mut page = format!(
         "# Commands\n\nEvery command explains itself with `--help`. Exit status: 0 done, 1 refused \
-         or failed, 2 wrong usage; `leasehold leasequery` has 3 if no server has data.\n\n## \
+         or failed, 2 wrong usage. 3 means a change with `--exit-code`, and for `leasehold leasequery` \
+         that no server has data.\n\n## \
          Options of many commands\n\n{}",
         table(&common)
     );

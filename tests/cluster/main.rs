@@ -2,6 +2,7 @@
 //! only whole processes can show. Tests wait for conditions, and not for a fixed time.
 
 mod advice;
+mod automation;
 mod backup;
 mod bulk_truth;
 mod certificates;

@@ -113,13 +113,20 @@ pub struct NewToken {
     /// roles `operate` and `network`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
+    /// Its secret, such as one from a vault: at least 32 random printable characters. With it, the
+    /// call can be repeated. Without it, the member generates one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret: Option<String>,
 }
 
 /// The secret of a new token. It is not stored, so it cannot be read again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenSecret {
-    /// 64 hexadecimal digits.
+    /// 64 hexadecimal digits, or the secret of the request.
     pub secret: String,
+    /// True if the token already existed with the secret of the request; absent otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub existed: bool,
     /// cluster, or member if the cluster could not take it.
     #[serde(default)]
     pub scope: TokenScope,

@@ -26,6 +26,7 @@ mod token;
 mod wait;
 mod why;
 
+use crate::terminal::exit_code::Changed;
 use anyhow::Context;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
@@ -174,6 +175,7 @@ pub fn run() -> ExitCode {
     };
     match done {
         Ok(()) => ExitCode::SUCCESS,
+        Err(error) if error.is::<Changed>() => ExitCode::from(Changed::STATUS),
         Err(error) => failed(&error),
     }
 }

@@ -28,5 +28,8 @@ pub(super) fn run(matches: &ArgMatches) -> Option<Result<()>> {
     let join = matches.subcommand_matches("cluster")?.subcommand_matches("join")?;
     let (peer, token) = (join.get_one::<String>("peer")?, join.get_one::<String>("token")?);
     let target = AdminTarget::from_arg_matches(join).map_err(Into::into);
-    Some(target.and_then(|target| cluster::join(&target, peer.clone(), token.clone())))
+    Some(
+        target
+            .and_then(|target| cluster::formation::join_once(&target, peer.clone(), token.clone())),
+    )
 }

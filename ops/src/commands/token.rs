@@ -2,6 +2,7 @@
 
 use crate::client::profile::Profile;
 use crate::client::{AdminClient, AdminTarget, fill};
+use crate::terminal::exit_code::ExitCodeArgument;
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
@@ -11,6 +12,7 @@ use ops_api::tokens::{
     ADOPT_TOKENS_PATH, AWAY_HEADER, Adoption, NewToken, Permission, TOKEN_PATH, TOKENS_PATH,
     TokenEntry, TokenPage, TokenSecret,
 };
+use ops_daemon::http::auth::token_store::read_secret;
 use ops_daemon::private_file;
 use std::io;
 use std::net::SocketAddr;
@@ -45,6 +47,11 @@ pub(crate) struct NewArguments {
     /// commands on another machine need no arguments
     #[arg(long, value_name = "FILE")]
     profile: Option<PathBuf>,
+    /// Use the secret in this file instead of generating one. The command can then be repeated
+    #[arg(long, value_name = "FILE", conflicts_with = "profile")]
+    secret_file: Option<PathBuf>,
+    #[command(flatten)]
+    exit_code: ExitCodeArgument,
     #[command(flatten)]
     target: AdminTarget,
 }
@@ -78,20 +85,7 @@ pub(crate) struct AdoptArguments {
 
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
-        Command::New(arguments) => {
-            let api = AdminClient::new(&arguments.target)?;
-            let NewArguments { name, role, expires: lifetime_seconds, label, .. } = arguments;
-            let make = || {
-                let made: TokenSecret =
-                    api.post(TOKENS_PATH, &NewToken { name, role, lifetime_seconds, label })?;
-                made.warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
-                Ok(made.secret)
-            };
-            match &arguments.profile {
-                None => println!("{}", make()?),
-                Some(path) => write_profile(&api, path, make)?,
-            }
-        }
+        Command::New(arguments) => new(arguments)?,
         Command::List(arguments) => {
             let page: TokenPage = AdminClient::new(&arguments.target)?.get(TOKENS_PATH)?;
             print(&page.items, &arguments.output)?;
@@ -109,6 +103,31 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
     }
     Ok(())
+}
+
+fn new(arguments: NewArguments) -> Result<()> {
+    let api = AdminClient::new(&arguments.target)?;
+    let NewArguments { name, role, expires: lifetime_seconds, label, exit_code, .. } = arguments;
+    let read = |file: &Path| {
+        read_secret(file).with_context(|| format!("--secret-file: cannot read {}", file.display()))
+    };
+    let secret = arguments.secret_file.as_deref().map(read).transpose()?;
+    let request = NewToken { name, role, lifetime_seconds, label, secret };
+    let make = || -> Result<TokenSecret> {
+        let made: TokenSecret = api.post(TOKENS_PATH, &request)?;
+        made.warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        Ok(made)
+    };
+    if request.secret.is_some() {
+        let existed = make()?.existed;
+        println!("{}: {}", request.name, if existed { "unchanged" } else { "created" });
+        return exit_code.conclude(!existed);
+    }
+    match &arguments.profile {
+        None => println!("{}", make()?.secret),
+        Some(path) => write_profile(&api, path, || Ok(make()?.secret))?,
+    }
+    exit_code.conclude(true)
 }
 
 fn print(tokens: &[TokenEntry], output: &Output) -> Result<()> {

@@ -6,6 +6,7 @@ mod backup_file;
 mod backup_folder;
 mod certificates;
 mod drain;
+pub(crate) mod formation;
 pub(crate) mod legacy_output;
 mod migration;
 mod named_member;
@@ -19,20 +20,18 @@ mod take_backup;
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::{confirm, explain};
 use crate::terminal::output::{Listing, Output, OutputFormat, Row};
-use crate::terminal::secret_input;
 use anyhow::Result;
 use backup::RestoreArguments;
 use certificates::CertificatesArguments;
 use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
+use formation::{InitArguments, JoinArguments};
 use legacy_output::LegacyOutputArguments;
 use named_member::NamedMember;
 use ops_api::cluster::{
-    ADDRESS_PATH, CLUSTER_PATH, Cluster, INIT_PATH, JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken,
-    Joined, Member, MemberMode, MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember,
-    Transferred,
+    ADDRESS_PATH, CLUSTER_PATH, Cluster, JOIN_TOKEN_PATH, JoinToken, Member, MemberMode,
+    MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred,
 };
-use ops_api::rejoin::Rejoin;
 use ops_config::value::display_duration;
 use ops_daemon::tls::certificates::is_near;
 use partner_down::PartnerDownArguments;
@@ -47,7 +46,7 @@ use take_backup::BackupArguments;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Create a cluster with this member
-    Init(AdminTarget),
+    Init(InitArguments),
     /// Print a token with which one member may join, once
     Token(AdminTarget),
     /// Join this member to a cluster. Reads the token from standard input
@@ -84,15 +83,6 @@ pub(crate) enum Command {
     /// Turn the output for programs of commit 9961a72 on or off. A migration from format 5 turns it
     /// on
     LegacyOutput(LegacyOutputArguments),
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct JoinArguments {
-    /// Peer address of a member of the cluster
-    #[arg(long, value_name = "HOST:PORT")]
-    peer: String,
-    #[command(flatten)]
-    target: AdminTarget,
 }
 
 #[derive(Debug, Args)]
@@ -144,13 +134,7 @@ pub(crate) struct AddressArguments {
 
 pub(crate) fn run(command: Command) -> Result<()> {
     match command {
-        Command::Init(target) => {
-            let cluster: Cluster =
-                AdminClient::new(&target)?.post(INIT_PATH, &serde_json::json!({}))?;
-            let name = cluster.cluster.unwrap_or_default();
-            println!("member {} is now cluster {name}", cluster.member);
-            println!("next: `leasehold cluster token` here, `leasehold cluster join` elsewhere");
-        }
+        Command::Init(arguments) => formation::init(&arguments)?,
         Command::Token(target) => {
             let answer: JoinToken =
                 AdminClient::new(&target)?.post(JOIN_TOKEN_PATH, &serde_json::json!({}))?;
@@ -161,10 +145,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             }
             println!("{}", answer.token);
         }
-        Command::Join(arguments) => {
-            let token = secret_input::from_stdin("join token")?;
-            join(&arguments.target, arguments.peer, token)?;
-        }
+        Command::Join(arguments) => formation::join(&arguments)?,
         Command::Rejoin(arguments) => rejoin::run(&arguments)?,
         Command::Status(arguments) if arguments.watch => watch(&arguments)?,
         Command::Status(arguments) => {
@@ -266,25 +247,6 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> Strin
          that comes back\n    leasehold cluster rejoin --peer {address}{id}\n\nIt reads this token, \
          which works once:"
     )
-}
-
-/// Lets a member join the cluster of `peer`.
-pub(crate) fn join(target: &AdminTarget, peer: String, token: String) -> Result<()> {
-    let api = AdminClient::new(target)?;
-    if api.get::<Cluster>(CLUSTER_PATH)?.needs_id {
-        return rejoin::enter(target, &Rejoin { peer, token, id: None });
-    }
-    let joined: Joined = api.post(JOIN_PATH, &Join { peer: peer.clone(), token })?;
-    match joined.handed_over {
-        None => report_joined(&api, &joined.cluster),
-        Some(handed) => println!(
-            "The cluster went on without member {}. It handed over {} promises, of which {} could \
-             not stand\n(`lease conflicts` shows them). Now run `leasehold cluster rejoin --peer \
-             {peer}` with the same token.",
-            joined.cluster.member, handed.records, handed.conflicts
-        ),
-    }
-    Ok(())
 }
 
 fn report_joined(api: &AdminClient, cluster: &Cluster) {

@@ -6,6 +6,7 @@ mod text_diff;
 
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::confirmation::confirm;
+use crate::terminal::exit_code::ExitCodeArgument;
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
@@ -56,6 +57,8 @@ pub(crate) struct DiffArguments {
     #[arg(required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]
+    exit_code: ExitCodeArgument,
+    #[command(flatten)]
     target: AdminTarget,
 }
 
@@ -71,6 +74,8 @@ pub(crate) struct ApplyArguments {
     /// Only show the effect on clients
     #[arg(long)]
     check: bool,
+    #[command(flatten)]
+    exit_code: ExitCodeArgument,
     #[command(flatten)]
     change: ChangeArguments,
     #[command(flatten)]
@@ -149,7 +154,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let (text, _) = checked(&arguments.files)?;
             let api = AdminClient::new(&arguments.target)?;
             let running: Config = api.get(CONFIG_PATH)?;
-            print!("{}", difference(&running, &text));
+            let difference = difference(&running, &text);
+            print!("{difference}");
             if running.source.contains("subnet6") {
                 warn_of_effect6(&api, &text);
             }
@@ -157,6 +163,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             if ops_config::without_secrets(text) != text {
                 eprintln!("secrets are not compared");
             }
+            return arguments.exit_code.conclude(!difference.is_empty());
         }
         Command::Apply(arguments) => apply(&arguments)?,
         Command::Show(arguments) => {
@@ -261,7 +268,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
     };
     if arguments.check {
         println!("{}", describe_effect(&effect));
-        return Ok(());
+        return arguments.exit_code.conclude(!is_same);
     }
     confirm_effect(&effect, arguments.change.yes)?;
     let path = format!("{CONFIG_PATH}?message={}", escape(&arguments.change.message));
@@ -272,7 +279,11 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         applied::remember(&made.tag, &arguments.files);
     }
     println!("{files}: in force as revision {}", outcome.revision);
-    Ok(())
+    let is_changed = outcome.revision != running.entry.revision;
+    if !is_changed {
+        eprintln!("{files}: unchanged");
+    }
+    arguments.exit_code.conclude(is_changed)
 }
 
 /// Asks whether files without a revision may replace the configuration in force. `--yes` is not

@@ -2,6 +2,7 @@
 
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::commands::config::{confirm_effect, describe_effect};
+use crate::terminal::exit_code::ExitCodeArgument;
 use anyhow::Result;
 use clap::Args;
 use ops_api::network::NetworkOutcome;
@@ -18,6 +19,8 @@ pub(crate) struct ChangeArguments {
     /// Do not ask for confirmation if leases end
     #[arg(long)]
     yes: bool,
+    #[command(flatten)]
+    exit_code: ExitCodeArgument,
     #[command(flatten)]
     pub(super) target: AdminTarget,
 }
@@ -43,7 +46,7 @@ impl ChangeArguments {
                 let verb = verb(&preview).map(|verb| format!("would be {verb}"));
                 println!("{what}: {}", verb.as_deref().unwrap_or("unchanged"));
                 println!("{}", describe_effect(&preview.effect));
-                return Ok(());
+                return self.exit_code.conclude(verb.is_some());
             }
             confirm_effect(&preview.effect, false)?;
         }
@@ -53,7 +56,7 @@ impl ChangeArguments {
             Some(verb) => println!("{what}: {verb} in revision {}", outcome.revision),
             None => println!("{what}: unchanged"),
         }
-        Ok(())
+        self.exit_code.conclude(verb(&outcome).is_some())
     }
 }
 

@@ -19,7 +19,7 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use first_config::{AdminSettings, ClientLink, ClientSettings};
 use links::{ClientLinks, client_settings};
-use ops_api::cluster::{CLUSTER_PATH, Cluster, INIT_PATH, MemberMode};
+use ops_api::cluster::{CLUSTER_PATH, Cluster, MemberMode};
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_api::rejoin::Rejoin;
 use ops_config::{CaNames, MemberConfig};
@@ -82,6 +82,9 @@ pub(crate) struct Arguments {
     /// Data directory of the new member
     #[arg(long, value_name = "DIR", default_value = DATA_DIR)]
     data: PathBuf,
+    /// Create a new cluster even if members of an existing one are calling this machine
+    #[arg(long, conflicts_with_all = ["join", "restore"])]
+    force: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
@@ -132,7 +135,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
             rejoin::enter(&AdminTarget::local(&config.data_dir), &request)?;
         }
         (None, None) => {
-            let _: Cluster = api.post(INIT_PATH, &serde_json::json!({}))?;
+            super::cluster::formation::create(&api, arguments.force)?;
         }
     }
     let (api, cluster) = wait_until_ready(&config)?;
@@ -280,7 +283,10 @@ fn confirm_clients(
     if !others.is_empty() {
         let others = others.join(" and ");
         if yes {
-            bail!("{others} answers DHCP clients on {name} already; switch that server off first");
+            bail!(
+                "{others} answers DHCP clients on {name} already; switch that server off first. If \
+                 it is a Leasehold server, join its cluster with --join instead"
+            );
         }
         text.push_str(&format!(
             "\nWARNING: {others} ANSWERS DHCP CLIENTS ON {name} ALREADY. Switch that server off first, \

@@ -10,13 +10,14 @@ use crate::http::error::ApiError;
 use crate::http::state::blocking;
 use crate::questions::ServerQuestion;
 use crate::restore::now;
-use ops_api::tokens::{Adoption, NewToken, Permission, TokenScope, TokenSecret};
+use ops_api::tokens::{Adoption, NewToken, Permission, TokenScope, TokenSecret, TokenState};
 use replication_ledger::{
     Command, LedgerView, MemberId, Outcome, Refusal, Role, SecretHash, Token,
 };
 use replication_member::Mode;
 use replication_raft::{MemberStatus, ProposeError, ReplicationError};
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,11 +30,16 @@ const SPREAD_WAIT: Duration = Duration::from_secs(1);
 const SPREAD_PAUSE: Duration = Duration::from_millis(20);
 /// Attempts to add tokens while other callers remove some.
 const ADD_ATTEMPTS: usize = 8;
+/// Secrets are stored as plain hashes, so one that the caller chooses must be hard to guess.
+const GIVEN_SECRET_LEN: RangeInclusive<usize> = 32..=256;
 
 impl Callers {
     /// Makes a token and returns its secret, which is not stored.
     pub(crate) async fn make(&self, new: NewToken) -> Result<TokenSecret, ApiError> {
-        let NewToken { name, role, lifetime_seconds, label } = new;
+        if let Some(existing) = self.with_given_secret(&new)? {
+            return Ok(existing);
+        }
+        let NewToken { name, role, lifetime_seconds, label, secret: given } = new;
         let bad_request = |reason| ApiError::BadRequest { reason };
         tokens::check_name(&name).map_err(bad_request)?;
         if lifetime_seconds == Some(0) {
@@ -47,8 +53,10 @@ impl Callers {
             }
         }
         // Files must stay readable for older releases.
-        let fits_file =
-            lifetime_seconds.is_none() && label.is_none() && role != Permission::Network;
+        let fits_file = lifetime_seconds.is_none()
+            && label.is_none()
+            && role != Permission::Network
+            && given.is_none();
         let member = self.member.member.member_id();
         let namesakes = self.list(|_, known| known == name);
         if namesakes.iter().any(|(_, known)| known.member == Some(member.0)) {
@@ -57,7 +65,8 @@ impl Callers {
         if self.member.member.cluster_id().is_some() {
             self.member.member.wait_for_mode(Mode::serves, START_WAIT).await;
         }
-        let secret = self.files.draw_secret()?;
+        let is_given = given.is_some();
+        let secret = given.map_or_else(|| self.files.draw_secret(), Ok)?;
         let token = Token {
             name: name.clone(),
             role: role.into(),
@@ -69,7 +78,7 @@ impl Callers {
         };
         let (files, hash) = (Arc::clone(&self.files), tokens::hash(&secret));
         let added = self.add([(hash, token)].into()).await;
-        if let Err(ApiError::Propose(ProposeError::NoQuorum)) = added {
+        if !is_given && let Err(ApiError::Propose(ProposeError::NoQuorum)) = added {
             // It may still be committed. Nobody has its secret, so it would only block the name.
             let _ = self.note_removal(vec![hash]).await;
         }
@@ -80,7 +89,7 @@ impl Callers {
                 let warning = (!namesakes.is_empty()).then(|| {
                     format!("there is another token `{name}`; `token remove` removes them together")
                 });
-                Ok(TokenSecret { secret, scope: TokenScope::Cluster, warning })
+                Ok(TokenSecret { secret, existed: false, scope: TokenScope::Cluster, warning })
             }
             Err(ApiError::Refused(Refusal::TokenExists)) => {
                 Err(bad_request(tokens::name_taken(&name)))
@@ -91,9 +100,44 @@ impl Callers {
                 };
                 let secret = blocking(move || files.make(name, role)).await?;
                 let warning = Some(format!("the token is valid at this member only: {reason}"));
-                Ok(TokenSecret { secret, scope: TokenScope::Member, warning })
+                Ok(TokenSecret { secret, existed: false, scope: TokenScope::Member, warning })
             }
         }
+    }
+
+    /// Checks a secret that the caller has chosen. Returns the answer if the token already exists.
+    fn with_given_secret(&self, new: &NewToken) -> Result<Option<TokenSecret>, ApiError> {
+        let Some(secret) = &new.secret else { return Ok(None) };
+        let refused = |reason: String| Err(ApiError::BadRequest { reason });
+        if !GIVEN_SECRET_LEN.contains(&secret.len())
+            || !secret.bytes().all(|c| c.is_ascii_graphic())
+        {
+            let (min, max) = GIVEN_SECRET_LEN.into_inner();
+            return refused(format!(
+                "a secret must have {min} to {max} printable characters without spaces; generate \
+                 one with `openssl rand -hex 32`"
+            ));
+        }
+        let hash = tokens::hash(secret);
+        let Some((_, known)) = self.list(|known, _| *known == hash).pop() else {
+            let is_used = hash == self.files.in_force().local
+                || self.member.member.view().globals().tokens.knows(&hash);
+            return match is_used {
+                true => refused("this secret was used before; generate a new one".to_owned()),
+                false => Ok(None),
+            };
+        };
+        let is_same = (&known.name, known.role, &known.label, known.expires.is_some())
+            == (&new.name, new.role, &new.label, new.lifetime_seconds.is_some());
+        if !is_same || matches!(known.state, TokenState::Expired | TokenState::Removed) {
+            return refused(format!(
+                "this secret belongs to the token `{}` ({}, {}), which differs from the request; \
+                 remove that token, or generate a new secret",
+                known.name, known.role, known.state
+            ));
+        }
+        let (secret, scope) = (secret.clone(), known.scope);
+        Ok(Some(TokenSecret { secret, existed: true, scope, warning: None }))
     }
 
     /// Removes all tokens with this name. Returns the members that accept one of them until they

@@ -57,10 +57,12 @@ async fn make(
 ) -> Result<Json<TokenSecret>, ApiError> {
     let (what, token, role) = ("token new", new.name.clone(), new.role);
     let made = api.callers.make(new).await?;
-    tracing::info!(
-        target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what, token,
-        %role
-    );
+    if !made.existed {
+        tracing::info!(
+            target: targets::API_TOKENS, event = events::ADMIN_CHANGE, caller = caller.0, what,
+            token, %role
+        );
+    }
     Ok(Json(made))
 }
 
