@@ -30,6 +30,7 @@ mod lineages;
 mod maintenance;
 mod many_addresses;
 mod member_ids;
+mod member_settings;
 mod mutual_tls;
 mod name_changes;
 mod name_constraints;

@@ -22,12 +22,17 @@ pub fn join_files<'a>(files: impl ExactSizeIterator<Item = (&'a str, &'a str)>) 
         if is_alone {
             return text.to_owned();
         }
-        joined.push_str(&format!("{}{name}{}\n{text}", NAME_LINE.0, NAME_LINE.1));
+        joined.push_str(&(name_line(name) + text));
         if !text.is_empty() && !text.ends_with('\n') {
             joined.push('\n');
         }
     }
     joined
+}
+
+/// Returns the line that precedes a file.
+pub(crate) fn name_line(name: &str) -> String {
+    format!("{}{name}{}\n", NAME_LINE.0, NAME_LINE.1)
 }
 
 /// Returns the files of a joined text, each with the line before it. There is always at least one.

@@ -12,6 +12,7 @@
 mod beginning;
 mod files;
 pub mod limits;
+mod overrides;
 mod problem;
 mod section;
 mod suggestion;
@@ -19,6 +20,7 @@ pub mod value;
 
 pub use beginning::check_beginning;
 pub use files::{join_files, split_files};
+pub use overrides::Overridden;
 pub use problem::{InvalidFile, Problem, Problems, shortened};
 pub use section::{ConfigValue, Section, parse};
 pub use suggestion::suggestion;

@@ -17,6 +17,7 @@ mod hosts6;
 pub mod labels;
 pub mod limits;
 mod member;
+mod member_overrides;
 mod network;
 mod oidc;
 mod old_names;
@@ -30,8 +31,9 @@ pub use host_entry::{HostBoot, HostEntry, HostEntry6};
 pub use hosts::{changed_host, host, host_entry, host_keys};
 pub use member::{
     AdminConfig, Dhcp6Config, DhcpConfig, LeasequeryConfig, LogConfig, LogFormat, MemberConfig,
-    PeerConfig, TlsFiles, member,
+    PeerConfig, TlsFiles, member, member_with,
 };
+pub use member_overrides::MemberOverrides;
 pub use network::hooks::event_kind;
 pub use network::option_names::{OptionName, option_names};
 pub use network::v6::reservations::obstacle as reservation_obstacle6;

@@ -1,10 +1,11 @@
 //! member.toml: the settings of one member.
 
 use super::ca_names::{CaNames, ca_name};
+use super::member_overrides::MemberOverrides;
 use super::network::clients;
 use super::oidc::{self, OidcConfig};
 use super::{old_names, value};
-use ops_config_file::{ConfigValue, InvalidFile, Problems, Section, parse};
+use ops_config_file::{ConfigValue, InvalidFile, Overridden, Problems, Section};
 use replication_ledger::{MemberId, MessageRates, Role};
 use server_wire::BOOTP_PORT_CLIENT;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, SocketAddrV6};
@@ -187,9 +188,23 @@ impl Default for LogConfig {
 /// # Errors
 /// All problems of the file.
 pub fn member(file: &str, text: &str) -> Result<MemberConfig, InvalidFile> {
+    member_with(file, text, &MemberOverrides::default())
+}
+
+/// Like [`member`], with settings from the environment.
+///
+/// # Errors
+/// All problems of the file and of the variables.
+pub fn member_with(
+    file: &str,
+    text: &str,
+    overrides: &MemberOverrides,
+) -> Result<MemberConfig, InvalidFile> {
     let base = Path::new(file).parent().unwrap_or(Path::new("")).to_owned();
-    let problems = Problems::new(text);
-    let table = parse(text, &problems);
+    let mut text = Overridden::new(text);
+    overrides.apply_to(&mut text);
+    let problems = Problems::new(text.text());
+    let table = text.parse(&problems);
     let config = table.as_ref().and_then(|table| read(Section::root(table, &problems), &base));
     drop(table);
     problems.conclude(file, config).map(|(config, _)| config)

@@ -29,6 +29,9 @@ pub enum ServeError {
         /// The problem.
         reason: String,
     },
+    /// The member configuration has problems.
+    #[error(transparent)]
+    InvalidConfig(ops_config::InvalidFile),
     /// There is no member configuration.
     #[error("there is no {}; `leasehold setup` writes it, and `--config` names another file", path.display())]
     NoConfig {

@@ -9,6 +9,7 @@
 //!   directly.
 
 mod answers;
+pub mod config_source;
 pub mod data_directory;
 mod dhcp;
 mod disk_space;

@@ -5,6 +5,7 @@
 //! first transfers the lead. Then it stops DHCP, replication and the admin API, in this order. A
 //! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
 
+use crate::config_source::ConfigSource;
 use crate::data_directory::DataDirectory;
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
@@ -80,6 +81,7 @@ pub enum Ended {
 /// The member cannot start, or cannot continue.
 pub async fn serve(
     config: MemberConfig,
+    source: ConfigSource,
     Counted { metrics, replies }: Counted,
     admin_runtime: &Handle,
     stop: impl Future<Output = ()> + Send,
@@ -157,6 +159,7 @@ pub async fn serve(
     service_manager::report_ready();
     let reload = Reload {
         tokens,
+        source,
         config: config.clone(),
         certificates: certificates.clone(),
         admin: tls,

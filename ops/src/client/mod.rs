@@ -6,6 +6,7 @@ mod proxy;
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
 use ops_api::problem::ProblemDocument;
+use ops_daemon::config_source::ConfigSource;
 use ops_daemon::data_directory;
 use ops_daemon::http::auth::old_names::strongest_secret;
 use ops_daemon::http::auth::token_store::{AUTHORIZATION, read_secret};
@@ -30,10 +31,11 @@ const ANSWER_LEN_MAX: u64 = 256 << 20;
 pub(crate) const CONFIG: &str = "/etc/leasehold/member.toml";
 /// The data directory in that unit.
 pub(crate) const DATA_DIR: &str = "/var/lib/leasehold";
-/// The data directory of the service: that of [`CONFIG`] if it exists, or else [`DATA_DIR`].
+/// The data directory of the service: that of [`CONFIG`] and the environment if it exists, or else
+/// [`DATA_DIR`].
 static SERVICE_DATA_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
-    let text = std::fs::read_to_string(CONFIG).ok();
-    let named = text.and_then(|text| Some(ops_config::member(CONFIG, &text).ok()?.data_dir));
+    let source = ConfigSource::new(Some(Path::new(CONFIG)).filter(|file| file.exists()));
+    let named = source.read().ok().map(|config| config.data_dir);
     named.filter(|folder| folder.exists()).unwrap_or_else(|| DATA_DIR.into())
 });
 /// The address of the admin port if member.toml names none.

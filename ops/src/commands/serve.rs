@@ -3,12 +3,11 @@
 use anyhow::{Context, Result};
 use clap::Args;
 use ops_config::LogFormat;
-use ops_daemon::error::ServeError;
+use ops_daemon::config_source::ConfigSource;
 use ops_daemon::metrics;
 use ops_daemon::process::{events, logging, panics, service_manager, targets};
 use ops_daemon::serve::{self, Ended};
 use signal_hook::consts::{SIGINT, SIGTERM};
-use std::io::ErrorKind;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,9 +18,9 @@ use tokio::signal::unix::{SignalKind, signal};
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// member.toml
-    #[arg(long, value_name = "FILE")]
-    config: PathBuf,
+    /// member.toml. Variables `LEASEHOLD_<SECTION>__<KEY>` override its keys, and can replace it
+    #[arg(long, value_name = "FILE", required = ConfigSource::new(None).is_empty())]
+    config: Option<PathBuf>,
     /// Stop when standard input is closed, so that members do not outlive the program that started
     /// them
     #[arg(long, hide = true)]
@@ -51,15 +50,8 @@ pub(crate) fn run(arguments: Arguments) -> ! {
 }
 
 fn serve_member(arguments: Arguments) -> Result<()> {
-    let file = arguments.config.display().to_string();
-    let text = std::fs::read_to_string(&arguments.config).map_err(|source| {
-        let path = arguments.config.clone();
-        match source.kind() {
-            ErrorKind::NotFound => ServeError::NoConfig { path },
-            _ => ServeError::Unreadable { key: "--config", path, source },
-        }
-    })?;
-    let config = ops_config::member(&file, &text)?;
+    let source = ConfigSource::new(arguments.config.as_deref());
+    let config = source.read()?;
     logging::install(&config.log)?;
     panics::install();
     let json = config.log.format == LogFormat::Json;
@@ -86,7 +78,7 @@ fn serve_member(arguments: Arguments) -> Result<()> {
                 () = stdin_closed(), if stop_with_stdin => {}
             }
         };
-        serve::serve(config, counted, admin_runtime.handle(), stop)
+        serve::serve(config, source, counted, admin_runtime.handle(), stop)
             .await
             .map_err(anyhow::Error::from)
     });

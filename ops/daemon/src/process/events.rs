@@ -34,6 +34,8 @@ pub const EMAIL_VERIFICATION_UNKNOWN: &str = "email_verification_unknown";
 pub const RELOADED: &str = "reloaded";
 /// Tokens or certificates could not be read again.
 pub const RELOAD_FAILED: &str = "reload_failed";
+/// SIGHUP found a changed member.toml.
+pub const RESTART_REQUIRED: &str = "restart_required";
 /// The process may open fewer files than its parts need together.
 pub const FEW_DESCRIPTORS: &str = "few_descriptors";
 /// A thread panicked.
@@ -125,6 +127,11 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         RELOADED,
         "After SIGHUP, the tokens and all certificates that member.toml names were read again.",
+    ),
+    (
+        RESTART_REQUIRED,
+        "A reload does not apply changes to member.toml. Correct the file if `reason` names a \
+         problem, and restart the service.",
     ),
     (
         RELOAD_FAILED,

@@ -1,7 +1,8 @@
 //! Reads the tokens and all certificates again after SIGHUP. If one of them has a problem, none is
-//! replaced.
+//! replaced. A change of member.toml needs a restart, which the log then says.
 
 use super::{events, targets};
+use crate::config_source::ConfigSource;
 use crate::error::{ServeError, chain};
 use crate::http::auth::token_store::TokenStore;
 use crate::tls::certificates::Certificates;
@@ -18,6 +19,7 @@ use tokio::sync::watch;
 pub(crate) struct Reload {
     /// The tokens in force.
     pub(crate) tokens: Arc<TokenStore>,
+    pub(crate) source: ConfigSource,
     /// The configuration, which names the files of the certificates.
     pub(crate) config: MemberConfig,
     /// The certificates in use, with their ends.
@@ -51,7 +53,17 @@ impl Reload {
         }
     }
 
+    fn warn_of_changed_settings(&self) {
+        let reason = match self.source.read().map(|config| config.with_id(self.config.id)) {
+            Ok(config) if config == self.config => return,
+            Ok(_) => "member.toml has changed".to_owned(),
+            Err(error) => format!("the next start will fail: {}", chain(&error)),
+        };
+        tracing::warn!(target: targets::RELOAD, event = events::RESTART_REQUIRED, reason);
+    }
+
     fn read_again(&self) -> Result<(), ServeError> {
+        self.warn_of_changed_settings();
         let MemberConfig { admin, peer, leasequery, .. } = &self.config;
         let admin = admin.tls.as_ref().map(pem::admin_server).transpose()?;
         let peer = peer.tls.as_ref().map(pem::peer_transport_of).transpose()?;

@@ -9,6 +9,7 @@ use anyhow::{Context, Result, bail};
 use clap::Args;
 use ops_config::MemberConfig;
 use ops_config::value::{display_duration, duration};
+use ops_daemon::config_source::ConfigSource;
 use ops_daemon::error::ServeError;
 use ops_daemon::restore::{self, Statements};
 use replication_ledger::{MemberId, Timestamp};
@@ -135,7 +136,7 @@ pub(super) fn new_member(
     };
     let text = std::fs::read_to_string(path)
         .with_context(|| format!("--config: cannot read {}", path.display()))?;
-    let config = ops_config::member(&path.display().to_string(), &text)?;
+    let config = ConfigSource::new(None).parse(&path.display().to_string(), &text)?;
     let given = arguments.id.map(|id| MemberId(id.get().into())).or(config.written_id);
     Ok(Some(config.with_id(given.unwrap_or(MemberId(known.0 + ID_GAP)))))
 }

@@ -16,6 +16,7 @@ use ops_api::config::{
     CONFIG_HISTORY_PATH, CONFIG_PATH, CONFIG_ROLLBACK_PATH, Config, ConfigEffect, ConfigHistory,
     ConfigOutcome, ConfigRevisionEntry, ConfigRollback,
 };
+use ops_daemon::config_source::ConfigSource;
 use ops_daemon::error::chain;
 use ops_daemon::tls::pem;
 use replication_ledger::{ConfigChange, Settings, Settings6, VpnAddress};
@@ -133,7 +134,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             for file in files {
                 let text = std::fs::read_to_string(&file);
                 let text = text.with_context(|| format!("cannot read {}", file.display()))?;
-                let config = ops_config::member(&file.display().to_string(), &text)?;
+                let config = ConfigSource::new(None).parse(&file.display().to_string(), &text)?;
                 check_named_files(&config).with_context(|| file.display().to_string())?;
                 println!("{}: valid", file.display());
             }

@@ -23,6 +23,7 @@ use ops_api::cluster::{CLUSTER_PATH, Cluster, MemberMode};
 use ops_api::config::{CONFIG_PATH, ConfigOutcome};
 use ops_api::rejoin::Rejoin;
 use ops_config::{CaNames, MemberConfig};
+use ops_daemon::config_source::ConfigSource;
 use ops_daemon::data_directory::IDENTITY;
 use replication_ledger::{AddressRange, MemberId};
 use replication_member::{Mode, SilentReason};
@@ -103,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         write_config(arguments, &interfaces, join.as_deref())?;
     }
     let text = fs::read_to_string(path).with_context(|| unreadable(path))?;
-    let config = ops_config::member(&path.display().to_string(), &text)?;
+    let config = ConfigSource::new(None).parse(&path.display().to_string(), &text)?;
     check_family(arguments.family, &config).with_context(|| path.display().to_string())?;
     check_admin(&arguments.admin, &config).with_context(|| path.display().to_string())?;
     if is_for_service(arguments) && AdminClient::new(&AdminTarget::local(&config.data_dir)).is_err()

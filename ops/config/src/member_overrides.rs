@@ -1,0 +1,89 @@
+//! Environment variables `LEASEHOLD_<SECTION>__<KEY>`, which override keys of member.toml.
+
+use ops_config_file::Overridden;
+use std::collections::BTreeMap;
+
+const PREFIX: &str = "LEASEHOLD_";
+/// Other variables of this program, and those that Kubernetes derives from a service, lack it.
+const SEPARATOR: &str = "__";
+
+/// The variables that override keys, by name.
+#[derive(Clone, Debug, Default)]
+pub struct MemberOverrides(BTreeMap<String, String>);
+
+impl MemberOverrides {
+    /// Selects the overrides among all variables of an environment.
+    pub fn of(variables: impl IntoIterator<Item = (String, String)>) -> MemberOverrides {
+        let is_override = |name: &str| name.starts_with(PREFIX) && name.contains(SEPARATOR);
+        MemberOverrides(variables.into_iter().filter(|(name, _)| is_override(name)).collect())
+    }
+
+    /// True if no key is overridden.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn apply_to(&self, text: &mut Overridden) {
+        for (name, value) in &self.0 {
+            let path: Vec<_> =
+                name[PREFIX.len()..].split(SEPARATOR).map(str::to_lowercase).collect();
+            text.set(&format!("${name}"), &path, value);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{MemberConfig, member, member_with};
+
+    const FILE: &str = "[member]\nname = \"a\"\ndata_dir = \"/d\"\n\
+        [dhcp]\nlisten = [\"192.0.2.1:67\"]\nserver_id = \"192.0.2.1\"\n\
+        [peer]\nlisten = \"192.0.2.1:6747\"";
+
+    fn read(text: &str, variables: &[(&str, &str)]) -> Result<MemberConfig, String> {
+        let variables = variables
+            .iter()
+            .map(|(name, value)| (format!("LEASEHOLD_{name}"), (*value).to_owned()));
+        member_with("m.toml", text, &MemberOverrides::of(variables)).map_err(|it| it.to_string())
+    }
+
+    #[test]
+    fn variables_replace_keys_add_sections_and_can_stand_in_for_the_file() {
+        let variables = [
+            ("MEMBER__ID", "7"),
+            ("MEMBER__NAME", "it's \\b"),
+            ("MEMBER__DATA_DIR", "/e"),
+            ("DHCP__LISTEN", r#"["192.0.2.2:67"]"#),
+            ("DHCP__SERVER_ID", "192.0.2.2"),
+            ("PEER__LISTEN", "[2001:db8::2]:6747"),
+            ("LOG__LEASES", "true"),
+            ("SERVICE_HOST", "is no override"),
+        ];
+        let expected = "member = { id = 7, name = \"it's \\\\b\", data_dir = \"/e\" }\n\
+            dhcp = { listen = [\"192.0.2.2:67\"], server_id = \"192.0.2.2\" }\n\
+            peer.listen = \"[2001:db8::2]:6747\"\nlog.leases = true";
+        for text in [FILE, ""] {
+            assert_eq!(read(text, &variables), Ok(member("m.toml", expected).unwrap()));
+        }
+        assert_eq!(read(FILE, &[("MEMBER__NAME", "b")]).unwrap().data_dir.to_str(), Some("/d"));
+    }
+
+    #[test]
+    fn a_problem_names_its_variable_or_its_line_in_the_file() {
+        for (name, value, expected) in [
+            ("DHCP__SERVER_ID", "nowhere", "dhcp.server_id: "),
+            ("DHCP__SERVERID", "192.0.2.2", "server_id"),
+            ("DHCP__LISTEN", "192.0.2.2:67", "a list in square brackets"),
+            ("DHCP__LISTEN", "[\"192.0.2.2:67\"", "not valid TOML"),
+            ("DHPC__LISTEN", "x", "dhpc"),
+            ("MEMBER__NAME", "\"b\"\nrole = \"witness\"", "role"),
+        ] {
+            let said = read(FILE, &[(name, value)]).unwrap_err();
+            assert!(said.starts_with(&format!("$LEASEHOLD_{name}:")), "{said}");
+            assert!(said.contains(expected), "{said}");
+        }
+        let said = read(&FILE.replace("6747", "x"), &[("MEMBER__ID", "2")]).unwrap_err();
+        assert!(said.starts_with("m.toml:8: peer.listen"), "{said}");
+    }
+}
