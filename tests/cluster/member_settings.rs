@@ -1,4 +1,7 @@
-//! The settings of a member: from the environment, and after a reload.
+//! The settings of a member: from the environment, after a reload, and for its log.
+
+use std::fs::File;
+use std::os::unix::fs::MetadataExt;
 
 use anyhow::{Result, ensure};
 use tests::cluster::{Cluster, status};
@@ -28,4 +31,32 @@ fn the_environment_overrides_the_file_and_a_reload_reports_only_real_changes() -
     member.reload()?;
     wait_for_lines(member, "the next start will fail", 1)?;
     wait_for_lines(member, "\"reloaded\"", 3)
+}
+
+/// Returns the line about the start of a member whose log is, or is not, the stream of journald.
+fn start_line(format: &str, is_journald: bool) -> Result<String> {
+    let mut cluster = Cluster::unformed(1, false)?;
+    let member = &mut cluster.members[0];
+    let log = File::create(member.config_path().with_file_name("log"))?.metadata()?;
+    let stream = format!("{}:{}", log.dev(), log.ino() + u64::from(!is_journald));
+    member.set_environment("JOURNAL_STREAM", &stream);
+    member.set_environment("LEASEHOLD_LOG__FORMAT", format);
+    member.start()?;
+    wait::until("the line of the start", wait::TIMEOUT, || {
+        member.log().lines().find(|line| line.contains("member_started")).map(str::to_owned)
+    })
+}
+
+#[test]
+fn log_lines_have_a_message_and_get_a_priority_only_for_journald() -> Result<()> {
+    let message = "The member has opened its data directory and listens on all its addresses";
+    let line = start_line("text", true)?;
+    ensure!(line.starts_with("<6> INFO event=\"member_started\""), "{line}");
+    ensure!(line.ends_with(&format!(" message=\"{message}\"")), "{line}");
+    let line = start_line("text", false)?;
+    ensure!(line.starts_with("20") && line.contains(message), "{line}");
+    let line = start_line("json", true)?;
+    let object: serde_json::Value = serde_json::from_str(line.strip_prefix("<6>").unwrap_or(""))?;
+    ensure!(object["message"] == message && object["timestamp"].is_string(), "{line}");
+    Ok(())
 }

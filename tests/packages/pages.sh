@@ -320,6 +320,10 @@ is_lost() {
 }
 page docs/operate/failures.md "When something fails"
 lose 2
+until_true on a journalctl -u leasehold --grep WARN
+page docs/operate/monitoring.md "Read the log"
+shows 'WARN event=.* message='
+[[ $(<"$work/command.txt") != *INFO* ]]
 page docs/operate/failures.md "A server never comes back"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747"

@@ -1,11 +1,12 @@
 //! Writes the log to standard error.
 
+use super::log_lines::Completed;
 use super::old_names::WithOldEvents;
 use super::targets;
 use crate::error::ServeError;
 use ops_config::{LogConfig, LogFormat};
-use std::io::IsTerminal;
-use tracing_subscriber::EnvFilter;
+use std::io::{self, IsTerminal};
+use tracing_subscriber::{EnvFilter, fmt};
 
 /// openraft logs each step of each vote, and several warnings a second about an unreachable member.
 /// Its log is written only if LEASEHOLD_LOG or `log.level` names it.
@@ -19,20 +20,32 @@ const QUIET: &str = "openraft";
 pub fn install(config: &LogConfig) -> Result<(), ServeError> {
     let level = std::env::var("LEASEHOLD_LOG").ok().filter(|level| !level.is_empty());
     let filter = filter(level.as_deref().unwrap_or(&config.level));
-    let stderr = std::io::stderr;
-    let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(stderr);
-    let format = config.format;
+    let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
+    let (format, is_for_journald) = (config.format, is_journald());
+    let text = fmt::format().with_target(false).with_ansi(io::stderr().is_terminal());
     let installed = match format {
-        LogFormat::Text => {
-            let builder = builder.with_target(false).with_ansi(stderr().is_terminal());
-            builder.map_event_format(|lines| WithOldEvents { lines, format }).try_init()
+        // journald has its own timestamps.
+        LogFormat::Text if is_for_journald => {
+            builder.event_format(completed(text.without_time(), format, true)).try_init()
         }
+        LogFormat::Text => builder.event_format(completed(text, format, false)).try_init(),
         LogFormat::Json => {
             let builder = builder.json().flatten_event(true).with_current_span(false);
-            builder.map_event_format(|lines| WithOldEvents { lines, format }).try_init()
+            builder.map_event_format(|lines| completed(lines, format, is_for_journald)).try_init()
         }
     };
     installed.map_err(|_| ServeError::InstalledTwice { what: "the writer of events" })
+}
+
+fn completed<F>(lines: F, format: LogFormat, is_for_journald: bool) -> Completed<WithOldEvents<F>> {
+    Completed { lines: WithOldEvents { lines, format }, format, is_for_journald }
+}
+
+/// True if standard error is the stream that systemd names. The variable alone proves nothing,
+/// because a child process inherits it although its output is redirected (systemd.exec(5)).
+fn is_journald() -> bool {
+    let Ok(stream) = std::env::var("JOURNAL_STREAM") else { return false };
+    rustix::fs::fstat(io::stderr()).is_ok_and(|it| stream == format!("{}:{}", it.st_dev, it.st_ino))
 }
 
 /// Returns the filter for a level, with exceptions for openraft and the audit log.
