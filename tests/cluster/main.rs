@@ -9,6 +9,7 @@ mod certificates;
 mod clock_skew;
 mod commands;
 mod config_changes;
+mod daily_work;
 mod damage;
 mod day_alone;
 mod demo;

@@ -20,6 +20,8 @@ pub(crate) struct PoolUsage {
     pub(crate) vpn: Option<String>,
     /// The prefix of its subnet.
     pub(crate) subnet: Prefix,
+    /// The name of its subnet.
+    pub(crate) name: Option<String>,
     /// The pool.
     pub(crate) pool: VpnRange,
     /// Bindings in each state.
@@ -40,8 +42,9 @@ pub(crate) fn usage(backend: &RunningMember) -> Vec<PoolUsage> {
             for pool in subnet.pool_ranges() {
                 let free = servers.iter().map(|id| (*id, view.free_count(*id, pool))).collect();
                 let states = [0; BindingState::ALL.len()];
+                let name = subnet.description.name.clone();
                 let (vpn, subnet) = (vpn_text(&subnet.vpn), subnet.prefix);
-                pools.push(PoolUsage { vpn, subnet, pool, states, free });
+                pools.push(PoolUsage { vpn, subnet, name, pool, states, free });
             }
         }
         pools

@@ -23,6 +23,8 @@ pub(crate) struct PoolUsage6 {
     /// The name in network.toml of its VPN. `None` for the global one.
     pub(crate) vpn: Option<String>,
     pub(crate) pool: Pool6,
+    /// The name of its subnet, or that of the prefix pool.
+    pub(crate) name: Option<String>,
     /// The most leases that it can have at once. That is 2^32 for a /64 of addresses.
     pub(crate) size: u64,
     /// Bindings in each state.
@@ -54,18 +56,14 @@ fn count_all(backend: &RunningMember, has_states: bool) -> Vec<PoolUsage6> {
     for subnet in &settings.subnets {
         for range in subnet.pools.iter().map(|pool| pool.range) {
             let pool = Pool6::Addresses { subnet: subnet.prefix, range };
-            pools.push(count(backend, pool, &subnet.vpn, &[range], 128, has_states));
+            let usage = count(backend, pool, &subnet.vpn, &[range], 128, has_states);
+            pools.push(PoolUsage6 { name: subnet.description.name.clone(), ..usage });
         }
     }
     for it in &settings.prefix_pools {
-        pools.push(count(
-            backend,
-            Pool6::Prefixes(it.name.clone()),
-            &it.vpn,
-            &it.ranges,
-            it.length,
-            has_states,
-        ));
+        let pool = Pool6::Prefixes(it.name.clone());
+        let usage = count(backend, pool, &it.vpn, &it.ranges, it.length, has_states);
+        pools.push(PoolUsage6 { name: Some(it.name.clone()), ..usage });
     }
     pools
 }
@@ -78,8 +76,9 @@ fn count(
     len: u8,
     has_states: bool,
 ) -> PoolUsage6 {
-    let (states, free) = Default::default();
-    let mut usage = PoolUsage6 { vpn: vpn_text(vpn), pool, size: 0, states, free, waiting: 0 };
+    let (name, states, free) = Default::default();
+    let mut usage =
+        PoolUsage6 { vpn: vpn_text(vpn), pool, name, size: 0, states, free, waiting: 0 };
     for range in ranges {
         let parts: Vec<KeyRange> =
             backend.read(|view| view.globals().spaces.keys_of_pool(vpn.number(), *range, len));

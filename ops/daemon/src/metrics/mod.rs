@@ -6,6 +6,7 @@ pub(crate) mod last_backup;
 pub(crate) mod member_gauges;
 pub(crate) mod old_names;
 pub(crate) mod pool_gauges;
+mod pool_totals;
 
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
@@ -151,6 +152,17 @@ fn describe() {
     gauge("leasehold_all_served", "1 if all clients are served, as far as this member knows.");
     gauge("leasehold_problems", "Problems of `leasehold status` that this member knows, by kind.");
     gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
+    gauge("leasehold_cluster_info", "1, with the ID of this member's cluster as label.");
+    gauge(
+        "leasehold_pool_size",
+        "Addresses or delegated prefixes of a pool. `kind` is ipv4, ipv6 or prefix, and `name` that \
+         of the subnet or the prefix pool.",
+    );
+    gauge("leasehold_pool_leased", "Active leases of a pool.");
+    gauge(
+        "leasehold_pool_available",
+        "Addresses or prefixes of a pool that new clients can get, at all servers together.",
+    );
     gauge("leasehold_addresses", "Bindings of a pool by state.");
     gauge("leasehold_free_addresses", "Addresses of a pool that a server can give out.");
     gauge("leasehold_leases6", "IPv6 addresses or delegated prefixes of a pool by state.");
@@ -187,6 +199,9 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges, members: &Mem
     for me in status.members.iter().filter(|member| member.id == status.me) {
         let (id, name, role) = (me.id.to_string(), me.name.clone(), me.role.as_str());
         gauge!("leasehold_member_info", "member" => id, "name" => name, "role" => role).set(1.0);
+    }
+    if let Some(cluster) = status.cluster {
+        gauge!("leasehold_cluster_info", "cluster_id" => cluster.to_string()).set(1.0);
     }
     members.show(&status);
     // The count is committed. So it is the same on every member, even after a restart.

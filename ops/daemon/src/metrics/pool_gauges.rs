@@ -4,6 +4,7 @@
 //! addresses would stay, and no alert would report that the subnet is full. So such gauges are set
 //! to zero.
 
+use super::pool_totals::PoolTotals;
 use crate::usage::PoolUsage;
 use crate::usage6::{Pool6, PoolUsage6};
 use metrics::{Gauge, gauge};
@@ -33,13 +34,14 @@ type Gauges = BTreeMap<(Pool, Count), Gauge>;
 
 /// The gauges that were set last. Clones share them.
 #[derive(Clone, Default)]
-pub(crate) struct PoolGauges(Arc<Mutex<Gauges>>);
+pub(crate) struct PoolGauges(Arc<Mutex<Gauges>>, Arc<Mutex<PoolTotals>>);
 
 impl PoolGauges {
     /// Shows the use of all pools.
     pub(crate) fn show(&self, pools: Vec<PoolUsage>, pools6: Vec<PoolUsage6>) {
+        self.1.lock().unwrap_or_else(PoisonError::into_inner).show(&pools, &pools6);
         let mut present = Gauges::new();
-        for PoolUsage { vpn, subnet, pool, states, free } in pools {
+        for PoolUsage { vpn, subnet, pool, states, free, .. } in pools {
             let (prefix, range) = (subnet.to_string(), pool.addresses().to_string());
             // For Prometheus, an empty label is a missing one. So sites without VPNs have no such
             // label.
@@ -114,6 +116,7 @@ mod tests {
             let [address, first, last] = [0, 1, last].map(|host| Ipv4Addr::new(10, 0, 0, host));
             PoolUsage {
                 vpn: None,
+                name: None,
                 subnet: Prefix { address, len: 24 },
                 pool: VpnRange::global(AddressRange { first, last }),
                 states: [1; BindingState::ALL.len()],

@@ -56,6 +56,8 @@ fn observe(called: &Called) -> BTreeMap<String, Value> {
     let mut gauges = called.gauges();
     let others = ["raft_", "leases6", "free_addresses6", "free_prefixes", "waiting_prefixes"];
     gauges.retain(|line| !others.iter().any(|name| line.starts_with(name)));
+    // `pool_size` and its siblings have had both families since their first release.
+    gauges.retain(|line| !line.starts_with("pool_") || line.contains("kind=\"ipv4\""));
     seen.extend([("events".to_owned(), json!(events)), ("gauges".to_owned(), json!(gauges))]);
     seen
 }
