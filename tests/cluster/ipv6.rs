@@ -136,7 +136,8 @@ fn a_full_pool_is_explained_and_ipv4_shows_none_of_it() -> Result<()> {
     says(server, "why --duid 000199", &["tcpdump port 547"])?;
     let why = "why --mac 02:5a:00:00:00:02";
     says(server, &format!("{why} --family all"), &["discover", "solicit"])?;
-    ensure!(!says(server, why, &["discover"])?.contains("solicit"));
+    says(server, why, &["discover", "solicit"])?;
+    ensure!(!says(server, &format!("{why} --output csv"), &["discover"])?.contains("solicit"));
     let unserved: Value = serde_json::from_str(&server.get("/v1/why6?unserved=true")?.1)?;
     assert_eq!(unserved["items"][0]["reason"], "no_prefix");
     assert_eq!(server.get("/v1/why6?ip=10.0.0.1")?.0, 400);

@@ -47,7 +47,13 @@ const CONTINUE_DEADLINE: Duration = Duration::from_secs(5);
 
 /// A member has refused a request, so it is certain that nothing was changed.
 #[derive(Debug)]
-pub(crate) struct RequestRefused(String);
+pub(crate) struct RequestRefused(String, StatusCode);
+
+impl RequestRefused {
+    pub(crate) fn is_not_found(&self) -> bool {
+        self.1 == StatusCode::NOT_FOUND
+    }
+}
 
 impl std::fmt::Display for RequestRefused {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -397,7 +403,7 @@ impl AdminClient {
         if let Some(leader) = document.leader {
             text.push_str(&format!("; call member {leader} with --admin"));
         }
-        if status.is_client_error() { anyhow!(RequestRefused(text)) } else { anyhow!(text) }
+        if status.is_client_error() { anyhow!(RequestRefused(text, status)) } else { anyhow!(text) }
     }
 
     fn decode<T: DeserializeOwned>(&self, mut response: Response<ureq::Body>) -> Result<T> {

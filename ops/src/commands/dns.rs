@@ -70,7 +70,9 @@ fn list(arguments: &ListArguments) -> Result<()> {
         |listing| {
             pages::for_each::<Name6>(&api, DNS6_PATH, &query, |page| listing.page(&page.items))
         },
-    )
+    )?;
+    arguments.family.note_omitted(&api, "names", DNS6_PATH, &query);
+    Ok(())
 }
 
 /// Prints the names of one family, with the type of its address records.

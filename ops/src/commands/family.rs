@@ -1,8 +1,11 @@
 //! `--family`: whether a command is about IPv4, IPv6 or both.
 
+use super::pages::Page;
+use crate::client::AdminClient;
 use crate::terminal::output::{Listing, OutputFormat};
 use anyhow::{Result, bail};
 use clap::{Args, ValueEnum};
+use serde::de::IgnoredAny;
 use std::io::{self, BufWriter, StdoutLock};
 
 /// The address families that a command shows.
@@ -46,6 +49,27 @@ pub(crate) struct FamilyArgument {
 }
 
 impl FamilyArgument {
+    /// Says on standard error that the default family has hidden IPv6 items. `path` lists them, and
+    /// `query` selects them. The caller must not have arguments that exist only in IPv4.
+    pub(crate) fn note_omitted(self, api: &AdminClient, what: &str, path: &str, query: &str) {
+        if self.family.is_some() {
+            return;
+        }
+        // The note is optional, and release 0.1.0 has no IPv6.
+        let Ok(page) = api.get::<Page<IgnoredAny>>(&format!("{path}?{query}")) else { return };
+        let more = if page.next.is_some() { " or more" } else { "" };
+        if let count @ 1.. = page.items.len() {
+            eprintln!(
+                "IPv6 {what} are not shown ({count}{more}): add --family ipv6 or --family all"
+            );
+        }
+    }
+
+    /// True if the user has named no family.
+    pub(crate) fn is_default(self) -> bool {
+        self.family.is_none()
+    }
+
     /// Returns the families to show. The parameters say whether another argument exists only in IPv4,
     /// or only in IPv6.
     pub(crate) fn choose(self, needs_ipv4: bool, needs_ipv6: bool) -> Result<Family> {

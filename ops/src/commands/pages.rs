@@ -12,7 +12,7 @@ const PAGE_LEN: usize = 5000;
 #[derive(Deserialize)]
 pub(super) struct Page<T> {
     pub(super) items: Vec<T>,
-    next: Option<String>,
+    pub(super) next: Option<String>,
     /// Only the history has this.
     #[serde(default)]
     pub(super) complete_since: u64,

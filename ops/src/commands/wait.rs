@@ -31,7 +31,9 @@ pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
         arguments.output.output,
         |out| pages::for_each::<Wait>(&api, WAITS_PATH, "", |page| out.page(&page.items)),
         |out| pages::for_each::<Wait>(&api, WAITS6_PATH, "", |page| out.page(&page.items)),
-    )
+    )?;
+    arguments.family.note_omitted(&api, "waits", WAITS6_PATH, "");
+    Ok(())
 }
 
 /// Returns a wait as a sentence, with its end and its command.

@@ -11,7 +11,7 @@ use ops_api::why::{AskedServer, ClientExchange, WHY_PATH, Why};
 use ops_api::why6::{ClientExchange6, WHY6_PATH, Why6};
 use ops_config::value::display_duration;
 use serde::Serialize;
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::net::IpAddr;
 
 #[derive(Debug, Args)]
@@ -62,20 +62,31 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let ipv4 = || api.get::<Why>(&format!("{WHY_PATH}?{query}")).inspect(|it| warn(&it.servers));
     let ipv6 = || api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).inspect(|it| warn(&it.servers));
     if arguments.output.output != OutputFormat::Table {
-        return family.list(
+        family.list(
             arguments.output.output,
             |listing| Ok(listing.page(&ipv4()?.items)?),
             |listing| Ok(listing.page(&ipv6()?.items)?),
-        );
+        )?;
+        if !needs_ipv4 && !needs_ipv6 {
+            arguments.family.note_omitted(&api, "exchanges", WHY6_PATH, &query);
+        }
+        return Ok(());
     }
     let mut out = io::BufWriter::new(io::stdout().lock());
     let why = (family != Family::Ipv6).then(ipv4).transpose()?;
-    let why6 = (family != Family::Ipv4).then(ipv6).transpose()?;
+    let why6 = match family {
+        // Release 0.1.0 has no IPv6, and a server without it has nothing to report.
+        Family::Ipv4 if arguments.family.is_default() && !needs_ipv4 => {
+            api.get::<Why6>(&format!("{WHY6_PATH}?{query}")).ok().filter(|it| !it.items.is_empty())
+        }
+        Family::Ipv4 => None,
+        Family::Ipv6 | Family::All => Some(ipv6()?),
+    };
     let has_ipv4 = why.as_ref().is_some_and(|it| !it.items.is_empty());
     let has_ipv6 = why6.as_ref().is_some_and(|it| !it.items.is_empty());
     if let Some(why) = why.filter(|_| has_ipv4 || !has_ipv6) {
         explain(&why.items, &why.servers, &mut out)?;
-        if family == Family::All {
+        if why6.is_some() {
             writeln!(out)?;
         }
     }
@@ -83,9 +94,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         explain(&why.items, &why.servers, &mut out)?;
     }
     out.flush()?;
-    if family == Family::Ipv4 && !has_ipv4 && !needs_ipv4 && io::stderr().is_terminal() {
-        eprintln!("For a DHCPv6 client, add --family ipv6.");
-    }
     Ok(())
 }
 

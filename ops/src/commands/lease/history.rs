@@ -1,18 +1,21 @@
 //! `leasehold lease history`: the clients that had an address, and the times.
 
 use super::leased::Leased;
+use super::moment::moment;
 use crate::client::{AdminClient, AdminTarget};
 use crate::commands::family::FamilyArgument;
 use crate::commands::pages;
 use crate::terminal::output::{Output, OutputFormat, Row};
 use anyhow::Result;
 use clap::Args;
-use jiff::civil::DateTime;
-use jiff::tz::TimeZone;
-use jiff::{Timestamp, ZonedDateTime};
+use jiff::Timestamp;
 use ops_api::history::{HISTORY_PATH, HeldLease};
 use ops_api::leases6::{HISTORY6_PATH, HeldLease6};
+use ops_api::subnets::SubnetPage;
+use ops_api::subnets6::SUBNETS6_PATH;
+use ops_config::value::range6;
 use std::cell::Cell;
+use std::net::Ipv6Addr;
 
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("key").required(true))]
@@ -38,7 +41,8 @@ pub(crate) struct Arguments {
     /// The leases of clients with this name
     #[arg(long, value_name = "NAME", group = "key")]
     hostname: Option<String>,
-    /// Only leases at this time, such as "2026-12-16 15:00" or 2026-12-16T14:00:00Z
+    /// Only leases at this time, such as "2026-12-16 15:00", "2026-12-16 14:00:00 UTC", a mail date
+    /// or Unix time
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<Timestamp>,
     /// The VPN of the address. Default: the global one
@@ -50,28 +54,6 @@ pub(crate) struct Arguments {
     output: Output,
     #[command(flatten)]
     target: AdminTarget,
-}
-
-/// Parses a time with its zone, or a local time without one.
-fn moment(text: &str) -> Result<Timestamp, String> {
-    if let Ok(moment) = text.parse::<Timestamp>() {
-        return Ok(moment);
-    }
-    let zone = match (TimeZone::try_system(), std::env::var_os("TZ")) {
-        (Ok(zone), _) => zone,
-        (Err(_), None) => TimeZone::UTC,
-        (Err(_), Some(name)) => {
-            return Err(format!(
-                "TZ={} is no zone that this machine knows; install tzdata, or write a time such as \
-                 2026-12-16T14:00:00Z",
-                name.display()
-            ));
-        }
-    };
-    let local: Result<DateTime, _> = text.parse();
-    let zoned = local.and_then(|local| local.to_zoned_datetime(zone));
-    let moment = zoned.map(|zoned: ZonedDateTime| zoned.timestamp());
-    moment.map_err(|_| "write for example \"2026-12-16 15:00\" or 2026-12-16T14:00:00Z".to_owned())
 }
 
 pub(crate) fn run(arguments: &Arguments) -> Result<()> {
@@ -89,14 +71,13 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         ("vpn", &arguments.vpn),
         ("at", &at),
     ]);
-    let family = arguments.family.choose(
-        arguments.client_id.is_some() || arguments.ip.is_some_and(Leased::is_ipv4),
-        arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6),
-    )?;
+    let needs_ipv4 = arguments.client_id.is_some() || arguments.ip.is_some_and(Leased::is_ipv4);
+    let needs_ipv6 = arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6);
+    let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
     if let (Some(at), OutputFormat::Table) = (arguments.at, arguments.output.output) {
         eprintln!("Leases at {at}:");
     }
-    let complete_since = Cell::new(0);
+    let (complete_since, mut found6) = (Cell::new(0), 0);
     family.list(
         arguments.output.output,
         |out| {
@@ -107,11 +88,18 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         },
         |out| {
             pages::for_each::<HeldLease6>(&api, HISTORY6_PATH, &query, |page| {
+                found6 += page.items.len();
                 complete_since.set(page.complete_since);
                 out.page(&page.items)
             })
         },
     )?;
+    if !needs_ipv4 && !needs_ipv6 {
+        arguments.family.note_omitted(&api, "leases", HISTORY6_PATH, &query);
+    }
+    if let Some(address) = ip.and_then(|ip| ip.parse().ok()).filter(|_| found6 == 0) {
+        note_if_outside_pools(&api, address);
+    }
     let complete_since = complete_since.get();
     let since = Timestamp::from_second(complete_since as i64).unwrap_or_default();
     let is_complete = complete_since == 0 || arguments.at.is_some_and(|at| at >= since);
@@ -119,6 +107,21 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         eprintln!("This member only has leases that ended after {since}.");
     }
     Ok(())
+}
+
+/// Abuse reports often name addresses that no DHCP server has assigned.
+fn note_if_outside_pools(api: &AdminClient, address: Ipv6Addr) {
+    let Ok(page) = api.get::<SubnetPage>(SUBNETS6_PATH) else { return };
+    let has = |range: &str| range6(range).is_ok_and(|range| range.contains(address));
+    let around: Vec<_> = page.items.iter().filter(|subnet| has(&subnet.prefix)).collect();
+    let is_in_pool = around.iter().flat_map(|subnet| &subnet.pools).any(|pool| has(&pool.range));
+    if let Some(subnet) = around.first().filter(|_| !is_in_pool) {
+        eprintln!(
+            "{address} is in the subnet {}, but not in a pool. It was probably configured by SLAAC \
+             or by hand; look in the router's neighbor cache.",
+            subnet.prefix
+        );
+    }
 }
 
 pub(super) fn time(seconds: u64) -> String {
@@ -158,18 +161,5 @@ impl Row for HeldLease {
             or_empty(&self.remote_id),
             self.giaddr.map(|giaddr| giaddr.to_string()).unwrap_or_default(),
         ]
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_moment_has_a_zone_or_is_local() {
-        let of = |text| moment(text).map(|moment| moment.as_second());
-        assert_eq!(of("2026-12-16T14:00:00Z"), of("2026-12-16T15:00:00+01:00"));
-        assert!(of("2026-12-16 15:00").is_ok() && of("2026-12-16").is_ok());
-        assert!(of("yesterday").is_err_and(|reason| reason.starts_with("write for example")));
     }
 }

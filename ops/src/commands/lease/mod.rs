@@ -3,8 +3,10 @@
 pub(crate) mod file;
 mod history;
 pub(crate) mod leased;
+mod moment;
 mod reconfigure;
 pub(crate) mod release;
+mod subnet_filter;
 mod v6;
 mod watch;
 
@@ -74,8 +76,11 @@ pub(crate) struct ListArguments {
     /// With this relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// In this prefix
-    #[arg(long)]
+    /// With this host name, or one that begins with it
+    #[arg(long, value_name = "NAME")]
+    hostname: Option<String>,
+    /// In this prefix, or in the subnet with this name
+    #[arg(long, value_name = "PREFIX|NAME")]
     subnet: Option<String>,
     /// In this state: active, expired, released, declined, reset or free
     #[arg(long)]
@@ -123,7 +128,9 @@ pub(crate) fn run(command: Command) -> Result<()> {
                 arguments.output.output,
                 |out| Ok(out.page(&api.get::<Conflicts>(CONFLICTS_PATH)?.items)?),
                 |out| Ok(out.page(&api.get::<Conflicts6>(CONFLICTS6_PATH)?.items)?),
-            )
+            )?;
+            arguments.family.note_omitted(&api, "conflicts", CONFLICTS6_PATH, "");
+            Ok(())
         }
         Command::Import(arguments) => file::import(&arguments),
         Command::Export(arguments) => file::export(&arguments),
@@ -153,8 +160,7 @@ fn show(OneArguments { ip, vpn, output, target }: &OneArguments) -> Result<()> {
 fn list(arguments: &ListArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let ip = arguments.ip.map(|ip| ip.to_string());
-    let query = pages::query(&[
-        ("vpn", &arguments.vpn),
+    let common = pages::query(&[
         ("ip", &ip),
         ("mac", &arguments.mac),
         ("client_id", &arguments.client_id),
@@ -163,14 +169,17 @@ fn list(arguments: &ListArguments) -> Result<()> {
         ("remote_id", &arguments.remote_id),
         ("subscriber_id", &arguments.subscriber_id),
         ("relay_id", &arguments.relay_id),
-        ("subnet", &arguments.subnet),
+        ("hostname", &arguments.hostname),
         ("state", &arguments.state),
     ]);
-    let places = || ip.iter().chain(&arguments.subnet);
-    let family = arguments.family.choose(
-        arguments.client_id.is_some() || places().any(|text| !text.contains(':')),
-        arguments.duid.is_some() || places().any(|text| text.contains(':')),
-    )?;
+    let [place, place6] = subnet_filter::queries(&api, &arguments.subnet, &arguments.vpn)?;
+    let needs_ipv4 = arguments.client_id.is_some()
+        || arguments.ip.is_some_and(Leased::is_ipv4)
+        || place6.is_none();
+    let needs_ipv6 =
+        arguments.duid.is_some() || arguments.ip.is_some_and(Leased::is_ipv6) || place.is_none();
+    let family = arguments.family.choose(needs_ipv4, needs_ipv6)?;
+    let [query, query6] = [place, place6].map(|place| place.unwrap_or_default() + &common);
     let form = lease_form(&api, arguments.output.output)?;
     family.list(
         arguments.output.output,
@@ -180,8 +189,12 @@ fn list(arguments: &ListArguments) -> Result<()> {
                 out.page(&page.items)
             })
         },
-        |out| pages::for_each::<Lease6>(&api, LEASES6_PATH, &query, |page| out.page(&page.items)),
-    )
+        |out| pages::for_each::<Lease6>(&api, LEASES6_PATH, &query6, |page| out.page(&page.items)),
+    )?;
+    if !needs_ipv4 && !needs_ipv6 {
+        arguments.family.note_omitted(&api, "leases", LEASES6_PATH, &query6);
+    }
+    Ok(())
 }
 
 impl Row for Lease {

@@ -163,7 +163,9 @@ pub(crate) fn run(command: Command) -> Result<()> {
             }
             let mut listing = Listing::new(io::BufWriter::new(io::stdout().lock()), output.output);
             listing.page(&subnets)?;
-            Ok(listing.finish()?)
+            listing.finish()?;
+            family.note_omitted(&api, "subnets", SUBNETS6_PATH, &query);
+            Ok(())
         }
         Command::Remove(RemoveArguments { subnet, change }) => {
             change.make(&subnet.subnet, |api, query| api.delete_for(&subnet.own_url(query)))
