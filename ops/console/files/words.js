@@ -63,13 +63,13 @@ export function list(names) {
 /** Why a member serves no clients: what it does, and what to do about it. */
 export const SILENT = {
   starting: ["has just started and has no contact with the others yet", "Wait a moment. If this lasts, look at the network between the members."],
-  no_quorum: ["has lost the others for so long that it may promise no address by itself", "Bring another member back. If the others are switched off for good, say so below."],
+  "no quorum": ["has lost the others for so long that it may promise no address by itself", "Bring another member back. If the others are switched off for good, say so below."],
   returning: ["is in contact again and sends the others what it promised meanwhile", "Wait a moment. It serves by itself then."],
-  not_voter: ["is new and still learns all leases", "Wait. It serves by itself when it knows them."],
-  disk_slow: ["serves nobody, because its disk does not finish writes", "Check the disk of its machine."],
-  disk_failed: ["is not serving because of a disk error or a damaged file", "It repairs a damaged file by itself within a minute. If the disk is full, make room. Otherwise repair the disk and restart the service."],
+  "not a voter": ["is new or drained, so it cannot serve without the other members", "Start the other members. A new member then begins to serve by itself. Undrain a drained one."],
+  "disk slow": ["serves nobody, because its disk does not finish writes", "Check the disk of its machine."],
+  "disk failed": ["is not serving because of a disk error or a damaged file", "It repairs a damaged file by itself within a minute. If the disk is full, make room. Otherwise repair the disk and restart the service."],
   replaced: ["was replaced: the cluster went on without it", "Bring it back with `leasehold cluster rejoin` on its machine."],
-  state_differs: ["has other data than all others, so it serves nobody", "Bring it back with `leasehold cluster rejoin` on its machine."],
+  "state differs": ["has other data than all others, so it serves nobody", "Bring it back with `leasehold cluster rejoin` on its machine."],
 };
 
 /** Whether this member answers clients. */

@@ -20,7 +20,12 @@ const SILENT: [(&str, &str, &str); 8] = [
     ("starting", "has had no contact with the others since its start", PARTNER_DOWN),
     ("no_quorum", "has lost the others, and may promise no address by itself", PARTNER_DOWN),
     ("returning", "sends the others what it promised without them", "Wait. It serves by itself."),
-    ("not_voter", "is new and still learns the leases", "Wait. It serves by itself."),
+    (
+        "not_a_voter",
+        "is new or drained, so it cannot serve without the other members",
+        "Start the other members. A new member then begins to serve by itself. For a drained one, \
+         run `leasehold cluster undrain`.",
+    ),
     ("disk_slow", "serves nobody, because its disk does not finish writes", "Check the disk."),
     (
         "disk_failed",
@@ -97,7 +102,24 @@ fn mode(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         MemberMode::Silent => Some(silent(member, evidence)),
         _ => None,
     }
-    .map(|found| with_sign(found, member, evidence))
+    .map(|found| with_sign(with_absent_address(found, member, evidence), member, evidence))
+}
+
+/// Replaces the advice if the machine seems to have got another address.
+fn with_absent_address(
+    found: ServiceProblem,
+    member: &Member,
+    evidence: &Evidence,
+) -> ServiceProblem {
+    let peer = member.address.parse::<std::net::SocketAddr>().ok().map(|it| it.ip());
+    let absent = evidence.findings.get(&member.id).map_or(&[][..], |it| &it.absent);
+    let Some(address) = peer.filter(|address| absent.contains(address)) else { return found };
+    let advice = format!(
+        "Its machine does not have the address {address}. If that has changed, correct \
+         `peer.listen`, `peer.advertise`, `dhcp.listen` and `dhcp.server_id` in member.toml, and \
+         restart the service."
+    );
+    ServiceProblem { advice, ..found }
 }
 
 fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {

@@ -92,6 +92,19 @@ fn each_state_of_a_member_is_named() {
 }
 
 #[test]
+fn a_server_without_a_vote_or_without_its_address_gets_specific_advice() {
+    let advice = |evidence: &Evidence| judge(evidence).items.remove(0).advice;
+    let reason = replication_member::SilentReason::NotVoter.as_str();
+    let drained = pair(&json!({}), [json!({ "mode": "silent", "reason": reason }), json!({})]);
+    assert!(advice(&drained).contains("cluster undrain"));
+    let isolated = json!({ "mode": "isolated", "address": "192.0.2.1:6747" });
+    let mut moved = pair(&json!({}), [isolated, json!({})]);
+    assert!(!advice(&moved).contains("peer.listen"));
+    moved.findings.entry(1).or_default().absent = vec![[192, 0, 2, 1].into()];
+    assert!(advice(&moved).contains("`peer.listen`") && advice(&moved).contains("192.0.2.1"));
+}
+
+#[test]
 fn a_certificate_that_systemd_has_copied_needs_a_restart() {
     for (file, verb) in [("/etc/leasehold/tls/admin.pem", "restart"), ("/srv/admin.pem", "reload")]
     {
