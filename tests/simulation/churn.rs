@@ -83,6 +83,19 @@ impl World {
         }
     }
 
+    /// True if both the identity and the line of a router have changed since its last message.
+    // [AV-S2] The server must then take it for another router with a cloned DUID.
+    pub(crate) fn looks_cloned(&self, me: usize, client: usize, lease: Leased) -> bool {
+        let (Leased::V6(prefix), Some(_)) = (lease, &self.packets) else { return false };
+        let both = self.bind6(me, client, prefix, 0).zip(lease.binding(&self.nodes[me].table));
+        both.is_some_and(|(bind, binding)| {
+            let line = [self.clients[client].circuit];
+            // The third octet of a key is the kind of its identity.
+            let is_renamed = bind.client.octets().get(2) != binding.client.octets().get(2);
+            is_renamed && binding.relay_sub_option(CIRCUIT_ID) != Some(&line)
+        })
+    }
+
     /// Checks that a leasequery names the present line of each lease that was promised there.
     // proves [AV-T2]
     pub(crate) fn check_lines(&mut self, leader: usize, voters: &BTreeSet<MemberId>) {

@@ -497,7 +497,8 @@ impl World {
                 true => self.clients[client].reserved(vpn, &self.nodes[me].table).is_some(),
                 false => self.has_reservation6(me, client, vpn),
             };
-        if !kept_by_ledger || must_move {
+        let looks_cloned = held.is_some_and(|lease| self.looks_cloned(me, client, lease));
+        if !kept_by_ledger || must_move || looks_cloned {
             return;
         }
         let before = self.oracle.promises_in[vpn];
