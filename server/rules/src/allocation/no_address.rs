@@ -12,7 +12,7 @@ use crate::v4::subnet_selection::Link;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
     Claim, Layout, LedgerView, MemberRecord, Ownership, Refusal, VpnRange, authority_over,
-    may_bind, waits_for_unseen_in,
+    may_bind, moves_are_suspended, waits_for_unseen_in,
 };
 
 /// Returns the reason why [`allocator::choose`](crate::allocation::allocator::choose) has found
@@ -84,10 +84,16 @@ pub(crate) fn reason_in<V: LedgerView>(
     if offers.doubts.suspends_allocations() {
         return DropReason::Refused(Refusal::NotWhileIsolated);
     }
-    if waits_for_unseen_in(globals, usable[0].vpn) {
-        return DropReason::Refused(Refusal::UnseenPromises);
+    let unseen = DropReason::Refused(Refusal::UnseenPromises);
+    match waits_for_unseen_in(globals, usable[0].vpn) {
+        false => waiting(usable, context),
+        true if moves_are_suspended(globals) => unseen,
+        // [AV-Q5] The survivor's free addresses move during the wait, the last one only on request.
+        true => match waiting(usable, context) {
+            DropReason::AddressesElsewhere => DropReason::AddressesElsewhere,
+            _ => unseen,
+        },
     }
-    waiting(usable, context)
 }
 
 /// Returns the reason why this member has no free address in these pools.
