@@ -181,6 +181,14 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         noticed: Noticed::Test(&["--package", "replication-member", "a_revoked_lease_is_handed"]),
     },
     Mutation {
+        name: "OldLossAsksForLog",
+        breaks: "AV-E1: long after a restore, entries that were never committed become conflicts",
+        file: "replication/member/src/hand_over.rs",
+        text: "assertion.lacks_entries && !lacks_nothing",
+        by: "assertion.lacks_entries || lacks_nothing",
+        noticed: Noticed::Test(&["--package", "replication-member", "an_old_lossy_recovery"]),
+    },
+    Mutation {
         name: "RenamedOnAnyLine",
         breaks: "AV-S2: after a change of identity, a clone takes the prefix of another line",
         file: "server/rules/src/v6/allocation/search.rs",

@@ -9,7 +9,8 @@ use replication_ledger::{
     lease_seconds_max, merged_sequence,
 };
 use replication_member::{
-    Receiver, VotingPosition, partner_down_case, plan_assertion, plan_hand_over, plan_merges,
+    Receiver, VotingPosition, needs_log_of, partner_down_case, plan_assertion, plan_hand_over,
+    plan_merges,
 };
 use std::collections::BTreeSet;
 
@@ -560,7 +561,8 @@ impl World {
             epoch_index: assertion.index,
             known_index: assertion.known_index,
             // After a false assertion, the log of the other side is needed, too.
-            needs_log: assertion.lacks_entries || self.oracle.falsely_asserted,
+            needs_log: needs_log_of(self.nodes[me].table.globals().epoch, globals.epoch, globals)
+                || self.oracle.falsely_asserted,
         };
         if !globals.members.contains_key(&id) {
             return true;

@@ -3,7 +3,7 @@
 use crate::event::ReplacedReason;
 use crate::journal::PromiseTime;
 use replication_ledger::{
-    Binding, BindingState, JournalKind, JournalRecord, LeaseKey, LedgerView, MemberId,
+    Binding, BindingState, Globals, JournalKind, JournalRecord, LeaseKey, LedgerView, MemberId,
     RequestedNames, Reserved, Session,
 };
 
@@ -23,6 +23,26 @@ pub struct Receiver {
     pub needs_log: bool,
 }
 
+/// Returns [`Receiver::needs_log`] for a member of `their_epoch`, at a receiver of `own_epoch`.
+pub fn needs_log_of(their_epoch: u64, own_epoch: u64, receiver: &Globals) -> bool {
+    // [AV-E1] A member with the same epoch number has asserted partner-down itself. So it has
+    // committed entries that no other member has.
+    their_epoch >= own_epoch
+        || receiver.assertion.is_some_and(|assertion| {
+            // An earlier lossy recovery concerns only the members that it has replaced. The end of
+            // any other log was never committed, and would be shown as conflicts.
+            let lacks_nothing = assertion.lossy.is_none() && their_epoch + 1 == own_epoch;
+            assertion.lacks_entries && !lacks_nothing
+        })
+}
+
+/// True if this member has asserted partner-down, and has been alone since. No other epoch has its
+/// entries then, whatever its number is.
+fn went_on_alone(globals: &Globals, me: MemberId) -> bool {
+    globals.assertion.is_some_and(|assertion| assertion.survivor == me)
+        && globals.members.iter().all(|(id, member)| *id == me || member.removed)
+}
+
 /// Returns the records to hand over, in order. `all` is the state after the member's whole log.
 /// `journal` are the member's journal records, ascending. The caller must store the whole list
 /// before it sends any of it, and must send it unchanged.
@@ -39,9 +59,10 @@ pub fn plan_hand_over<'a>(
     // partner-down itself has entries of its own after that.
     let own = all.globals().assertion.map_or(u64::MAX, |assertion| assertion.known_index);
     let known_index = receiver.known_index.min(own);
+    let needs_log = receiver.needs_log || went_on_alone(all.globals(), me);
     let standing = all.bindings_from(LeaseKey::FIRST);
     let standing = standing
-        .filter(move |binding| receiver.needs_log && binding.changed_index > known_index)
+        .filter(move |binding| needs_log && binding.changed_index > known_index)
         .filter(move |binding| may_be_in_use(binding, now))
         .map(move |binding| record_of(all, binding, me, session, now));
     let unmerged = journal.filter(move |record| record.sequence > receiver.merged_sequence);

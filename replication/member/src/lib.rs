@@ -66,7 +66,7 @@ pub use distance::{RoundTrips, transfer_millis};
 pub use drain::DrainProgress;
 pub use event::{Action, Event, LogEvent, Observation, ReplacedReason, Ticket};
 pub use facts::{DiskFacts, Facts, RaftFacts};
-pub use hand_over::{Receiver, journal_to_hand_over, plan_hand_over};
+pub use hand_over::{Receiver, journal_to_hand_over, needs_log_of, plan_hand_over};
 pub use isolated::{Isolated, JournaledPromise};
 pub use journal::{Journal, PromiseTime, plan_merges};
 pub use journal_gate::{HeldOutcome, JournalGate, Recorded, Unconfirmed};

@@ -46,7 +46,7 @@ use replication_ledger::{
 };
 use replication_member::{
     Event, Phase, PromiseTime, Receiver, ReplacedReason, journal_to_hand_over,
-    limits as member_limits, plan_hand_over, plan_merges,
+    limits as member_limits, needs_log_of, plan_hand_over, plan_merges,
 };
 use storage::{StorageError, encoding};
 use tokio::sync::oneshot;
@@ -237,14 +237,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let receiver = Receiver { merged_sequence, epoch_index, known_index, needs_log: false };
             return Ok((receiver, conflicts));
         }
-        let is_lossy = globals.assertion.is_some_and(|assertion| assertion.lacks_entries);
         let receiver = Receiver {
             merged_sequence: merged_sequence(globals, member),
             epoch_index: globals.assertion.map_or(0, |assertion| assertion.index),
             known_index: globals.assertion.map_or(0, |assertion| assertion.known_index),
-            // [AV-E1] A member with the same epoch number has asserted partner-down itself. So it
-            // has committed entries that no other member has.
-            needs_log: is_lossy || epoch >= own.epoch,
+            needs_log: needs_log_of(epoch, own.epoch, globals),
         };
         Ok((receiver, conflicts))
     }

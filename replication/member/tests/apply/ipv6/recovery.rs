@@ -2,7 +2,9 @@
 
 use super::*;
 use replication_ledger::{LossyRecovery, Merged, ipv6_wait};
-use replication_member::{PromiseTime, Receiver, plan_assertion, plan_hand_over, plan_merges};
+use replication_member::{
+    PromiseTime, Receiver, needs_log_of, plan_assertion, plan_hand_over, plan_merges,
+};
 
 /// The longest IPv4 lease.
 const DAY: u32 = 86_400;
@@ -142,6 +144,38 @@ fn a_revoked_lease_is_handed_over_until_its_time_is_over() {
         records.map(|record| record.address).collect()
     };
     assert_eq!((keys.len(), handed(now), handed(later)), (2, keys, vec![]));
+}
+
+// proves [AV-E1]
+#[test]
+fn an_old_lossy_recovery_concerns_only_the_members_that_it_replaced() {
+    let mut cluster = survivor();
+    let needs_log = |cluster: &Cluster| {
+        let globals = cluster.table.globals();
+        [0, 1, 2].map(|their_epoch| needs_log_of(their_epoch, globals.epoch, globals))
+    };
+    assert_eq!(needs_log(&cluster), [true; 3]);
+    cluster.done(A, Command::Resume { base_index: cluster.index });
+    lose_others(&mut cluster, None);
+    assert_eq!(needs_log(&cluster), [true, false, true]);
+}
+
+// proves [AV-E1]
+#[test]
+fn a_member_that_went_on_alone_hands_over_its_log_unasked() {
+    let mut alone = Cluster::with_ipv6(settings6(56));
+    lose_others(&mut alone, None);
+    assert!(is_bound(alone.lease6("100::/56", 1)));
+    let receiver =
+        Receiver { merged_sequence: 0, epoch_index: 0, known_index: 0, needs_log: false };
+    let (_, now) = isolated(&alone, Narrowing::default());
+    let handed = |it: &Cluster| {
+        plan_hand_over(&it.table, std::iter::empty(), A, Session(1), receiver, now).count()
+    };
+    assert_eq!(handed(&alone), 1);
+    let (member, name, role) = (MemberId(4), "new".to_owned(), Role::Server);
+    alone.done(A, Command::Enroll { member, name, role, server_identifier: None, key: None });
+    assert_eq!(handed(&alone), 0);
 }
 
 // proves [AV-S8]
