@@ -28,6 +28,7 @@ fn after_a_partition_a_lease_has_its_newest_line_and_its_true_transaction_time()
             let lease = owned(&machines[0].member, 1)[0];
             renew_on_line(&machines[0].member, lease, 1).await;
             SimRuntime::sleep(Duration::from_secs(2)).await;
+            let cut_at = machines[0].member.lease_time();
             network.cut(&address(1), &address(2));
             network.cut(&address(2), &address(1));
             for (place, line) in [(1 - newest, 2), (newest, 3)] {
@@ -46,6 +47,8 @@ fn after_a_partition_a_lease_has_its_newest_line_and_its_true_transaction_time()
                 assert_eq!(binding.relay_sub_option(1), Some(&[3][..]), "{binding:?}");
                 let ago = member.lease_time().seconds_since(binding.cltt);
                 assert!((20..30).contains(&ago), "the last transaction was {ago} s ago");
+                let passed = member.lease_time().seconds_since(cut_at);
+                assert!(passed >= 40, "the log's time has advanced by only {passed} s");
                 drop(member.abandon().await);
             }
         });
