@@ -155,10 +155,11 @@ impl Clients {
     /// docs/develop/promises.md excludes other late copies.
     fn end(&self, at: &Machine, end: End, of: (u32, Leased), exchange: u64, copies: Vec<Delayed>) {
         let Some(command) = end.command(at, of.0, of.1) else { return };
-        if !of.1.kind().is_ipv6() || !at.member.mode().commits() {
+        if !of.1.kind().is_ipv6() {
             return at.member.propose_many(vec![command], Box::new(drop));
         }
-        if at.member.view().globals().recent_ends.contains(exchange, at.member.lease_time()) {
+        let now = at.member.lease_time();
+        if at.member.with_view(|view| view.globals().recent_ends.contains(exchange, now)) {
             return;
         }
         let on_their_way = Arc::clone(&self.copies);
