@@ -162,6 +162,10 @@ impl Clients {
         if at.member.with_view(|view| view.globals().recent_ends.contains(exchange, now)) {
             return;
         }
+        // Section 9: a server that is cut off cannot know that another one has answered a copy.
+        if !at.member.mode().commits() && self.oracle.held_by(of.0, of.1.kind()) == Some(of.1) {
+            return;
+        }
         let on_their_way = Arc::clone(&self.copies);
         let on_outcome = move |outcomes: Vec<_>| {
             if outcomes.iter().all(|outcome| matches!(outcome, Ok(Outcome::Done { .. }))) {
