@@ -186,3 +186,5 @@ def remove_a_subnet(browser):
     browser.open("subnet?prefix=10.30.0.0/24")
     browser.change("Remove…", "Remove", result="10.30.0.0/24 is removed.")
     browser.until("one subnet", lambda: column(browser, "Subnets") == ["10.77.0.0/16"])
+    # The subnet's page may refresh its map between the removal and the answer to it.
+    browser.check_log(["address-map?prefix=10.30.0.0", "409", "412", "421", "422", "503", "net::"])
