@@ -99,13 +99,7 @@ pub(crate) const MUTATIONS: &[Mutation] = &[
         file: "replication/member/src/member.rs",
         text: "facts.raft.applied_arrival.unwrap_or(facts.boot)",
         by: "facts.boot",
-        noticed: Noticed::Test(&[
-            "--package",
-            "replication-raft",
-            "--test",
-            "simulated",
-            "merges::",
-        ]),
+        noticed: Noticed::Test(&["--package", "replication-member", "that_is_committed_late"]),
     },
     Mutation {
         name: "StandstillLosesOrder",

@@ -496,3 +496,16 @@ fn after_a_pause_the_first_client_waits_until_the_others_could_have_refused() {
         assert_eq!(mode.serves(), answers, "case {position}");
     }
 }
+
+// proves [AV-T1]
+#[test]
+fn the_lease_clock_counts_from_the_arrival_of_an_entry_that_is_committed_late() {
+    let OnlyVoter { mut member, table, raft, disk, .. } = OnlyVoter::new();
+    let (written, now) = (table.globals().log_time, 40_000);
+    let raft = RaftFacts { own_term_applied: false, applied_arrival: Some(BootTime(0)), ..raft };
+    let facts = facts(now, 1, &raft, disk);
+    member.handle(Event::Tick, &facts, &table);
+    let time =
+        member.standing(&facts, table.globals()).promise_time(facts.boot, facts.wall, written);
+    assert_eq!(time.lease.millis_since(written.at), now);
+}
