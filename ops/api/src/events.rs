@@ -2,7 +2,7 @@
 
 use crate::history::HeldLease;
 use crate::leases6::HeldLease6;
-use replication_ledger::{Event, EventId, Globals, Holding, LeaseEnd};
+use replication_ledger::{Event, EventId, Globals, Holding, LeaseEnd, MemberChange};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -17,8 +17,9 @@ pub struct EventEntry {
     pub id: String,
     /// The kind: lease_began, lease_ended, conflict, host_changed, host_removed, config_changed,
     /// member_lost, member_back, partner_down or gap. A gap means that events before the next one
-    /// are missing, so read all leases once. Listeners get lease6_began, lease6_ended, conflict6
-    /// and address_registered only if they name them.
+    /// are missing, so read all leases once. Listeners get these only if they name them: lease6_began,
+    /// lease6_ended, conflict6, address_registered, member_started, member_stopped, member_joined,
+    /// member_removed, drain_started, drain_ended, drain_suspended, leader_elected, quorum_restored.
     pub kind: String,
     /// The time, in seconds since 1970.
     pub at: u64,
@@ -45,6 +46,9 @@ pub struct EventEntry {
     /// The number of the member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
+    /// For how many seconds the member had no quorum.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seconds: Option<u32>,
 }
 
 impl EventEntry {
@@ -83,6 +87,12 @@ impl EventEntry {
             }
             Event::MemberLost(member) | Event::MemberBack(member) | Event::PartnerDown(member) => {
                 entry.member = Some(member.0);
+            }
+            Event::MemberChanged(member, change) => {
+                entry.member = Some(member.0);
+                if let MemberChange::QuorumRestored(seconds) = change {
+                    entry.seconds = Some(*seconds);
+                }
             }
         }
         entry

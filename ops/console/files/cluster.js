@@ -103,6 +103,15 @@ function story(event, members) {
       return `${name} was out of contact for ${duration(event.until - event.at)}. ${merged}`;
     }
     case "member_back": return `${name} is in contact again.`;
+    case "member_started": return `${name} started.`;
+    case "member_stopped": return `${name} was stopped.`;
+    case "member_joined": return `${name} joined the cluster.`;
+    case "member_removed": return `${name} was removed from the cluster.`;
+    case "drain_started": return `${name} was drained.`;
+    case "drain_ended": return `${name} was returned to service.`;
+    case "drain_suspended": return `The drain of ${name} was suspended, because the last other server stopped.`;
+    case "leader_elected": return `${name} was elected leader.`;
+    case "quorum_restored": return `${name} had no quorum for ${duration(event.seconds)}.`;
     case "config_changed": return [`${caller} applied `, h("a", { href: `#${path("history", { revision: event.revision })}` }, `revision ${event.revision}`), event.message ? `: ${event.message}` : "."];
     case "host_changed":
     case "host_removed": return ["Host ", h("a", { href: `#${path("host", { name: event.host })}` }, event.host), event.hosts > 1 ? ` and ${number(event.hosts - 1)} more were ` : " was ", event.kind === "host_changed" ? "changed." : "removed."];

@@ -10,7 +10,7 @@ use crate::data_directory::DataDirectory;
 use crate::disk_space::DiskSpace;
 use crate::error::ServeError;
 use crate::feed::console_records::{self, ConsoleRecords};
-use crate::feed::{lease_log, webhooks};
+use crate::feed::{lease_log, member_events, webhooks};
 use crate::http::auth::callers::Callers;
 use crate::http::auth::oidc::SingleSignOn;
 use crate::http::auth::token_keeper;
@@ -63,7 +63,6 @@ const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
 const FAILURE_RETRY: Duration = Duration::from_secs(60);
 /// The same time after a full disk.
 const FULL_DISK_RETRY: Duration = Duration::from_secs(10);
-const LEADER_WATCH_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The reason why a member has stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -179,7 +178,7 @@ pub async fn serve(
         admin_runtime.spawn(console_records::follow(running.clone(), records)),
         admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases, config.log.leases6)),
         tokio::spawn(watch_disk(config.data_dir.clone())),
-        tokio::spawn(watch_leader(running.clone())),
+        tokio::spawn(member_events::run(running.clone())),
         tokio::spawn(names.run()),
         tokio::spawn(certificates.warn(|| restore::now().seconds() as i64)),
         tokio::spawn(reload.run(hangup)),
@@ -404,20 +403,6 @@ async fn watch_disk(data_dir: PathBuf) {
         let shown = tokio::task::spawn_blocking(move || metrics::show_disk(&data_dir));
         if let Err(panic) = shown.await {
             std::panic::resume_unwind(panic.into_panic());
-        }
-    }
-}
-
-async fn watch_leader(running: RunningMember) {
-    let mut ticks = tokio::time::interval(LEADER_WATCH_INTERVAL);
-    let mut known = None;
-    loop {
-        ticks.tick().await;
-        let leader = running.member.leader();
-        if leader != known {
-            known = leader;
-            let leader = leader.map_or("none".to_owned(), |id| id.to_string());
-            tracing::info!(target: targets::SERVE, event = events::LEADER_CHANGED, leader);
         }
     }
 }

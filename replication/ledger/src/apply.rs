@@ -257,6 +257,10 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.table.globals_mut().recent_ends.add(exchange, self.now);
                 Ok(Outcome::Done { count: 1 })
             }
+            Command::Announce { member, change } => {
+                self.member_changed(member, change);
+                Ok(Outcome::Done { count: 1 })
+            }
             Command::SetSalt(salt) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
             }

@@ -78,7 +78,7 @@ pub use leases::waits::{Wait, WaitKind, cluster_waits, ipv6_wait, wait_of};
 pub use log::batch::{Batch, Proposal};
 pub use log::checksum::Checksum;
 pub use log::command::{Bind, Command, ImportedLease, Outcome, Refusal};
-pub use log::event::{Event, EventId, EventKind, Hook, LeaseEnd};
+pub use log::event::{Event, EventId, EventKind, Hook, LeaseEnd, MemberChange};
 pub use log::merge::{
     CONFLICTS_LEN_MAX, CommittedBinding, Conflict, FirstTransaction, JournalKind, JournalRecord,
     Merge, Merged, RunningTime, merged_sequence,

@@ -104,6 +104,7 @@ impl Narrowing {
             | Command::Register(_)
             | Command::RecordEnd(_)
             | Command::ReportConflict(_)
+            | Command::Announce { .. }
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

@@ -21,6 +21,7 @@ const RELEASED: Version = Version(7);
 /// force.
 const LATER_VARIANTS: &[(&str, u8)] = &[
     ("Event.AddressRegistered", 7),
+    ("Event.MemberChanged", 8),
     ("Refusal.TokenExists", 7),
     ("Refusal.TooManyTokens", 7),
     ("Refusal.TokenRemovedSince", 7),

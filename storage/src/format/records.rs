@@ -24,8 +24,8 @@ use replication_ledger::{
 };
 use replication_ledger::{
     AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, Host6, IdentifyBy,
-    LifetimeOverrides, Lifetimes, MacSource, OptionValue6, PoolRules6, Prefix6, PrefixPool, Range6,
-    RecentEnds, RequestorSettings6, Reservation6, Settings6, Subnet6,
+    LifetimeOverrides, Lifetimes, MacSource, MemberChange, OptionValue6, PoolRules6, Prefix6,
+    PrefixPool, Range6, RecentEnds, RequestorSettings6, Reservation6, Settings6, Subnet6,
 };
 use std::collections::VecDeque;
 
@@ -213,7 +213,8 @@ variants! {
             34 Revoke { address, base_index },
             35 RecordEnd(exchange),
             36 AssertLostEntries,
-            37 ReportConflict(bind);
+            37 ReportConflict(bind),
+            38 Announce { member, change };
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
@@ -256,11 +257,13 @@ variants! {
         since 6: 0 LeaseBegan, 1 LeaseEnded, 2 Conflict, 3 HostChanged, 4 HostRemoved,
             5 ConfigChanged, 6 MemberLost, 7 MemberBack, 8 PartnerDown;
         since 7: 9 Lease6Began, 10 Lease6Ended, 11 Conflict6, 12 AddressRegistered;
+        since 8: 13 MemberStarted, 14 MemberStopped, 15 MemberJoined, 16 MemberRemoved,
+            17 DrainStarted, 18 DrainEnded, 19 DrainSuspended, 20 LeaderElected, 21 QuorumRestored;
     }
 }
 
 // These have the same bytes in all versions. Most are written for each lease.
-plain! { Prefix6, Range6, RecentEnds }
+plain! { MemberChange, Prefix6, Range6, RecentEnds }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,

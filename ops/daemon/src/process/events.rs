@@ -16,6 +16,10 @@ pub const FAILED: &str = "member_failed";
 pub const MEMBER_ID_CHANGED: &str = "member_id_changed";
 /// There is another leader, or none.
 pub const LEADER_CHANGED: &str = "leader_changed";
+/// Another member has not reported for some seconds.
+pub const PEER_UNREACHABLE: &str = "peer_unreachable";
+/// It reports again.
+pub const PEER_BACK: &str = "peer_back";
 /// An operator changed something through the admin API.
 pub const ADMIN_CHANGE: &str = "admin_change";
 /// A call of the admin API failed, and not because of the caller.
@@ -178,6 +182,8 @@ pub const EVENTS: &[(&str, &str)] = &[
          It tries again every 5 seconds. Callers refuse the old certificate 90 days after its \
          start.",
     ),
+    (PEER_UNREACHABLE, "Another member is unreachable."),
+    (PEER_BACK, "Another member is reachable again."),
     (STOP_OVERDUE, "A part of the member did not stop within its deadline and was abandoned."),
     (
         LEASE6_BEGAN,

@@ -62,8 +62,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 /// Returns the kinds to ask for. Events of hosts, members and the configuration go with any family.
 fn kinds_of(family: Family) -> Option<String> {
     let of_ipv4 = [EventKind::LeaseBegan, EventKind::LeaseEnded, EventKind::Conflict];
-    let kinds =
-        EventKind::ALL.into_iter().filter(|it| family == Family::All || !of_ipv4.contains(it));
+    let kinds = EventKind::ALL.into_iter().filter(|it| !it.is_member_change());
+    let kinds = kinds.filter(|it| family == Family::All || !of_ipv4.contains(it));
     (family != Family::Ipv4).then(|| Vec::from_iter(kinds.map(EventKind::as_str)).join(","))
 }
 
@@ -115,6 +115,7 @@ impl Row for EventEntry {
             number("revision", self.revision),
             self.caller.as_ref().map(|caller| format!("by {caller}")),
             number("member", self.member),
+            self.seconds.map(|seconds| format!("after {seconds}s")),
         ];
         vec![
             at.map_or_else(String::new, |at| at.to_string()),

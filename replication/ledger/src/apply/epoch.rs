@@ -8,8 +8,8 @@ use crate::cluster::partner_down::{
 use crate::view::LedgerTable;
 use crate::{
     Assertion, Binding, BindingState, ContactLoss, Event, Globals, KeyRange, LossyRecovery,
-    MemberId, Outcome, Ownership, PartnerDown, REPLY_SECONDS, Refusal, Role, Timestamp, Version,
-    valid_seconds_max, waits_for_unseen_in,
+    MemberChange, MemberId, Outcome, Ownership, PartnerDown, REPLY_SECONDS, Refusal, Role,
+    Timestamp, Version, valid_seconds_max, waits_for_unseen_in,
 };
 
 /// Checks whether the client of this binding, or its last client, may still get the address.
@@ -134,6 +134,13 @@ impl<T: LedgerTable> Applying<'_, T> {
             true => globals.draining.insert(member),
             false => globals.draining.remove(&member),
         };
+        if changed {
+            let change = match draining {
+                true => MemberChange::DrainStarted,
+                false => MemberChange::DrainEnded,
+            };
+            self.member_changed(member, change);
+        }
         Ok(Outcome::Done { count: u64::from(changed) })
     }
 }

@@ -4,8 +4,8 @@
 use super::{Applied, Applying};
 use crate::view::LedgerTable;
 use crate::{
-    BucketMap, ContactLoss, Event, Fingerprint, MemberId, MemberRecord, Outcome, Refusal, Role,
-    Session,
+    BucketMap, ContactLoss, Event, Fingerprint, MemberChange, MemberId, MemberRecord, Outcome,
+    Refusal, Role, Session,
 };
 use std::net::Ipv4Addr;
 
@@ -46,7 +46,14 @@ impl<T: LedgerTable> Applying<'_, T> {
             globals.buckets = globals.buckets.shared_by(&servers);
             self.adopt_pools();
         }
+        self.member_changed(member, MemberChange::Joined);
         Ok(Outcome::Done { count: 1 })
+    }
+
+    pub(super) fn member_changed(&mut self, member: MemberId, change: MemberChange) {
+        if self.table.globals().version >= MemberChange::SINCE {
+            self.table.record_event(Event::MemberChanged(member, change));
+        }
     }
 
     // [AV-Q9] A member that is removed counts as lost from then on, until its authority is over.
@@ -71,6 +78,7 @@ impl<T: LedgerTable> Applying<'_, T> {
         let switched_off = leaving.lost.filter(|lost| lost.index <= resumed_index);
         leaving.lost = switched_off.or(Some(ContactLoss { at, index }));
         globals.draining.remove(&member);
+        self.member_changed(member, MemberChange::Removed);
         Ok(Outcome::Done { count: 1 })
     }
 

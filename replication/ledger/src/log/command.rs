@@ -272,6 +272,13 @@ pub enum Command {
     /// Records the conflict of a client that uses an address which another one got after a
     /// resumption. It promises nothing.
     ReportConflict(Box<Bind>),
+    /// Records an event that only the member itself knows of.
+    Announce {
+        /// The sender.
+        member: MemberId,
+        /// What has happened.
+        change: crate::MemberChange,
+    },
 }
 
 impl Command {

@@ -1,6 +1,6 @@
 //! Events of the cluster, such as the beginning of a lease, for programs that listen to them.
 
-use crate::{Globals, Holding, MemberId, Octets, Timestamp};
+use crate::{Globals, Holding, MemberId, Octets, Timestamp, Version};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -35,6 +35,50 @@ pub enum Event {
     PartnerDown(MemberId),
     /// A DHCPv6 client has reported an address that it chose itself (RFC 9686).
     AddressRegistered(Holding),
+    /// A member has changed its state or its part in the cluster.
+    MemberChanged(MemberId, MemberChange),
+}
+
+/// The subject of [`Event::MemberChanged`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MemberChange {
+    /// Its process has started and reached a quorum.
+    Started,
+    /// Its process is stopping in good order.
+    Stopped,
+    /// It has joined the cluster.
+    Joined,
+    /// It was removed from the cluster.
+    Removed,
+    /// Its drain has begun or resumed.
+    DrainStarted,
+    /// Its drain has ended.
+    DrainEnded,
+    /// Its drain is suspended while the last other server is stopped.
+    DrainSuspended,
+    /// It has become the leader.
+    Elected,
+    /// It has a quorum again after this many seconds.
+    QuorumRestored(u32),
+}
+
+impl MemberChange {
+    /// The version from which these events exist.
+    pub const SINCE: Version = Version(8);
+
+    fn kind(self) -> EventKind {
+        match self {
+            MemberChange::Started => EventKind::MemberStarted,
+            MemberChange::Stopped => EventKind::MemberStopped,
+            MemberChange::Joined => EventKind::MemberJoined,
+            MemberChange::Removed => EventKind::MemberRemoved,
+            MemberChange::DrainStarted => EventKind::DrainStarted,
+            MemberChange::DrainEnded => EventKind::DrainEnded,
+            MemberChange::DrainSuspended => EventKind::DrainSuspended,
+            MemberChange::Elected => EventKind::LeaderElected,
+            MemberChange::QuorumRestored(_) => EventKind::QuorumRestored,
+        }
+    }
 }
 
 impl Event {
@@ -54,6 +98,7 @@ impl Event {
             Event::MemberBack(_) => EventKind::MemberBack,
             Event::PartnerDown(_) => EventKind::PartnerDown,
             Event::AddressRegistered(_) => EventKind::AddressRegistered,
+            Event::MemberChanged(_, change) => change.kind(),
         }
     }
 
@@ -85,6 +130,15 @@ pub enum EventKind {
     Lease6Ended,
     Conflict6,
     AddressRegistered,
+    MemberStarted,
+    MemberStopped,
+    MemberJoined,
+    MemberRemoved,
+    DrainStarted,
+    DrainEnded,
+    DrainSuspended,
+    LeaderElected,
+    QuorumRestored,
 }
 
 impl EventKind {
@@ -100,8 +154,13 @@ impl EventKind {
         self <= EventKind::PartnerDown
     }
 
+    /// True for the kinds of [`Event::MemberChanged`].
+    pub fn is_member_change(self) -> bool {
+        self >= EventKind::MemberStarted
+    }
+
     /// All kinds.
-    pub const ALL: [EventKind; 13] = [
+    pub const ALL: [EventKind; 22] = [
         EventKind::LeaseBegan,
         EventKind::LeaseEnded,
         EventKind::Conflict,
@@ -115,6 +174,15 @@ impl EventKind {
         EventKind::Lease6Ended,
         EventKind::Conflict6,
         EventKind::AddressRegistered,
+        EventKind::MemberStarted,
+        EventKind::MemberStopped,
+        EventKind::MemberJoined,
+        EventKind::MemberRemoved,
+        EventKind::DrainStarted,
+        EventKind::DrainEnded,
+        EventKind::DrainSuspended,
+        EventKind::LeaderElected,
+        EventKind::QuorumRestored,
     ];
 
     /// The name in JSON, in logs and in network.toml.
@@ -133,6 +201,15 @@ impl EventKind {
             EventKind::Lease6Ended => "lease6_ended",
             EventKind::Conflict6 => "conflict6",
             EventKind::AddressRegistered => "address_registered",
+            EventKind::MemberStarted => "member_started",
+            EventKind::MemberStopped => "member_stopped",
+            EventKind::MemberJoined => "member_joined",
+            EventKind::MemberRemoved => "member_removed",
+            EventKind::DrainStarted => "drain_started",
+            EventKind::DrainEnded => "drain_ended",
+            EventKind::DrainSuspended => "drain_suspended",
+            EventKind::LeaderElected => "leader_elected",
+            EventKind::QuorumRestored => "quorum_restored",
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::consensus::state_machine::StateMachineStore;
 use crate::error::ReplicationError;
 use crate::peers::leader_request::{ANY_HEIR, LeaderRequest};
 use openraft::AsyncRuntime;
-use replication_ledger::{LedgerView, MemberId};
+use replication_ledger::{Command, LedgerView, MemberChange, MemberId};
 use std::time::Duration;
 
 impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
@@ -24,6 +24,15 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// If there is no answer from `address`, or the token is not valid.
     pub async fn free_id(&self, address: &str, token: &str) -> Result<MemberId, ReplicationError> {
         self.context.ask_free_id(address, token.parse()?).await
+    }
+
+    /// Stores a cluster event about this member. It is lost without a quorum, and while a member
+    /// runs a release that does not know such events.
+    pub async fn announce(&self, change: MemberChange) {
+        if self.mode().commits() && self.view().globals().version >= MemberChange::SINCE {
+            let command = Command::Announce { member: self.member_id(), change };
+            drop(self.context.commit_one(command, "storing an event").await);
+        }
     }
 
     /// Makes [`MemberHandle::wants_restart`] return.

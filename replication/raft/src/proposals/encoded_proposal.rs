@@ -119,7 +119,9 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,
         Command::RecordTokenUses(_) => Proposes::Members,
-        Command::ContactRestored { member, .. } => Proposes::Only(*member),
+        Command::ContactRestored { member, .. } | Command::Announce { member, .. } => {
+            Proposes::Only(*member)
+        }
         Command::Expire { .. }
         | Command::Free { .. }
         | Command::Grant { .. }
