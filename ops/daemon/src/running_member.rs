@@ -245,8 +245,8 @@ impl RunningMember {
     }
 
     /// Returns a new token with which one member may join once.
-    pub(crate) fn token(&self) -> Result<String, ReplicationError> {
-        self.member.mint_join_token()
+    pub(crate) async fn token(&self) -> Result<String, ReplicationError> {
+        self.call(|member| async move { member.mint_replicated_join_token().await }).await
     }
 
     /// Joins the cluster of the member whose peer address is `peer`. If this member was replaced by

@@ -261,6 +261,14 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.member_changed(member, change);
                 Ok(Outcome::Done { count: 1 })
             }
+            Command::AddJoinToken { hash, until } => {
+                self.table.globals_mut().join_tokens.add(hash, until, self.now);
+                Ok(Outcome::Done { count: 1 })
+            }
+            Command::TakeJoinToken(hash) => {
+                let was_valid = self.table.globals_mut().join_tokens.take(hash, self.now);
+                Ok(Outcome::Done { count: was_valid.into() })
+            }
             Command::SetSalt(salt) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
             }

@@ -39,6 +39,7 @@ pub use apply::{
 };
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
 pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
+pub use cluster::join_tokens::JoinTokens;
 pub use cluster::partner_down::{
     Assertion, LossyRecovery, PartnerDown, lease_seconds_max, renews_only_its_own, unseen_until,
     valid_seconds_max, waits_for_unseen, waits_for_unseen_in,

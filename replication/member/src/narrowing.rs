@@ -105,6 +105,8 @@ impl Narrowing {
             | Command::RecordEnd(_)
             | Command::ReportConflict(_)
             | Command::Announce { .. }
+            | Command::AddJoinToken { .. }
+            | Command::TakeJoinToken(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

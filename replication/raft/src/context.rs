@@ -8,6 +8,7 @@ use crate::consensus::types::{MemberAddress, Metrics};
 use crate::elections::Heard;
 use crate::error::{ProposeError, ReplicationError};
 use crate::existing_cluster::ClusterCalls;
+use crate::join_tokens::LocalToken;
 use crate::lifecycle::Lifecycle;
 use crate::member_handle::Questions;
 use crate::peers::identity::Identity;
@@ -51,8 +52,8 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) questions: Questions,
     /// The open connections of the other members.
     pub(crate) lanes: Mutex<OpenLanes>,
-    /// The valid join tokens, each with the time at which it expires.
-    pub(crate) tokens: Mutex<BTreeMap<u128, BootTime>>,
+    /// The join tokens that are not replicated, by secret.
+    pub(crate) tokens: Mutex<BTreeMap<u128, LocalToken>>,
     /// The last refused member, the reason, and the time of its log message. A replaced member
     /// tries again for ever, so the same refusal is logged only once a minute.
     pub(crate) last_refusal: Mutex<Option<(Option<u64>, &'static str, BootTime)>>,

@@ -1,7 +1,7 @@
 //! Founds a cluster, and takes in new members.
 //!
 //! The founder draws the lineage and the cluster key, and founds the certificate authority. A new
-//! member shows a one-time token to the member that minted it, and gets the lineage and a
+//! member shows a one-time token (`join_tokens.rs`) to a server, and gets the lineage and a
 //! certificate. A server also gets the cluster key. The leader checks that the new member can be
 //! reached (`reach.rs`), enrolls it in the ledger and adds it as a learner; `operations.rs` says
 //! how it becomes a voter.
@@ -113,29 +113,6 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
     }
 
-    /// Mints a token with which one new member may join, at this member.
-    pub(crate) fn mint_token(&self) -> Result<JoinToken, ReplicationError> {
-        if self.role() == Role::Witness {
-            return Err(ReplicationError::AskServer);
-        }
-        if self.identity.lineage().is_none() {
-            return Err(ReplicationError::NotInitialized);
-        }
-        let secret = self.entropy.draw().map_err(stopped)?;
-        let now = self.clocks.boot();
-        let lifetime = i64::try_from(limits::JOIN_TOKEN_LIFETIME.as_millis()).unwrap_or(i64::MAX);
-        let mut tokens = self.tokens.lock();
-        tokens.retain(|_, over_at| *over_at > now);
-        while tokens.len() >= limits::JOIN_TOKENS_MAX
-            && let Some(soonest) = tokens.iter().min_by_key(|(_, over_at)| **over_at)
-        {
-            let soonest = *soonest.0;
-            tokens.remove(&soonest);
-        }
-        tokens.insert(secret, now.plus_millis(lifetime));
-        Ok(JoinToken { secret, authority: self.peers.transport().authority() })
-    }
-
     /// Joins the cluster of the member at `address`, which minted `token`.
     pub(crate) async fn join(
         &self,
@@ -208,10 +185,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         // The key counts that the new member has proved, not the one that it names.
         let newcomer = JoinRequest { key: shown.and_then(ShownCertificate::key), ..newcomer };
         let lineage = self.identity.lineage().ok_or(ReplicationError::NotInitialized)?;
-        let over_at = self.tokens.lock().remove(&token).ok_or(ReplicationError::BadToken)?;
-        if over_at <= self.clocks.boot() {
-            return Err(ReplicationError::BadToken);
-        }
+        self.check_token(token)?;
         let (member, role) = (newcomer.member, newcomer.role());
         let cluster_key = match role {
             Role::Server => Some(self.identity.cluster_key()?),
@@ -219,19 +193,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         };
         let transport = self.peers.transport();
         let issued = shown.map(|shown| transport.issue(shown, member, role));
-        let issued = match issued.transpose() {
-            Ok(issued) => issued.unwrap_or_default(),
-            Err(error) => {
-                self.tokens.lock().insert(token, over_at);
-                return Err(error);
-            }
-        };
-        let admitted = self.ask_leader(LeaderRequest::Admit(newcomer)).await;
-        if admitted.is_err() {
-            // No member was admitted with the token, so it may be used again.
-            self.tokens.lock().insert(token, over_at);
+        let issued = issued.transpose()?.unwrap_or_default();
+        let taken = self.take_token(token).await?;
+        if let Err(error) = self.ask_leader(LeaderRequest::Admit(newcomer)).await {
+            self.put_back(taken).await;
+            return Err(error);
         }
-        admitted?;
         tracing::info!(event = "member_joined", member = member.0);
         Ok(Admission { lineage, issued, cluster_key })
     }

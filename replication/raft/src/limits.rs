@@ -117,3 +117,5 @@ pub const JOIN_TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3600);
 /// Largest number of valid join tokens at one member. One more replaces the token that expires
 /// first.
 pub const JOIN_TOKENS_MAX: usize = 64;
+/// A join waits this long for the server that it calls to have a quorum.
+pub const JOIN_QUORUM_TIMEOUT: Duration = Duration::from_secs(8);

@@ -292,7 +292,16 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// # Errors
     /// [`ReplicationError::NotInitialized`] if this member belongs to no cluster.
     pub fn mint_join_token(&self) -> Result<String, ReplicationError> {
-        self.context.mint_token().map(|token| token.to_string())
+        self.context.mint_local_token().map(|token| token.to_string())
+    }
+
+    /// Like [`MemberHandle::mint_join_token`], but with a quorum the token survives a restart, and
+    /// works at every server.
+    ///
+    /// # Errors
+    /// [`ReplicationError::NotInitialized`] if this member belongs to no cluster.
+    pub async fn mint_replicated_join_token(&self) -> Result<String, ReplicationError> {
+        self.context.mint_token().await.map(|token| token.to_string())
     }
 
     /// Joins the cluster of the member at `address`, which minted `token`. When this returns, this

@@ -24,8 +24,8 @@ use replication_ledger::{
 };
 use replication_ledger::{
     AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, Host6, IdentifyBy,
-    LifetimeOverrides, Lifetimes, MacSource, MemberChange, OptionValue6, PoolRules6, Prefix6,
-    PrefixPool, Range6, RecentEnds, RequestorSettings6, Reservation6, Settings6, Subnet6,
+    JoinTokens, LifetimeOverrides, Lifetimes, MacSource, MemberChange, OptionValue6, PoolRules6,
+    Prefix6, PrefixPool, Range6, RecentEnds, RequestorSettings6, Reservation6, Settings6, Subnet6,
 };
 use std::collections::VecDeque;
 
@@ -37,7 +37,7 @@ fields! {
         since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated,
             23 resumed, 24 host_lease_seconds_max, 25 spaces, 26 configured_keys,
             27 host_valid_seconds_max;
-        since 8: 28 recent_ends;
+        since 8: 28 recent_ends, 29 join_tokens;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
@@ -214,7 +214,9 @@ variants! {
             35 RecordEnd(exchange),
             36 AssertLostEntries,
             37 ReportConflict(bind),
-            38 Announce { member, change };
+            38 Announce { member, change },
+            39 AddJoinToken { hash, until },
+            40 TakeJoinToken(hash);
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
@@ -263,7 +265,7 @@ variants! {
 }
 
 // These have the same bytes in all versions. Most are written for each lease.
-plain! { MemberChange, Prefix6, Range6, RecentEnds }
+plain! { JoinTokens, MemberChange, Prefix6, Range6, RecentEnds }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,
     EventId, Fingerprint, HardwareAddress, ImportedLease, LogTime, LossyRecovery, MemberId,

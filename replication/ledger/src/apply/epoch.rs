@@ -7,9 +7,9 @@ use crate::cluster::partner_down::{
 };
 use crate::view::LedgerTable;
 use crate::{
-    Assertion, Binding, BindingState, ContactLoss, Event, Globals, KeyRange, LossyRecovery,
-    MemberChange, MemberId, Outcome, Ownership, PartnerDown, REPLY_SECONDS, Refusal, Role,
-    Timestamp, Version, valid_seconds_max, waits_for_unseen_in,
+    Assertion, Binding, BindingState, ContactLoss, Event, Globals, JoinTokens, KeyRange,
+    LossyRecovery, MemberChange, MemberId, Outcome, Ownership, PartnerDown, REPLY_SECONDS, Refusal,
+    Role, Timestamp, Version, valid_seconds_max, waits_for_unseen_in,
 };
 
 /// Checks whether the client of this binding, or its last client, may still get the address.
@@ -48,6 +48,8 @@ impl<T: LedgerTable> Applying<'_, T> {
             return Err(Refusal::NotServer);
         }
         globals.epoch = assertion.epoch;
+        // They may have been used in entries that this epoch lacks.
+        globals.join_tokens = JoinTokens::default();
         globals.draining.remove(&assertion.survivor);
         for (id, member) in &mut globals.members {
             if *id != assertion.survivor {

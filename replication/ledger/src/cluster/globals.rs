@@ -2,9 +2,9 @@
 //! and stored as a whole.
 
 use crate::{
-    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, EventId, LeaseKey,
-    LogTime, MemberId, Octets, OwnershipMap, RecentEnds, Resumed, Session, Settings, Spaces,
-    Timestamp, Tokens, Version, VpnNumber, WallClock,
+    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, EventId, JoinTokens,
+    LeaseKey, LogTime, MemberId, Octets, OwnershipMap, RecentEnds, Resumed, Session, Settings,
+    Spaces, Timestamp, Tokens, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -140,6 +140,8 @@ pub struct Globals {
     pub configured_keys: ConfiguredKeys,
     /// The DHCPv6 exchanges that have ended leases recently.
     pub recent_ends: RecentEnds,
+    /// The tokens with which new members may join.
+    pub join_tokens: JoinTokens,
 }
 
 impl Globals {

@@ -2,6 +2,7 @@
 
 pub(crate) mod buckets;
 pub(crate) mod globals;
+pub(crate) mod join_tokens;
 pub(crate) mod partner_down;
 pub(crate) mod resumed;
 pub(crate) mod tokens;

@@ -279,6 +279,15 @@ pub enum Command {
         /// What has happened.
         change: crate::MemberChange,
     },
+    /// Adds a join token.
+    AddJoinToken {
+        /// The hash of its secret.
+        hash: Fingerprint,
+        /// Its expiry, by the log's time.
+        until: Timestamp,
+    },
+    /// Uses up the join token with this hash. The count of the outcome is 1 if it was valid.
+    TakeJoinToken(Fingerprint),
 }
 
 impl Command {

@@ -115,6 +115,8 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::Register(_)
         | Command::RecordEnd(_)
         | Command::ReportConflict(_)
+        | Command::AddJoinToken { .. }
+        | Command::TakeJoinToken(_)
         | Command::AssertLostEntries
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,

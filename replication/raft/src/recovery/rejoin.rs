@@ -26,15 +26,6 @@ const ID_MAX: u64 = u32::MAX as u64;
 const PAUSE: Duration = Duration::from_millis(5);
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
-    /// Checks a join token without using it up.
-    pub(super) fn check_token(&self, token: u128) -> Result<(), ReplicationError> {
-        let over_at = self.tokens.lock().get(&token).copied();
-        match over_at.is_some_and(|over_at| over_at > self.clocks.boot()) {
-            true => Ok(()),
-            false => Err(ReplicationError::BadToken),
-        }
-    }
-
     /// Removes a member of this epoch that has stopped for good, at its own request. Returns when
     /// this member has applied the removal, and so every merge before it.
     pub(super) async fn retire(

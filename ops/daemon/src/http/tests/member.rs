@@ -50,7 +50,7 @@ impl TestMember {
     pub(super) fn pair() -> (TestMember, TestMember) {
         let first = TestMember::start(1, "a", Arc::new(SystemClock)).founded();
         let second = TestMember::start(2, "b", Arc::new(SystemClock));
-        let token = first.running.token().expect("it has a cluster");
+        let token = first.runtime.block_on(first.running.token()).expect("it has a cluster");
         let peer = first.running.member.peer_address().to_owned();
         second.runtime.block_on(second.running.join(peer, token)).expect("the token is new");
         second.wait_for(Mode::Quorum);

@@ -158,7 +158,7 @@ async fn token(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
 ) -> Result<Json<JoinToken>, ApiError> {
-    let token = api.backend.token()?;
+    let token = api.backend.token().await?;
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster token"
