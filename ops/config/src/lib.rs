@@ -21,6 +21,7 @@ mod member_overrides;
 mod network;
 mod oidc;
 mod old_names;
+mod peer_address;
 mod revision;
 mod secrets;
 pub mod value;
@@ -42,6 +43,7 @@ pub use network::{RefusedReservations, network, network_with_warnings, reservati
 pub use oidc::{OidcConfig, OidcGroup, is_protected_url};
 pub use ops_config_file::limits::PROBLEMS_LEN_MAX;
 pub use ops_config_file::{InvalidFile, Problem, shortened};
+pub use peer_address::PeerAddress;
 pub use revision::{
     compress, describe_change, revision_heading, revision_tag, split_heading, stored_text,
 };

@@ -4,6 +4,7 @@ use super::ca_names::{CaNames, ca_name};
 use super::member_overrides::MemberOverrides;
 use super::network::clients;
 use super::oidc::{self, OidcConfig};
+use super::peer_address::PeerAddress;
 use super::{old_names, value};
 use ops_config_file::{ConfigValue, InvalidFile, Overridden, Problems, Section};
 use replication_ledger::{MemberId, MessageRates, Role};
@@ -55,7 +56,10 @@ impl MemberConfig {
         let scheme = if self.admin.uses_tls() { "https" } else { "http" };
         let mut address = self.admin.listen;
         if address.ip().is_unspecified() {
-            address.set_ip(self.peer.advertise.ip());
+            if let Some(name) = self.peer.advertise.name() {
+                return format!("{scheme}://{name}:{}", address.port());
+            }
+            address.set_ip(self.peer.ip());
         }
         format!("{scheme}://{address}")
     }
@@ -108,9 +112,17 @@ pub struct PeerConfig {
     /// The address on which this member listens for the others.
     pub listen: SocketAddr,
     /// The address that the others use.
-    pub advertise: SocketAddr,
+    pub advertise: PeerAddress,
     /// The certificates of the operator's own authority. `None`: the cluster has an authority.
     pub tls: Option<TlsFiles>,
+}
+
+impl PeerConfig {
+    /// Returns the IP address of this machine for other members, or loopback if only DNS knows it.
+    pub fn ip(&self) -> IpAddr {
+        let listen = Some(self.listen.ip()).filter(|ip| !ip.is_unspecified());
+        self.advertise.ip().or(listen).unwrap_or(Ipv4Addr::LOCALHOST.into())
+    }
 }
 
 /// The address and the certificates of the admin port.
@@ -497,21 +509,16 @@ fn read_peer(mut section: Section<'_>, base: &Path) -> Option<PeerConfig> {
     let listen = section
         .need("listen", "write for example listen = \"198.51.100.1:6747\"")
         .and_then(|item| item.parse(value::socket));
-    let advertise = section.take("advertise").map(|item| (item.parse(value::socket), item));
+    let advertise = section.take("advertise").map(|item| item.parse(PeerAddress::parse));
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "ca", true));
     old_names::ignore_insecure(&mut section);
     let advertise = match advertise {
-        Some((address, item)) => {
-            if address.is_some_and(|a: SocketAddr| a.ip().is_unspecified() || a.port() == 0) {
-                item.fail("is not an address that other members can connect to");
-            }
-            address
-        }
+        Some(address) => address,
         None => {
             if listen.is_some_and(|listen| listen.ip().is_unspecified()) {
                 section.fail("advertise", "missing; write the address that other members use");
             }
-            listen
+            listen.map(PeerAddress::Ip)
         }
     };
     section.finish();

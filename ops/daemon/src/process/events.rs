@@ -631,6 +631,10 @@ pub const EVENTS: &[(&str, &str)] = &[
          stopped. Switch one side off: both may give out the same addresses.",
     ),
     (
+        "peer_addresses_not_stored",
+        "The addresses of the other members could not be saved. After a restart, this member needs DNS to find them.",
+    ),
+    (
         "peer_report_malformed",
         "A message from another member could not be read. Check that both run neighbouring \
          releases.",

@@ -38,6 +38,7 @@ struct Renewal {
     transport: TcpTransport,
     listen: IpAddr,
     advertised: IpAddr,
+    advertised_name: Option<String>,
     is_witness: bool,
     last: Option<Issue>,
     certificates: Certificates,
@@ -74,7 +75,8 @@ impl AdminCertificateRenewal {
             is_needed: config.admin.uses_tls() && config.admin.tls.is_none(),
             transport: transport.clone(),
             listen: config.admin.listen.ip(),
-            advertised: config.peer.advertise.ip().to_canonical(),
+            advertised: config.peer.ip().to_canonical(),
+            advertised_name: config.peer.advertise.name().map(str::to_owned),
             is_witness: config.role == Role::Witness,
             last: None,
             certificates: certificates.clone(),
@@ -116,7 +118,8 @@ impl Renewal {
         if !self.is_needed {
             return Ok(());
         }
-        let names = host_names::of_port(self.listen, self.advertised);
+        let mut names = host_names::of_port(self.listen, self.advertised);
+        names.extend(self.advertised_name.clone());
         let next = Issue { names, authority: self.transport.authority(), at: now };
         if self.last.as_ref().is_some_and(|last| !last.is_outdated(&next)) {
             return Ok(());

@@ -29,15 +29,19 @@ pub(crate) fn peer_transport(
     config: &MemberConfig,
     data_dir: &Path,
 ) -> Result<TcpTransport, ServeError> {
+    let addresses = data_dir.join("peer-addresses");
     if let Some(files) = &config.peer.tls {
-        return peer_transport_of(files);
+        return Ok(peer_transport_of(files)?.storing_addresses_in(addresses));
     }
     let path = data_dir.join(PEER_KEY);
     let opened = TcpTransport::open(&path, config.id);
-    let opened = opened.map_err(|source| ServeError::PeerKey { path, source })?;
+    let opened = opened
+        .map_err(|source| ServeError::PeerKey { path, source })?
+        .storing_addresses_in(addresses);
     // All addresses count, because the admin port may be opened after the cluster was founded.
-    let advertised = config.peer.advertise.ip().to_canonical();
-    let own = host_names::of_port(Ipv4Addr::UNSPECIFIED.into(), advertised);
+    let advertised = config.peer.ip().to_canonical();
+    let mut own = host_names::of_port(Ipv4Addr::UNSPECIFIED.into(), advertised);
+    own.extend(config.peer.advertise.name().map(str::to_owned));
     Ok(opened.permitting(name_constraints::of_founder(&own, advertised, &config.admin.ca_names)))
 }
 

@@ -129,9 +129,12 @@ fn check_member_with(peer: &str, cluster: &Cluster) -> Result<()> {
             "member {member} has left cluster {name}; run `leasehold cluster rejoin --peer {peer}`"
         );
     }
+    if cluster.members.iter().any(|it| it.address == peer) {
+        return Ok(());
+    }
     let resolved = peer.to_socket_addrs().with_context(|| format!("--peer: cannot resolve {peer}"));
     let resolved: Vec<SocketAddr> = resolved?.collect();
-    let mut known = cluster.members.iter().filter_map(|it| it.address.parse().ok());
+    let mut known = cluster.members.iter().flat_map(|it| it.address.to_socket_addrs()).flatten();
     if !known.any(|address| resolved.contains(&address)) {
         bail!(
             "member {member} belongs to cluster {name}, which has no member at {peer}; compare \

@@ -153,7 +153,7 @@ fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
     let (listen, names) = (config.admin.listen, &wanted.ca_name);
     let restart = "under [admin], run `systemctl restart leasehold`, and repeat this command";
     if wanted.open_console && listen.ip().is_loopback() {
-        let any = if config.peer.advertise.is_ipv4() { "0.0.0.0" } else { "[::]" };
+        let any = if config.peer.ip().is_ipv4() { "0.0.0.0" } else { "[::]" };
         bail!("--open-console: write listen = \"{any}:{}\" {restart}", listen.port());
     }
     if !names.is_empty() && CaNames::of(names.clone()) != config.admin.ca_names {

@@ -11,6 +11,7 @@
 mod allowance;
 mod hello;
 pub mod memory;
+mod names;
 mod strangers;
 pub mod tcp;
 mod tls;
@@ -199,6 +200,11 @@ pub trait Transport: Send + Sync + 'static {
 
     /// Listens on `address`.
     fn listen(&self, address: &str) -> BoxFuture<'static, Result<Listener, TransportError>>;
+
+    /// True if `address` is a name that now leads to another machine than it did for its member.
+    fn has_moved(&self, _address: &str) -> bool {
+        false
+    }
 
     /// The fingerprint of this member's key, if the ledger shall keep it.
     fn key(&self) -> Option<Fingerprint> {

@@ -8,6 +8,7 @@
 //! connections is closed when there are too many. So a stranger costs little memory and no file
 //! descriptors that others need.
 
+use super::names::PeerNames;
 use super::strangers::{Stranger, Strangers, evicted};
 use super::tls::{Expected, ShownCertificate, Tls};
 use super::{Allowance, Connection, ConnectionError, Frame, Listener, Transport};
@@ -26,7 +27,7 @@ use rustls::pki_types::ServerName;
 use std::io;
 use std::net::SocketAddr;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -43,6 +44,8 @@ const HEADER_LEN: usize = 10;
 const READ_BYTES: usize = 16 << 10;
 /// A frame with a longer body waits until the frames before it are taken.
 const LONG_FRAME_BYTES: usize = 1 << 20;
+/// If a name has several addresses, the next one is tried after this time without an answer.
+const NEXT_ADDRESS_AFTER: Duration = Duration::from_millis(300);
 /// Connections that wait for `accept`.
 const BACKLOG: u32 = 1024;
 
@@ -54,6 +57,7 @@ pub struct TcpTransport {
     keys: Option<Arc<KeyFile>>,
     /// The name constraints of an authority that this member founds.
     permitted: Option<Arc<PermittedNames>>,
+    names: Arc<PeerNames>,
 }
 
 impl TcpTransport {
@@ -64,7 +68,17 @@ impl TcpTransport {
     pub fn open(file: &Path, member: MemberId) -> Result<TcpTransport, TransportError> {
         let keys = KeyFile::open(file, member)?;
         let tls = Arc::new(ArcSwap::from_pointee(Tls::new(&keys.credentials())?));
-        Ok(TcpTransport { tls, keys: Some(Arc::new(keys)), permitted: None })
+        Ok(TcpTransport {
+            tls,
+            keys: Some(Arc::new(keys)),
+            permitted: None,
+            names: PeerNames::open(None),
+        })
+    }
+
+    /// Keeps the last addresses of peers with DNS names in this file.
+    pub fn storing_addresses_in(self, file: PathBuf) -> TcpTransport {
+        TcpTransport { names: PeerNames::open(Some(file)), ..self }
     }
 
     /// Sets the name constraints of the authority, in case this member founds one.
@@ -89,7 +103,12 @@ impl TcpTransport {
         authority: &str,
     ) -> Result<TcpTransport, TransportError> {
         let tls = Tls::with_own_authority(certificate, key, authority)?;
-        Ok(TcpTransport { tls: Arc::new(ArcSwap::from_pointee(tls)), keys: None, permitted: None })
+        Ok(TcpTransport {
+            tls: Arc::new(ArcSwap::from_pointee(tls)),
+            keys: None,
+            permitted: None,
+            names: PeerNames::open(None),
+        })
     }
 
     /// Uses the certificates of another transport for new connections, because the operator's own
@@ -133,26 +152,29 @@ impl Transport for TcpTransport {
         address: &str,
         expected: Expected,
     ) -> BoxFuture<'static, Result<Connection, TransportError>> {
-        let (tls, address) = (self.tls.load_full(), address.to_owned());
+        let (tls, names, name) =
+            (self.tls.load_full(), Arc::clone(&self.names), address.to_owned());
         Box::pin(async move {
-            let failed = |source: io::Error| TransportError::Connect {
-                address: address.clone(),
-                source: Arc::new(source),
-            };
-            let stream = TcpStream::connect(&address).await.map_err(failed)?;
-            tune(&stream).map_err(failed)?;
-            let begun = Instant::now();
-            // The name is not sent, and `is_expected` checks the certificate.
-            let name = ServerName::IpAddress(std::net::Ipv4Addr::LOCALHOST.into());
-            let stream = tls.connector.connect(name, stream).await.map_err(failed)?;
-            allow_for_distance(stream.get_ref().0, begun.elapsed()).map_err(failed)?;
-            let chain = stream.get_ref().1.peer_certificates();
-            let shown = tls.judge(chain)?;
-            if !tls.is_expected(expected, &shown, chain) {
-                return Err(TransportError::Unwelcome(HandshakeRefusal::WrongCertificate));
+            let addresses = names.addresses(&name).await.map_err(not_connected(&name))?;
+            let mut first_error = None;
+            for (position, address) in addresses.iter().enumerate() {
+                let is_last = position + 1 == addresses.len();
+                match connect(&tls, &name, *address, expected, is_last).await {
+                    Ok(connection) => {
+                        if let Expected::Member(_) = expected {
+                            names.authenticated(&name, *address);
+                        }
+                        return Ok(connection);
+                    }
+                    Err(error) => first_error = first_error.or(Some(error)),
+                }
             }
-            Ok(run(stream, shown, None))
+            Err(first_error.unwrap_or_else(|| not_connected(&name)(io::ErrorKind::NotFound.into())))
         })
+    }
+
+    fn has_moved(&self, address: &str) -> bool {
+        self.names.has_moved(address)
     }
 
     fn listen(&self, address: &str) -> BoxFuture<'static, Result<Listener, TransportError>> {
@@ -210,6 +232,41 @@ impl Transport for TcpTransport {
     fn adopt(&self, issued: Bytes) -> Result<(), TransportError> {
         self.change(|credentials, _| Ok(credentials.with(Issued::decode(issued)?)))
     }
+}
+
+fn not_connected(name: &str) -> impl Fn(io::Error) -> TransportError + Copy {
+    move |source| TransportError::Connect { address: name.to_owned(), source: Arc::new(source) }
+}
+
+/// Connects to one address of the peer `name`. Unless it is the last, it leaves time for the next.
+async fn connect(
+    tls: &Tls,
+    name: &str,
+    address: SocketAddr,
+    expected: Expected,
+    is_last: bool,
+) -> Result<Connection, TransportError> {
+    let (failed, connecting) = (not_connected(name), TcpStream::connect(address));
+    let stream = match is_last {
+        true => connecting.await,
+        false => {
+            let connecting = tokio::time::timeout(NEXT_ADDRESS_AFTER, connecting);
+            connecting.await.map_err(|_| TransportError::Timeout)?
+        }
+    };
+    let stream = stream.map_err(failed)?;
+    tune(&stream).map_err(failed)?;
+    let begun = Instant::now();
+    // The name is not sent, and `is_expected` checks the certificate.
+    let unsent = ServerName::IpAddress(std::net::Ipv4Addr::LOCALHOST.into());
+    let stream = tls.connector.connect(unsent, stream).await.map_err(failed)?;
+    allow_for_distance(stream.get_ref().0, begun.elapsed()).map_err(failed)?;
+    let chain = stream.get_ref().1.peer_certificates();
+    let shown = tls.judge(chain)?;
+    if !tls.is_expected(expected, &shown, chain) {
+        return Err(TransportError::Unwelcome(HandshakeRefusal::WrongCertificate));
+    }
+    Ok(run(stream, shown, None))
 }
 
 /// Listens also on an address that the host gets only later, as after a power cut (`IP_FREEBIND`).
