@@ -80,8 +80,8 @@ fn a_member_with_an_empty_disk_gets_a_new_id() -> Result<()> {
     cluster.members[1].stop()?;
     fs::remove_dir_all(cluster.members[1].data_dir())?;
     cluster.members[1].start()?;
-    let said = ["member 4 has joined", "leasehold cluster remove 2"];
-    done(&rejoin(&cluster, &cluster.join_token()?, &[])?, &said)?;
+    done(&rejoin(&cluster, &cluster.join_token()?, &[])?, &["member 4 has joined"])?;
+    // The join has removed member 2. Scripts that still do so must not fail.
     cluster.members[0].succeed(&["cluster", "remove", "2", "--yes"])?;
     cluster.wait_ready()?;
     assert_eq!(seen(&cluster.members[0], 4)?["name"], "m2");

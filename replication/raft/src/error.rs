@@ -148,6 +148,12 @@ pub enum ReplicationError {
     /// The token is unknown, was used already, or has expired.
     #[error("the join token is not valid: it is wrong, was used already, or has expired")]
     BadToken,
+    /// The cluster does not admit a new member in its present state.
+    #[error("{reason}")]
+    JoinRefused {
+        /// The obstacle, and the next step.
+        reason: String,
+    },
     /// There is no such member.
     #[error("there is no member {member} in this cluster")]
     NoSuchMember {
@@ -381,6 +387,12 @@ impl TransportError {
             }
             error => matches!(error, TransportError::Closed),
         }
+    }
+
+    /// True if a member without a cluster answers at the peer's address.
+    pub(crate) fn came_from_empty_member(&self) -> bool {
+        use TransportError::{Refused, Unwelcome};
+        matches!(self, Refused(it) | Unwelcome(it) if *it == HandshakeRefusal::NotInitialized)
     }
 
     /// True if the error proves that the peer runs and may still make promises.

@@ -194,6 +194,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let transport = self.peers.transport();
         let issued = shown.map(|shown| transport.issue(shown, member, role));
         let issued = issued.transpose()?.unwrap_or_default();
+        self.check_replaceable(&newcomer).await?;
         let taken = self.take_token(token).await?;
         if let Err(error) = self.ask_leader(LeaderRequest::Admit(newcomer)).await {
             self.put_back(taken).await;
@@ -223,6 +224,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             return Err(used);
         }
         self.check_reach(newcomer).await?;
+        self.remove_predecessor(newcomer).await?;
         if enrolled.is_none() {
             let enroll = Command::Enroll {
                 member,

@@ -44,6 +44,7 @@ pub mod metrics;
 mod operations;
 mod outcome_log;
 mod peers;
+mod predecessor;
 mod proposals;
 mod published;
 mod reach;

@@ -207,7 +207,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
     }
 
-    async fn remove(&self, member: MemberId) -> Result<(), ReplicationError> {
+    pub(crate) async fn remove(&self, member: MemberId) -> Result<(), ReplicationError> {
         let metrics = self.metrics();
         let membership = metrics.membership_config.membership();
         let voters: BTreeSet<u64> = membership.voter_ids().collect();
@@ -385,7 +385,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     /// Waits up to 1 s for the next report of the member.
-    async fn wait_for_report(&self, member: MemberId) -> Result<(), ReplicationError> {
+    pub(crate) async fn wait_for_report(&self, member: MemberId) -> Result<(), ReplicationError> {
         let requested_at = self.clocks.boot();
         loop {
             let published = self.published();

@@ -162,9 +162,9 @@ pub(crate) enum ApiError {
     /// A new cluster was requested at a machine that an existing one knows.
     #[error(
         "a member of an existing cluster is calling this peer port from {caller}, so this machine \
-         was probably reinstalled. A second cluster would assign addresses that are in use. Stop \
-         the service here, run `leasehold cluster replace NAME` at {caller}, and then `leasehold \
-         setup --join {caller}` here. To create a new cluster anyway, add --force"
+         was probably reinstalled. A second cluster would assign addresses that are in use. Run \
+         `leasehold cluster replace NAME` at {caller}, and then `leasehold setup --join {caller}` \
+         here. To create a new cluster anyway, add --force"
     )]
     ClusterExists { caller: std::net::IpAddr },
     /// The time of a backup cannot be stored.

@@ -635,6 +635,10 @@ pub const EVENTS: &[(&str, &str)] = &[
         "The addresses of the other members could not be saved. After a restart, this member needs DNS to find them.",
     ),
     (
+        "predecessor_removed",
+        "A reinstalled machine has joined with the name and address of an unreachable `member`, which was removed. Its free addresses are held for `mclt`.",
+    ),
+    (
         "peer_report_malformed",
         "A message from another member could not be read. Check that both run neighbouring \
          releases.",

@@ -115,7 +115,7 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
     bail!("other new members took each id that the cluster chose; repeat this command")
 }
 
-/// A member with an empty disk cannot prove its former id, so the operator must remove that.
+/// The cluster removes the former id of an empty member only if its name and address are the same.
 fn name_lost_id(before: &Cluster, after: &Cluster) {
     let id = before.member;
     let is_lost = after.members.iter().any(|member| member.id == id && !member.contact);

@@ -216,6 +216,10 @@ pub(crate) fn encode_result<T>(
             ReplicationError::NoHeir => {
                 writer.u8(18);
             }
+            // Earlier releases show the text of a code that they do not know.
+            ReplicationError::JoinRefused { reason } => {
+                writer.u8(19).text(reason);
+            }
             other => {
                 writer.u8(255).text(&other.to_string());
             }
@@ -262,6 +266,7 @@ pub(crate) fn decode_result<T>(
             reason: reader.text()?,
         },
         18 => ReplicationError::NoHeir,
+        19 => ReplicationError::JoinRefused { reason: reader.text()? },
         _ => ReplicationError::Stopped { reason: reader.text()? },
     };
     Err(error)
@@ -328,6 +333,7 @@ mod tests {
         check(ReplicationError::WrongCertificate { member: MemberId(3) });
         check(ReplicationError::AskServer);
         check(ReplicationError::NoHeir);
+        check(ReplicationError::JoinRefused { reason: "a reason".into() });
         check(ReplicationError::NotReached {
             from: MemberId(1),
             member: MemberId(3),

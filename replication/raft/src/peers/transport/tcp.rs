@@ -12,7 +12,7 @@ use super::names::PeerNames;
 use super::strangers::{Stranger, Strangers, evicted};
 use super::tls::{Expected, ShownCertificate, Tls};
 use super::{Allowance, Connection, ConnectionError, Frame, Listener, Transport};
-use crate::error::{HandshakeRefusal, Malformed, ReplicationError, TransportError};
+use crate::error::{Malformed, ReplicationError, TransportError};
 use crate::limits;
 use crate::peers::admin_certificate::AdminCertificate;
 use crate::peers::credentials::{Credentials, Issued};
@@ -264,7 +264,7 @@ async fn connect(
     let chain = stream.get_ref().1.peer_certificates();
     let shown = tls.judge(chain)?;
     if !tls.is_expected(expected, &shown, chain) {
-        return Err(TransportError::Unwelcome(HandshakeRefusal::WrongCertificate));
+        return Err(TransportError::Unwelcome(tls.refusal_of(expected, &shown)));
     }
     Ok(run(stream, shown, None))
 }

@@ -9,7 +9,7 @@
 //! certificate ends: a renewal that was forgotten must not separate them. `cluster remove` is what
 //! shuts a member out.
 
-use crate::error::TransportError;
+use crate::error::{HandshakeRefusal, TransportError};
 use crate::peers::credentials::{ANY_MEMBER, Credentials, is_named, member_name};
 use replication_ledger::{Fingerprint, MemberId};
 use rustls::client::Resumption;
@@ -173,6 +173,22 @@ impl Tls {
         let claims_cluster =
             !self.is_own_authority && !issuers.is_empty() && is_named(leaf, ANY_MEMBER);
         Ok(ShownCertificate { leaf: leaf.clone().into_owned(), is_certified, claims_cluster, key })
+    }
+
+    /// Returns why a certificate is not that of the expected peer.
+    pub(crate) fn refusal_of(
+        &self,
+        expected: Expected,
+        shown: &ShownCertificate,
+    ) -> HandshakeRefusal {
+        let expects_member = matches!(expected, Expected::Member(_)) && self.trusted.is_some();
+        if !expects_member || self.is_own_authority || shown.is_certified {
+            HandshakeRefusal::WrongCertificate
+        } else if shown.claims_cluster {
+            HandshakeRefusal::WrongCluster
+        } else {
+            HandshakeRefusal::NotInitialized
+        }
     }
 
     /// True if these certificates belong to the peer that the connection must reach.
