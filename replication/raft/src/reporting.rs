@@ -109,6 +109,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 | HandshakeRefusal::NotEnrolled
                 | HandshakeRefusal::WrongCertificate,
             )) if self.identity.has_removed(member) => self.met_other_lineage(member),
+            Err(
+                TransportError::Refused(HandshakeRefusal::WrongCluster)
+                | TransportError::Unwelcome(HandshakeRefusal::WrongCluster),
+            ) if self.peer(member).is_some() => {
+                self.met_other_lineage(member);
+            }
             Err(TransportError::Refused(refusal)) => self.refused_by_peer(refusal),
             // The member is there but refuses reports. A new connection begins with a hello, and
             // its answer states the reason.

@@ -16,6 +16,7 @@ use crate::metrics;
 use crate::peers::rpc::Introduce;
 use crate::peers::transport::{Connection, Frame, Hello, Lane, Listener, kind, refuse, welcome};
 use crate::proposals::encoded_proposal::{self, ReceivedProposal};
+use crate::recovery::second_cluster::UNKNOWN_MEMBER;
 use bytes::{Buf, Bytes};
 use futures_util::{StreamExt, stream};
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
@@ -45,6 +46,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         // A member with the cluster's own authority closes the connection before its hello.
         if connection.certificate.as_ref().is_some_and(|shown| shown.claims_cluster()) {
             self.called_by_cluster(&connection);
+        }
+        // After a restore without the keys, replaced members keep calling although they are silent.
+        if connection.certificate.as_ref().is_some_and(|shown| shown.claims_other_cluster())
+            && self.identity.lineage().is_some_and(|lineage| lineage.epoch == 0)
+        {
+            self.met_other_lineage(UNKNOWN_MEMBER);
         }
         let welcomed = RT::timeout(
             limits::CONNECT_DEADLINE,

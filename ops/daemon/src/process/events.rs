@@ -627,8 +627,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "second_cluster_runs",
-        "This `member` runs on the other side of a restore or a partner-down, and neither side has \
-         stopped. Switch one side off: both may give out the same addresses.",
+        "This `member` (0 if unknown) runs on the other side of a restore, a partner-down or a second \
+         `cluster init`, and neither side has stopped. Switch one side off: both may give out the same addresses.",
     ),
     (
         "peer_addresses_not_stored",

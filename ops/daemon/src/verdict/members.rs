@@ -87,9 +87,12 @@ fn second_cluster(evidence: &Evidence) -> Option<ServiceProblem> {
     Some(problem(
         ProblemKind::SecondCluster,
         Critical,
-        format!("Member {other} runs as a separate copy of this cluster"),
-        "A restore or a partner-down has split the cluster, and neither side has stopped. Both may \
-         give out the same addresses.",
+        match other {
+            0 => "Members of another cluster keep calling this one".to_owned(),
+            _ => format!("Member {other} runs as a separate copy of this cluster"),
+        },
+        "A restore, a partner-down or a second `cluster init` has split the cluster, and neither \
+         side has stopped. Both may give out the same addresses.",
         "Switch off the side that should not serve, such as the member of a restore drill. To keep \
          a restored member that is still waiting, run `leasehold cluster resume` there, which stops \
          the old members.",

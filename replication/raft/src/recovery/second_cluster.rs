@@ -10,6 +10,9 @@ use openraft::AsyncRuntime;
 use replication_ledger::MemberId;
 use replication_member::BootTime;
 
+/// Stands for a member of another cluster that has called this one. No member has this id.
+pub(crate) const UNKNOWN_MEMBER: MemberId = MemberId(0);
+
 /// The newest series of meetings with members of other lineages.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Meetings {
@@ -37,7 +40,7 @@ impl Meetings {
 }
 
 impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
-    /// Notes that an authenticated member of another lineage runs.
+    /// Notes that a member of another lineage or cluster runs. That raises an alert, and stops nothing.
     // [AV-E3]
     pub(crate) fn met_other_lineage(&self, member: MemberId) {
         let was_known = self.second_cluster().is_some();

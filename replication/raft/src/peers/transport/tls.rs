@@ -65,6 +65,10 @@ impl ShownCertificate {
         self.claims_cluster
     }
 
+    pub(crate) fn claims_other_cluster(&self) -> bool {
+        self.claims_cluster && !self.is_certified
+    }
+
     pub(crate) fn certificate(&self) -> &CertificateDer<'static> {
         &self.leaf
     }
