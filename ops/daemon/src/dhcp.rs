@@ -9,7 +9,7 @@ use crate::running_member::RunningMember;
 use crate::verdict::findings::PacketPath;
 use ops_config::MemberConfig;
 use server_net::{ListenError, Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service};
-use server_rules::{MemberFacts, OfferLimits};
+use server_rules::MemberFacts;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
@@ -52,13 +52,13 @@ pub(crate) fn serve(
     running: &RunningMember,
     records: &Arc<ConsoleRecords>,
     tokens: &Arc<TokenStore>,
+    offers: Arc<OfferTable>,
 ) -> Result<PacketThreads, ServeError> {
     let me = MemberFacts {
         id: config.id,
         server_identifier: server_id(config),
         addresses: listeners.addresses().iter().map(|address| *address.ip()).collect(),
     };
-    let offers = Arc::new(OfferTable::new(OfferLimits::default()));
     let (held, clock) = (Arc::clone(&offers), running.clone());
     running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
     let log = dhcpd_log::start(&config.log).map_err(ServeError::DhcpdLog)?;

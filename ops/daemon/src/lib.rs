@@ -15,6 +15,7 @@ mod dhcp;
 mod disk_space;
 pub mod error;
 mod feed;
+mod handover;
 mod history;
 pub mod http;
 mod makers;

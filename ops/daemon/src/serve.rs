@@ -2,7 +2,7 @@
 //!
 //! Everything that can fail is checked before the data directory is written. The order of the start
 //! is: sockets, tokens and certificates, data directory, replication, DHCP. To stop, the member
-//! first transfers the lead. Then it stops DHCP, replication and the admin API, in this order. A
+//! first transfers the lead and its clients. Then it stops DHCP, replication and the admin API, in this order. A
 //! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
 
 use crate::config_source::ConfigSource;
@@ -28,7 +28,7 @@ use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
-use crate::{answers, dhcp, history, restore};
+use crate::{answers, dhcp, handover, history, restore};
 use metrics_exporter_prometheus::PrometheusHandle;
 use ops_config::{LeasequeryConfig, MemberConfig};
 use replication_ledger::Version;
@@ -37,7 +37,8 @@ use replication_raft::{
     TransportError,
 };
 use server_link::ReservedPort;
-use server_net::{LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError};
+use server_net::{LeasequeryListeners, LeasequeryThread, LeasequeryTls, ListenError, OfferTable};
+use server_rules::OfferLimits;
 use server_rules::leasequery::AnsweringMember;
 use std::future::Future;
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -120,9 +121,11 @@ pub async fn serve(
     let running = RunningMember::new(cluster, renewal.clone());
     let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
     let records = Arc::new(ConsoleRecords::new(replies));
+    let offers = Arc::new(OfferTable::new(OfferLimits::default()));
     let (packets, requestors) = match listeners {
         Some(listeners) => {
-            let packets = dhcp::serve(&config, listeners, &running, &records, &tokens)?;
+            let packets =
+                dhcp::serve(&config, listeners, &running, &records, &tokens, Arc::clone(&offers))?;
             let me = AnsweringMember { id: config.id, server_identifier: dhcp::server_id(&config) };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
@@ -197,6 +200,11 @@ pub async fn serve(
         () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
+    within("the hand-over", HAND_OVER_DEADLINE, running.member.hand_over_lead()).await;
+    // A member that starts again has lost its part in the cluster or its disk.
+    if ended == Ended::Stopped {
+        handover::run(&running, &offers).await;
+    }
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
     watchers.iter().for_each(JoinHandle::abort);
     drop(directory);
@@ -332,11 +340,11 @@ async fn stop_in_order(
     stop_admin: watch::Sender<bool>,
 ) {
     let cluster = &running.member;
-    within("the hand-over", HAND_OVER_DEADLINE, cluster.hand_over_lead()).await;
     let dhcp = tokio::task::spawn_blocking(move || packets.map(server_net::PacketThreads::stop));
     let leasequery = tokio::task::spawn_blocking(move || requestors.map(LeasequeryThread::stop));
     within("DHCP", STOP_DEADLINE, dhcp).await;
     within("leasequery", STOP_DEADLINE, leasequery).await;
+    cluster.announce_exit().await;
     within("replication", STOP_DEADLINE, cluster.stop()).await;
     // Otherwise the next start would apply the entries since the last image again.
     let ledger = Arc::clone(cluster.ledger());

@@ -63,6 +63,13 @@ pub struct SendTime {
     pub at: BootTime,
 }
 
+impl SendTime {
+    /// Identifies the sender's process. Unlike the run, it does not change with a pause.
+    pub fn process(self) -> u64 {
+        (self.run >> 64) as u64
+    }
+}
+
 /// The position of one member in the voter sets. It decides whether others can outvote the member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VotingPosition {

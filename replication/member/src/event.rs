@@ -68,6 +68,10 @@ pub enum Observation {
     Deaf(bool),
     /// A client got no address of the pool that begins with this one, although another server has one.
     Starved(LeaseKey),
+    /// This member will stop, so the others should take over its clients.
+    Leaving,
+    /// This member has stopped serving, and will leave the quorum in a moment.
+    Exiting,
 }
 
 /// An action that the driver carries out for its member.

@@ -8,6 +8,8 @@ pub const ISOLATION_DELAY_MILLIS: i64 = 1_000;
 pub const UNHEARD_AFTER_MILLIS: i64 = 400;
 /// The longest time between two turns of the driver.
 pub const TURN_INTERVAL_MILLIS: i64 = 50;
+/// Client messages wait at most this long for a change of the phase. No client retransmits sooner.
+pub const HOLD_MILLIS: i64 = 700;
 /// A standing expires this long after its publication. Its member then counts as silent.
 pub const STANDING_VALID_MILLIS: i64 = 1_000;
 

@@ -83,6 +83,8 @@ pub struct Member {
     phase: Phase,
     /// When the phase was entered.
     since: BootTime,
+    /// When it last left a phase in which clients are served.
+    served_until: Option<BootTime>,
     number: u64,
     session: Session,
     /// The session number is durable, and own commands may be sent in this session.
@@ -157,6 +159,7 @@ impl Member {
             started_at: boot,
             phase: Phase::NoCluster,
             since: boot,
+            served_until: None,
             number: 1,
             session: start.session,
             has_session: false,
@@ -308,6 +311,8 @@ impl Member {
             Event::Observed(Observation::Paired) => self.lookout.paired(facts.boot),
             Event::Observed(Observation::Client) => self.lookout.heard_client(facts.boot),
             Event::Observed(Observation::Deaf(is_deaf)) => self.needs.is_deaf = is_deaf,
+            Event::Observed(Observation::Leaving) => self.needs.is_leaving = true,
+            Event::Observed(Observation::Exiting) => self.needs.is_exiting = true,
             Event::Observed(Observation::Starved(pool)) => self.needs.starved(pool, facts.boot),
         }
     }
@@ -448,6 +453,7 @@ impl Member {
             writes_log_time: self.writes_log_time(facts),
             is_unconfirmed: self.is_unconfirmed(facts, globals),
             awaits_network: self.awaits_network(facts),
+            holds_until: self.holds_until(facts),
             serving_peers: self.peers.serving(facts.boot).collect(),
             published: (facts.boot, facts.wall),
         }
@@ -456,6 +462,11 @@ impl Member {
     /// The phase.
     pub fn phase(&self) -> Phase {
         self.phase
+    }
+
+    /// True once this member has begun to hand over its clients before it stops.
+    pub fn is_leaving(&self) -> bool {
+        self.needs.is_leaving
     }
 
     /// The session.

@@ -8,8 +8,10 @@ use std::collections::BTreeMap;
 /// The needs of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Needs {
-    /// It has lost all of its client links, so others should answer its clients.
+    /// It has lost all of its client links or is stopping, so others should answer its clients.
     pub is_deaf: bool,
+    /// It will leave the quorum in a moment. This implies `is_deaf`.
+    pub is_exiting: bool,
     /// The first addresses of the pools in which it has found nothing for a client, ascending.
     pub starved: Vec<LeaseKey>,
 }
@@ -18,10 +20,17 @@ pub struct Needs {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OwnNeeds {
     pub(crate) is_deaf: bool,
+    pub(crate) is_leaving: bool,
+    pub(crate) is_exiting: bool,
     starved_at: BTreeMap<LeaseKey, BootTime>,
 }
 
 impl OwnNeeds {
+    /// True if the others should answer this member's clients.
+    pub(crate) fn needs_stand_in(&self) -> bool {
+        self.is_deaf || self.is_leaving || self.is_exiting
+    }
+
     pub(crate) fn starved(&mut self, pool: LeaseKey, now: BootTime) {
         self.starved_at.retain(|_, at| now.millis_since(*at) < limits::KEPT_MILLIS);
         if self.starved_at.len() < limits::STARVED_POOLS_MAX || self.starved_at.contains_key(&pool)
@@ -41,6 +50,10 @@ impl OwnNeeds {
             .starved_at
             .iter()
             .filter(|(_, at)| now.millis_since(**at) < limits::STARVED_MILLIS);
-        Needs { is_deaf: self.is_deaf, starved: recent.map(|(pool, _)| *pool).collect() }
+        Needs {
+            is_deaf: self.needs_stand_in(),
+            is_exiting: self.is_exiting,
+            starved: recent.map(|(pool, _)| *pool).collect(),
+        }
     }
 }

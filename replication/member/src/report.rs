@@ -76,6 +76,8 @@ pub struct PeerState {
     disk_slow_since: Option<BootTime>,
     /// Since when its reports have shown that it does not serve with a quorum.
     not_serving_since: Option<BootTime>,
+    /// Since when its reports have announced that it leaves the quorum.
+    pub(crate) exiting_since: Option<BootTime>,
 }
 
 impl PeerState {
@@ -151,6 +153,10 @@ impl Peers {
             not_serving_since: since(
                 !report.mode.commits(),
                 known.and_then(|known| known.not_serving_since),
+            ),
+            exiting_since: since(
+                report.needs.as_ref().is_some_and(|needs| needs.is_exiting),
+                known.and_then(|known| known.exiting_since),
             ),
             report,
         };

@@ -33,6 +33,8 @@ pub struct Standing {
     pub is_unconfirmed: bool,
     /// This isolated server drops client messages, until it knows that its network works (AV-I7).
     pub awaits_network: bool,
+    /// Until then, client messages should wait for the next standing instead of being decided.
+    pub holds_until: Option<BootTime>,
     /// Other servers that serve clients now.
     pub serving_peers: Vec<MemberId>,
     /// The boot clock and the wall clock at the moment of publication.

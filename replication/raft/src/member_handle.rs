@@ -30,6 +30,7 @@ mod completeness;
 mod membership;
 mod questions;
 mod start;
+mod stopping;
 
 pub use completeness::Incomplete;
 pub use questions::Answerer;

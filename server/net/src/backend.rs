@@ -63,6 +63,11 @@ pub trait LeaseBackend: Send + Sync + 'static {
         false
     }
 
+    /// True while messages should wait, because this member serves again in a moment.
+    fn holds_messages(&self) -> bool {
+        false
+    }
+
     /// Returns the secret from which Reconfigure keys are made. Without one, clients get no key.
     fn reconfigure_secret(&self) -> Option<Octets> {
         None
@@ -124,6 +129,10 @@ impl<S: StateMachineStore> LeaseBackend for MemberHandle<TokioRuntime, S> {
 
     fn observe(&self, observation: Observation) {
         MemberHandle::observe(self, observation);
+    }
+
+    fn holds_messages(&self) -> bool {
+        MemberHandle::holds_messages(self)
     }
 
     fn now(&self) -> Timestamp {
@@ -193,6 +202,10 @@ impl<P: LeaseBackend> LeaseBackend for Arc<P> {
 
     fn observe(&self, observation: Observation) {
         self.as_ref().observe(observation);
+    }
+
+    fn holds_messages(&self) -> bool {
+        self.as_ref().holds_messages()
     }
 
     fn now(&self) -> Timestamp {

@@ -91,6 +91,9 @@ pub const SOCKET_BUFFER_LEN: usize = 8 << 20;
 /// A receiving thread waits this long for a datagram, then checks whether it must stop.
 pub const STOP_CHECK_EVERY: Duration = Duration::from_millis(100);
 
+/// Interval at which a thread that holds messages checks whether the member serves again.
+pub const HOLD_CHECK_EVERY: Duration = Duration::from_millis(2);
+
 /// The interfaces are read again after this time, even if the kernel reports no change.
 pub const INTERFACES_CHECK_EVERY: Duration = Duration::from_secs(5);
 

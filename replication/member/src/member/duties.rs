@@ -82,7 +82,7 @@ impl Member {
             if leads && let Some(leading) = &self.leading {
                 commands.extend(leading.plan(
                     self.me,
-                    self.needs.is_deaf,
+                    self.needs.needs_stand_in(),
                     facts,
                     &self.peers,
                     ledger,

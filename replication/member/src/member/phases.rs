@@ -162,6 +162,26 @@ impl Member {
             && others.any(|voter| self.peers.may_run(*voter))
     }
 
+    /// Returns the time until which client messages should wait, because this member is between two
+    /// phases that serve them, or is about to lose its quorum to a member that stops.
+    pub(super) fn holds_until(&self, facts: &Facts<'_>) -> Option<BootTime> {
+        let since = match self.phase {
+            Phase::Renewing | Phase::Merging | Phase::Asking => self.served_until,
+            Phase::Serving => {
+                let exiting_since = |id| self.peers.in_contact(id, facts.boot)?.exiting_since;
+                let since = self.peers.iter().filter_map(|(id, _)| exiting_since(id)).max()?;
+                let stays = |id| {
+                    id == self.me
+                        || self.peers.in_contact(id, facts.boot).is_some()
+                            && exiting_since(id).is_none()
+                };
+                (!facts.raft.is_quorum(stays)).then_some(since)
+            }
+            _ => None,
+        };
+        since.map(|since| since.plus_millis(limits::HOLD_MILLIS))
+    }
+
     pub(super) fn watch_lookout(
         &mut self,
         facts: &Facts<'_>,
@@ -214,6 +234,9 @@ impl Member {
         let now = facts.boot;
         let before = std::mem::replace(&mut self.phase, next);
         self.number += 1;
+        if matches!(before, Phase::Serving | Phase::Isolated) {
+            self.served_until = Some(now);
+        }
         if before == Phase::Isolated {
             self.closed_turn = facts.turn;
             actions.push(Action::CloseJournal);

@@ -10,6 +10,9 @@ use replication_member::{Mode, Needs, Report, limits::STARVED_POOLS_MAX};
 /// Format 6 numbers the rules of `apply` apart from the version. They have only this number.
 const APPLY_VERSION: u8 = 1;
 
+/// A value of the flag `is_deaf`. Release 0.2.0 reads it as true.
+const EXITING: u8 = 2;
+
 /// The most bytes of the number of a release.
 const RELEASE_LEN_MAX: usize = 32;
 
@@ -43,7 +46,7 @@ pub(crate) fn encode_answer(report: &Report, release: Option<&str>) -> Bytes {
             writer.text(release.unwrap_or_default());
         }
         if let Some(needs) = &report.needs {
-            writer.u8(needs.is_deaf.into());
+            writer.u8(if needs.is_exiting { EXITING } else { needs.is_deaf.into() });
             writer.list(needs.starved.iter(), |writer, pool| {
                 writer.u64(pool.to_bits());
             });
@@ -68,10 +71,10 @@ pub(crate) fn decode_answer(body: Bytes) -> Result<(Report, Option<String>), Mal
 }
 
 fn read_needs(reader: &mut Reader) -> Result<Needs, Malformed> {
-    let is_deaf = reader.u8()? != 0;
+    let flag = reader.u8()?;
     let starved = reader.list(|reader| reader.u64().map(LeaseKey::from_bits))?;
     match starved.len() <= STARVED_POOLS_MAX {
-        true => Ok(Needs { is_deaf, starved }),
+        true => Ok(Needs { is_deaf: flag != 0, is_exiting: flag == EXITING, starved }),
         false => Err(reader.malformed()),
     }
 }
@@ -132,7 +135,8 @@ mod tests {
                 reached: vec![MemberId(2), MemberId(3)],
                 needs: None,
             };
-            let needs = Some(Needs { is_deaf: true, starved: vec![LeaseKey::LAST] });
+            let needs =
+                Some(Needs { is_deaf: true, is_exiting: true, starved: vec![LeaseKey::LAST] });
             let needy = Report { needs, ..report.clone() };
             assert_eq!(decode_answer(encode_report(&needy)), Ok((needy, None)));
             let bytes = encode_report(&report);

@@ -3,7 +3,8 @@
 use crate::backend::LeaseBackend;
 use crate::leasequery::flood::FloodGuard;
 use crate::limits::{
-    BATCH_LEN_MAX, PROMISES_BACKLOG, REQUEST_LEN_MAX, STOP_CHECK_EVERY, STOP_WAIT_MAX,
+    BATCH_LEN_MAX, HOLD_CHECK_EVERY, PROMISES_BACKLOG, REQUEST_LEN_MAX, STOP_CHECK_EVERY,
+    STOP_WAIT_MAX,
 };
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
@@ -153,6 +154,10 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
             counters.flush();
             F::remember(&dispatcher.service, &mut output.recent);
             continue;
+        }
+        // A dropped message would cost its client seconds. Later ones wait in the socket.
+        while dispatcher.service.backend.holds_messages() && !stop.load(Ordering::Acquire) {
+            std::thread::sleep(HOLD_CHECK_EVERY);
         }
         let datagrams = received.iter().map(|datagram| Datagram {
             octets: &buffers[datagram.buffer][datagram.octets.clone()],

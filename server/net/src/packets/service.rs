@@ -43,6 +43,13 @@ impl OfferTable {
         self.0.lock().is_offered(address, now)
     }
 
+    /// True if a client may still request an offer.
+    pub fn has_offers(&self, now: Timestamp) -> bool {
+        let mut offers = self.0.lock();
+        offers.expire(now);
+        !offers.is_empty()
+    }
+
     /// Locks the offers. A thread that also needs the ledger must lock the ledger first.
     pub(crate) fn lock(&self) -> MutexGuard<'_, Offers> {
         self.0.lock()

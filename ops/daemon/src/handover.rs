@@ -1,0 +1,21 @@
+//! Hands the work of a member over to the others before it stops. docs/operate/maintenance.md has
+//! the steps as an operator sees them.
+
+use crate::running_member::RunningMember;
+use replication_ledger::MemberChange;
+use server_net::OfferTable;
+use std::time::Duration;
+use tokio::time::timeout;
+
+const EVENT_DEADLINE: Duration = Duration::from_millis(500);
+/// A DHCPv6 client collects Advertise messages for up to 1.1 s before it sends its Request.
+const CLIENTS_DEADLINE: Duration = Duration::from_millis(1_700);
+
+/// Lets the others take over the clients, and waits until begun exchanges are complete. A step that
+/// misses its deadline is abandoned, which is no worse than a crash.
+pub(crate) async fn run(running: &RunningMember, offers: &OfferTable) {
+    let member = &running.member;
+    let _ = timeout(EVENT_DEADLINE, member.announce(MemberChange::Stopped)).await;
+    let is_busy = || offers.has_offers(member.lease_time());
+    let _ = timeout(CLIENTS_DEADLINE, member.hand_over_clients(is_busy)).await;
+}
