@@ -167,6 +167,12 @@ pub struct Member {
     pub release: Option<String>,
     /// The progress of its drain; null if it is not drained.
     pub drain: Option<Drain>,
+    /// True if its drain ends when it has restarted; absent otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub drained_until_restart: bool,
+    /// The server after whose restart its drain resumes; absent unless the drain is suspended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub drain_suspended_by: Option<u64>,
 }
 
 open_enum! {
@@ -261,7 +267,18 @@ pub struct HandedOver {
     pub conflicts: u64,
 }
 
-/// Body of `POST /v1/cluster/transfer`, `drain`, `undrain` (member may be null there) and `remove`.
+/// Body of `POST /v1/cluster/drain`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DrainRequest {
+    /// The id of the server; null for the one that answers.
+    pub member: Option<u64>,
+    /// Ends the drain when the server has restarted and caught up.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub until_restart: bool,
+}
+
+/// Body of `POST /v1/cluster/transfer`, `undrain` (member may be null there) and `remove`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TargetMember {

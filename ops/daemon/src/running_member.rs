@@ -5,8 +5,8 @@ use crate::questions::ServerQuestion;
 use crate::restore;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
 use replication_ledger::{
-    Binding, Command, ConfigChange, ConfigRevision, EventId, Holding, HostRevision, LedgerView,
-    LogTime, MemberId, Outcome, Timestamp, VpnAddress,
+    Binding, Command, ConfigChange, ConfigRevision, DrainPlan, EventId, Holding, HostRevision,
+    LedgerView, LogTime, MemberId, Outcome, Timestamp, VpnAddress,
 };
 use replication_member::{MemberView, Mode, PartnerDownCase};
 use replication_raft::{
@@ -302,14 +302,30 @@ impl RunningMember {
         Ok(self.member.leader().unwrap_or(to))
     }
 
-    /// Starts to drain a server. [`Self::status`] shows the progress.
-    pub(crate) async fn drain(&self, member: MemberId) -> Result<(), ReplicationError> {
-        self.call(move |this| async move { this.drain(member).await }).await
+    /// Starts to drain a server. [`Self::status`] shows the progress. With `until_restart`, the
+    /// drain ends when that server has restarted.
+    pub(crate) async fn drain(
+        &self,
+        member: MemberId,
+        until_restart: bool,
+    ) -> Result<(), ReplicationError> {
+        self.call(move |this| async move {
+            let process =
+                || this.process_of(member).ok_or(ReplicationError::NotInContact { member });
+            let ends_after = until_restart.then(process).transpose()?;
+            this.drain(member).await?;
+            this.plan_drain(member, DrainPlan { ends_after, resumes_after: None }).await
+        })
+        .await
     }
 
-    /// Brings a drained server back.
+    /// Brings a drained server back, and cancels a suspended drain.
     pub(crate) async fn undrain(&self, member: MemberId) -> Result<(), ReplicationError> {
-        self.call(move |this| async move { this.undrain(member).await }).await
+        self.call(move |this| async move {
+            this.undrain(member).await?;
+            this.plan_drain(member, DrainPlan::default()).await
+        })
+        .await
     }
 
     /// Connects to another member at this address until the cluster has a leader, which records the

@@ -57,6 +57,8 @@ use tokio::time::{Instant, MissedTickBehavior};
 const STOP_DEADLINE: Duration = Duration::from_secs(5);
 /// The timeout for transferring the lead before the member stops.
 const HAND_OVER_DEADLINE: Duration = Duration::from_secs(1);
+/// The time for a drained server to take over from the last other one.
+const SUSPENSION_DEADLINE: Duration = Duration::from_secs(15);
 /// The interval at which samples of histograms are merged. Without this they would fill the memory
 /// while nobody reads `/metrics`.
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(2);
@@ -182,6 +184,7 @@ pub async fn serve(
         admin_runtime.spawn(lease_log::run(running.clone(), config.log.leases, config.log.leases6)),
         tokio::spawn(watch_disk(config.data_dir.clone())),
         tokio::spawn(member_events::run(running.clone())),
+        tokio::spawn(running.member.clone().follow_drain_plans()),
         tokio::spawn(names.run()),
         tokio::spawn(certificates.warn(|| restore::now().seconds() as i64)),
         tokio::spawn(reload.run(hangup)),
@@ -200,6 +203,10 @@ pub async fn serve(
         () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
+    if ended == Ended::Stopped {
+        let suspended = running.member.suspend_drain_if_last();
+        within("the suspension of a drain", SUSPENSION_DEADLINE, suspended).await;
+    }
     within("the hand-over", HAND_OVER_DEADLINE, running.member.hand_over_lead()).await;
     // A member that starts again has lost its part in the cluster or its disk.
     if ended == Ended::Stopped {

@@ -269,6 +269,7 @@ impl<T: LedgerTable> Applying<'_, T> {
                 let was_valid = self.table.globals_mut().join_tokens.take(hash, self.now);
                 Ok(Outcome::Done { count: was_valid.into() })
             }
+            Command::PlanDrain { member, plan } => self.plan_drain(member, plan),
             Command::SetSalt(salt) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
             }

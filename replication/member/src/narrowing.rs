@@ -107,6 +107,7 @@ impl Narrowing {
             | Command::Announce { .. }
             | Command::AddJoinToken { .. }
             | Command::TakeJoinToken(_)
+            | Command::PlanDrain { .. }
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

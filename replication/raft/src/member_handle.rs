@@ -27,6 +27,7 @@ use std::time::Duration;
 use storage::BackupKeys;
 
 mod completeness;
+mod drain_plans;
 mod membership;
 mod questions;
 mod start;

@@ -639,6 +639,11 @@ pub const EVENTS: &[(&str, &str)] = &[
         "A reinstalled machine has joined with the name and address of an unreachable `member`, which was removed. Its free addresses are held for `mclt`.",
     ),
     (
+        "drain_suspended",
+        "The last server that is not drained is stopping, so this drained `member` serves clients until it is back.",
+    ),
+    ("drain_resumed", "This server is back, so the suspended drain of `member` has resumed."),
+    (
         "peer_report_malformed",
         "A message from another member could not be read. Check that both run neighbouring \
          releases.",

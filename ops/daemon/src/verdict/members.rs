@@ -74,7 +74,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     }
     let of_member = |member| {
         let found = [mode(member, evidence), contact(member, evidence), clock(member, evidence)];
-        let all = found.into_iter().chain([drained(member)]).flatten();
+        let all = found.into_iter().chain([drained(member, evidence)]).flatten();
         all.map(move |problem| ServiceProblem { member: Some(member.id), ..problem })
     };
     let certificates = cluster.certificates.iter().filter_map(|it| certificate(it, evidence));
@@ -221,14 +221,28 @@ fn clock(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
     ))
 }
 
-fn drained(member: &Member) -> Option<ServiceProblem> {
+fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
+    if let Some(server) = member.drain_suspended_by.filter(|_| member.drain.is_none()) {
+        let (name, server) = (&member.name, evidence.name_of(server));
+        return Some(problem(
+            ProblemKind::Drained,
+            Notice,
+            format!("The drain of {name} is suspended"),
+            format!("It serves clients because {server} was stopped, until that server is back."),
+            format!("To keep it in service afterwards: `leasehold cluster undrain {}`.", member.id),
+        ));
+    }
     member.drain.as_ref().filter(|drain| drain.done)?;
+    let advice = match member.drained_until_restart {
+        true => "It returns to service after its restart. To end the drain earlier",
+        false => "When the work is done",
+    };
     Some(problem(
         ProblemKind::Drained,
         Notice,
         format!("{} is out of service", member.name),
         "It was drained, so that it can be stopped. Until it is back, no other server may fail.",
-        format!("When the work is done: `leasehold cluster undrain {}`.", member.id),
+        format!("{advice}: `leasehold cluster undrain {}`.", member.id),
     ))
 }
 

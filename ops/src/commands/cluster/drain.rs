@@ -7,7 +7,7 @@ use crate::terminal::progress::CommandProgress;
 use anyhow::{Context, Result, bail};
 use clap::Args;
 use ops_api::cluster::{
-    CLUSTER_PATH, Cluster, DRAIN_PATH, Drain, MemberRole, TargetMember, UNDRAIN_PATH,
+    CLUSTER_PATH, Cluster, DRAIN_PATH, Drain, DrainRequest, MemberRole, TargetMember, UNDRAIN_PATH,
 };
 use ops_config::value::{display_duration, duration};
 use std::io::{self, IsTerminal};
@@ -53,6 +53,9 @@ pub(crate) struct DrainArguments {
     /// The longest wait until it can be stopped. With 0s the command ends, and the drain continues
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration)]
     wait: u32,
+    /// End the drain when the server has restarted and caught up
+    #[arg(long)]
+    until_restart: bool,
     #[command(flatten)]
     member: MemberArguments,
 }
@@ -67,23 +70,26 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.server_in(&cluster)?;
+    let until_restart = arguments.until_restart;
+    let way_back = match until_restart {
+        true => "it returns to service after its restart".to_owned(),
+        false => format!("`cluster undrain {id}` brings it back"),
+    };
     explain(
         arguments.member.yes,
         &format!(
-            "Member {id} gives its clients, its free addresses and the leadership to the others, so \
-             that it can be stopped. It goes on\nreplicating, and renewing what clients ask of \
-             it, until then. If the others would be no quorum without it (a pair), it\nstops \
-             voting, and serves nobody should it lose them. `cluster undrain {id}` brings it back."
+            "The other servers take over the clients, the free addresses and the leadership of \
+             member {id}.\nA pair has no failover until the drain ends: {way_back}."
         ),
     )?;
-    let body = TargetMember { member: Some(id) };
+    let body = DrainRequest { member: Some(id), until_restart };
     let cluster: Cluster = api.post(DRAIN_PATH, &body)?;
     if arguments.wait == 0 {
         println!("member {id} is being drained: {}", progress_of(&cluster, id)?);
         return Ok(());
     }
     wait_until_drained(&api, id, Duration::from_secs(arguments.wait.into()))?;
-    println!("member {id} is drained and can be stopped; `cluster undrain {id}` brings it back");
+    println!("member {id} is drained and can be stopped; {way_back}");
     Ok(())
 }
 

@@ -519,6 +519,8 @@ mod tests {
             reads_version: contact.then_some(4),
             release: None,
             drain: None,
+            drained_until_restart: false,
+            drain_suspended_by: None,
         }
     }
 

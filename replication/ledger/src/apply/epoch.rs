@@ -7,7 +7,7 @@ use crate::cluster::partner_down::{
 };
 use crate::view::LedgerTable;
 use crate::{
-    Assertion, Binding, BindingState, ContactLoss, Event, Globals, JoinTokens, KeyRange,
+    Assertion, Binding, BindingState, ContactLoss, DrainPlan, Event, Globals, JoinTokens, KeyRange,
     LossyRecovery, MemberChange, MemberId, Outcome, Ownership, PartnerDown, REPLY_SECONDS, Refusal,
     Role, Timestamp, Version, valid_seconds_max, waits_for_unseen_in,
 };
@@ -121,6 +121,20 @@ impl<T: LedgerTable> Applying<'_, T> {
         for part in parts {
             self.table.globals_mut().ownership.set(part, Some(ownership));
         }
+    }
+
+    pub(super) fn plan_drain(&mut self, member: MemberId, plan: DrainPlan) -> Applied {
+        let Globals { members, drain_plans, .. } = self.table.globals_mut();
+        let exists = |id: &MemberId| members.get(id).is_some_and(|known| !known.removed);
+        if !exists(&member) {
+            return Err(Refusal::NoSuchMember);
+        }
+        let before = drain_plans.insert(member, plan).unwrap_or_default();
+        drain_plans.retain(|id, plan| exists(id) && *plan != DrainPlan::default());
+        if before.resumes_after.is_none() && plan.resumes_after.is_some() {
+            self.member_changed(member, MemberChange::DrainSuspended);
+        }
+        Ok(Outcome::Done { count: 1 })
     }
 
     pub(super) fn drain(&mut self, member: MemberId, draining: bool) -> Applied {

@@ -2,9 +2,9 @@
 //! and stored as a whole.
 
 use crate::{
-    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, EventId, JoinTokens,
-    LeaseKey, LogTime, MemberId, Octets, OwnershipMap, RecentEnds, Resumed, Session, Settings,
-    Spaces, Timestamp, Tokens, Version, VpnNumber, WallClock,
+    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, DrainPlan, EventId,
+    JoinTokens, LeaseKey, LogTime, MemberId, Octets, OwnershipMap, RecentEnds, Resumed, Session,
+    Settings, Spaces, Timestamp, Tokens, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -142,6 +142,8 @@ pub struct Globals {
     pub recent_ends: RecentEnds,
     /// The tokens with which new members may join.
     pub join_tokens: JoinTokens,
+    /// The drains that end or resume after a restart.
+    pub drain_plans: BTreeMap<MemberId, DrainPlan>,
 }
 
 impl Globals {

@@ -288,6 +288,13 @@ pub enum Command {
     },
     /// Uses up the join token with this hash. The count of the outcome is 1 if it was valid.
     TakeJoinToken(Fingerprint),
+    /// Replaces the plan of a server's drain. It does not begin or end the drain.
+    PlanDrain {
+        /// The server.
+        member: MemberId,
+        /// The plan; the default one plans nothing.
+        plan: crate::DrainPlan,
+    },
 }
 
 impl Command {

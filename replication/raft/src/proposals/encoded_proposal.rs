@@ -117,6 +117,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::ReportConflict(_)
         | Command::AddJoinToken { .. }
         | Command::TakeJoinToken(_)
+        | Command::PlanDrain { .. }
         | Command::AssertLostEntries
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,

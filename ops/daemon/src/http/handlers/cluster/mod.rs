@@ -10,18 +10,18 @@ use crate::http::error::ApiError;
 use crate::http::openapi::{CHANGE, MEMBERSHIP, Operation};
 use crate::http::request::{Body, Query};
 use crate::http::routes::Route;
-use crate::http::state::{Api, commit};
+use crate::http::state::{Api, commit, version_in_force};
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
 use ops_api::certificates::AUTHORITY_PATH;
 use ops_api::cluster::{
-    ADDRESS_PATH, CLUSTER_PATH, Cluster, DRAIN_PATH, HandedOver, INIT_PATH, JOIN_PATH,
-    JOIN_TOKEN_PATH, Join, JoinToken, Joined, LEGACY_OUTPUT_PATH, LegacyOutput, NewAddress,
-    REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred, UNDRAIN_PATH,
+    ADDRESS_PATH, CLUSTER_PATH, Cluster, DRAIN_PATH, DrainRequest, HandedOver, INIT_PATH,
+    JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken, Joined, LEGACY_OUTPUT_PATH, LegacyOutput,
+    NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred, UNDRAIN_PATH,
 };
 use ops_api::tokens::Permission::{Admin, Operate, Read};
-use replication_ledger::{Command, LedgerView, MemberId, Outcome};
+use replication_ledger::{Command, DrainPlan, LedgerView, MemberId, Outcome};
 use replication_raft::ReplicationError;
 use serde::Deserialize;
 use status::{all_certificates, from_status};
@@ -67,7 +67,7 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(MEMBERSHIP)
             .route(Operate, transfer),
         Operation::post(DRAIN_PATH, "Moves clients away from a server that will be stopped")
-            .body::<TargetMember>()
+            .body::<DrainRequest>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Operate, drain),
@@ -206,10 +206,15 @@ async fn transfer(
 async fn drain(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
-    Body(target): Body<TargetMember>,
+    Body(request): Body<DrainRequest>,
 ) -> Result<Json<Cluster>, ApiError> {
-    let member = target_or_me(&api, &target)?;
-    api.backend.drain(member).await?;
+    let member = target_or_me(&api, &TargetMember { member: request.member })?;
+    if request.until_restart && version_in_force(&api).await < DrainPlan::SINCE {
+        let reason = "a drain until the restart needs release 0.3.0 on all members; drain without \
+                      it, and undrain after the restart";
+        return Err(ApiError::NotNow { reason: reason.to_owned() });
+    }
+    api.backend.drain(member, request.until_restart).await?;
     let what = "cluster drain";
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0, what,

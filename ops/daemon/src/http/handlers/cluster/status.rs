@@ -21,6 +21,7 @@ pub(crate) fn from_status(
     let member = |member: &MemberStatus| {
         let measurements = Measurements::from_status(status, member);
         let mode = member.mode.filter(|_| member.in_contact);
+        let plan = globals.drain_plan(member.id);
         Member {
             id: member.id.0,
             name: member.name.clone(),
@@ -46,6 +47,8 @@ pub(crate) fn from_status(
             reads_version: member.newest.map(|version| version.0),
             release: member.release.clone(),
             drain: member.drain.map(drain_of),
+            drained_until_restart: plan.ends_after.is_some(),
+            drain_suspended_by: plan.resumes_after.map(|(server, _)| server.0),
         }
     };
     let members: Vec<Member> = status.members.iter().map(member).collect();
