@@ -35,7 +35,7 @@ pub use leasequery::tcp::{LeasequeryListeners, LeasequeryThread, run_leasequery}
 pub use leasequery::tls::{LeasequeryTls, TlsFileError};
 pub use metrics::{describe, describe6};
 pub use packets::rate::Rates;
-pub use packets::service::{LineSink, OfferTable, Service};
+pub use packets::service::{LineSink, OfferTable, Service, SharedPathLog};
 pub use packets::threads::{Listeners, NetConfig, PacketThreads, run};
 pub use recent::{FoundClients, RecentClientTable};
 pub use relay_sources::RelaySources;

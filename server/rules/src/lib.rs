@@ -23,6 +23,7 @@
 
 mod allocation;
 mod context;
+pub mod coverage;
 mod intent;
 pub mod leasequery;
 pub mod limits;
@@ -61,6 +62,7 @@ pub use v4::answer::{Answer, PendingReply, RequestState, answer};
 pub use v4::messages::{Repeated, decide, repeat};
 pub use v4::origin::check_relay;
 pub use v4::parsed_message::{ParsedMessage, hash_identifiers};
+pub use v4::path::path_message;
 pub use v4::reply::lease_ack::{HeldAck, HeldAcks, LeaseAck};
 pub use v4::reply::{ReplyPlan, encode_reply};
 pub use v4::signs::sign_in;

@@ -144,3 +144,14 @@ pub const REGISTERED_SECONDS_MAX: u32 = 30 * 86_400;
 
 /// For so long after its last message, no client gets the source address of a DHCPv6 relay agent.
 pub const RELAY_KNOWN_SECONDS: u32 = 24 * 3600;
+
+/// The most relay agents and direct links whose coverage is tracked.
+pub const PATHS_MAX: usize = 32_768;
+/// A server that misses this many clients of a relay agent in a row is not reached by it.
+pub const PATH_CLIENTS: usize = 5;
+/// A server's replies count as lost when this many clients in a row have ignored repeated offers.
+pub const PATH_PASSED_OVER_MAX: u8 = 3;
+/// Missed clients count when they have not arrived for this long.
+pub const PATH_CONFIRMATION_MILLIS: i64 = 250;
+/// A relay agent without a client for this long is forgotten.
+pub const PATH_EXPIRY_SECONDS: u32 = 7 * 86_400;

@@ -23,6 +23,7 @@ use replication_ledger::Command;
 use replication_member::Observation;
 use server_link::EthernetAddress;
 use server_rules::DropReason;
+use server_rules::coverage::PathMessage;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -57,6 +58,8 @@ pub(crate) struct BatchOutput<F: Family> {
     pub(crate) pending: F::Pending,
     /// The messages whose reply is known. They are kept until the table of recent clients has them.
     pub(crate) recent: Vec<F::Recent>,
+    /// The evidence of relay coverage.
+    pub(crate) paths: Vec<PathMessage>,
     /// Keeps its state from batch to batch.
     pub(crate) flood: FloodGuard,
     /// Keeps its state from batch to batch.
@@ -79,6 +82,7 @@ impl<F: Family> Default for BatchOutput<F> {
             standing,
             pending,
             recent,
+            paths: Vec::new(),
             flood,
             rates,
             limit_events,
@@ -212,6 +216,7 @@ pub(crate) fn serve_batch<'b, P: LeaseBackend, F: Family>(
     output.outbox.clear();
     propose(dispatcher, socket_id, output, received_at);
     F::remember(service, &mut output.recent);
+    service.note_paths(&mut output.paths);
     counters.flush();
 }
 

@@ -11,6 +11,7 @@ use crate::v6::second_decision::SecondDecisions;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use replication_ledger::{Command, LedgerView, Settings, Timestamp, VpnAddress, VpnRange};
 use replication_member::RepeatFacts;
+use server_rules::coverage::{PathLog, PathMessage};
 use server_rules::leasequery::ReplayGuard;
 use server_rules::{DecisionContext, MemberFacts, NetworkIndex, OfferLimits, Offers, V6};
 use std::cell::Cell;
@@ -76,7 +77,11 @@ pub struct Service<P> {
     pub(crate) relay_targets: RelayTargets,
     pub(crate) health: Arc<SocketHealth>,
     pub(crate) dhcpd_log: Option<LineSink>,
+    paths: SharedPathLog,
 }
+
+/// The paths on which this server has received clients. No other lock is taken while it is held.
+pub type SharedPathLog = Arc<Mutex<PathLog>>;
 
 /// Takes a line of the log. It must not wait.
 pub type LineSink = Box<dyn Fn(String) + Send + Sync>;
@@ -103,6 +108,7 @@ impl<P: LeaseBackend> Service<P> {
             relay_targets: RelayTargets::default(),
             health: Arc::default(),
             dhcpd_log: None,
+            paths: Arc::default(),
         }
     }
 
@@ -134,6 +140,19 @@ impl<P: LeaseBackend> Service<P> {
     /// Sets the receiver of lines in the form of ISC dhcpd.
     pub fn with_dhcpd_log(self, dhcpd_log: Option<LineSink>) -> Service<P> {
         Service { dhcpd_log, ..self }
+    }
+
+    /// Sets the table for relay coverage.
+    pub fn with_path_log(self, paths: SharedPathLog) -> Service<P> {
+        Service { paths, ..self }
+    }
+
+    /// Moves the messages of a batch into the table for relay coverage.
+    pub(crate) fn note_paths(&self, messages: &mut Vec<PathMessage>) {
+        if !messages.is_empty() {
+            let (now, mut paths) = (self.backend.now(), self.paths.lock());
+            messages.drain(..).for_each(|message| paths.take(&message, now));
+        }
     }
 
     pub(crate) fn log(&self, lines: impl IntoIterator<Item = String>) {

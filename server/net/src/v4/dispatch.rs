@@ -24,7 +24,7 @@ use replication_member::Observation;
 use server_rules::{
     Arrival, ClientMessage, DecisionContext, DropReason, Intent, NetworkIndex, Offers,
     ParsedMessage, Repeated, ReplyPlan, address_of_link, answer_partner, check_relay, decide,
-    encode_reply, leasequery, message_rates, repeat, sign_in,
+    encode_reply, leasequery, message_rates, path_message, repeat, sign_in,
 };
 use server_wire::{Message, MessageType, OptionCode, OptionSet, PairQuery};
 use std::net::Ipv4Addr;
@@ -90,6 +90,13 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
             if let Err(reason) = result {
                 report_drop(&parsed, source, reason);
                 counters.dropped(reason);
+            }
+            if let Ok(Some(message_type)) = admitted {
+                let arrival = || arrival(&datagram, received_on, parsed.message, context);
+                // A message that waits for a probe is processed again.
+                let is_answered = result.is_ok_and(|it| !matches!(it, MessageResult::Unrecorded));
+                let noted = path_message(&parsed, message_type, arrival, is_answered, context);
+                output.paths.extend(noted);
             }
             let giaddr = parsed.message.header.giaddr;
             if result.is_ok() && !giaddr.is_unspecified() && ![giaddr, last_relay].contains(&source)

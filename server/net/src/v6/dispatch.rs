@@ -17,8 +17,8 @@ use replication_ledger::{LeasequeryKind, LedgerView, Octets, Prefix6};
 use replication_member::Observation;
 use server_rules::leasequery::v6::answer_datagram;
 use server_rules::v6::{
-    Intent, ParsedMessage, Repeated, check_relay, decide, encode_reply, message_rates, repeat,
-    sign_in,
+    Intent, ParsedMessage, Repeated, check_relay, decide, encode_reply, message_rates,
+    path_message, repeat, sign_in,
 };
 use server_rules::{ClientMessage, DecisionContext, DropReason, Offers, V6, answer_partner};
 use server_wire::PairQuery;
@@ -189,7 +189,7 @@ impl<P: LeaseBackend> Batch<'_, P> {
         context: &DecisionContext<'m, P::View<'_>>,
     ) -> Result<Intent<'m>, DropReason> {
         self.admit(parsed)?;
-        let (message_type, output) = (parsed.packet.message.message_type, &mut *self.output);
+        let output = &mut *self.output;
         check_relay(parsed, context)?;
         if let Some(local) = local
             && !parsed.packet.layers.is_empty()
@@ -201,6 +201,18 @@ impl<P: LeaseBackend> Batch<'_, P> {
             let sign = sign_in(parsed, context, &mut self.offers.doubts);
             output.observe(self.service, sign.map(Observation::Sign));
         }
+        let decided = self.decide_within_rates(parsed, context);
+        let is_answered = decided.as_ref().is_ok_and(|it| !matches!(it, Intent::Drop(_)));
+        self.output.paths.extend(path_message(parsed, is_answered, context));
+        decided
+    }
+
+    fn decide_within_rates<'m>(
+        &mut self,
+        parsed: &'m ParsedMessage<'m>,
+        context: &DecisionContext<'m, P::View<'_>>,
+    ) -> Result<Intent<'m>, DropReason> {
+        let (message_type, output) = (parsed.packet.message.message_type, &mut *self.output);
         let rates = self.service.rates6.within(message_rates(parsed, context));
         let Err(reason) = output.rates.admit(parsed, message_type, rates) else {
             return Ok(decide(parsed, context, self.offers));

@@ -6,6 +6,7 @@ pub(crate) mod messages;
 pub(crate) mod origin;
 pub(crate) mod other_key;
 pub(crate) mod parsed_message;
+pub(crate) mod path;
 pub(crate) mod reply;
 pub(crate) mod request;
 mod resolve;

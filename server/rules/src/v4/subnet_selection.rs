@@ -4,7 +4,7 @@ use crate::context::{Arrival, DecisionContext};
 use crate::network_index::SubnetPosition;
 use crate::policy::classes::ClassSet;
 use crate::records::recent;
-use crate::v4::parsed_message::ParsedMessage;
+use crate::v4::parsed_message::{ParsedMessage, RelayOptions};
 use crate::v4::request::Request;
 use replication_ledger::{
     BindingState, LedgerView, MessageRates, Settings, Subnet, Vpn, VpnAddress, VpnNumber,
@@ -51,24 +51,36 @@ pub(crate) fn select<'a, V: LedgerView>(
     request: &Request<'_>,
     context: &DecisionContext<'a, V>,
 ) -> Option<Link<'a>> {
+    let link = link_named(request.message, &request.relay, request.arrival, request.vpn?, context)?;
+    context.found(link.subnets().next(), ClassSet::default());
+    Some(link)
+}
+
+/// Does the same as [`select`] for a message whose client is not resolved.
+pub(crate) fn link_named<'a, V: LedgerView>(
+    message: &Message<'_>,
+    relay: &RelayOptions<'_>,
+    arrival: Arrival,
+    vpn: VpnNumber,
+    context: &DecisionContext<'a, V>,
+) -> Option<Link<'a>> {
     let settings = context.settings();
-    let header = &request.message.header;
+    let header = &message.header;
     let by_option = settings.packet_rules.subnet_selection;
     // The address that identifies the link is in the client's VPN. In another VPN, the same address
     // may be on another link.
-    let vpn = request.vpn?;
     let position_of = |ip| settings.subnet_position(VpnAddress { vpn, ip });
     // [O-10] [O-11] Sub-option 5 comes first. If it has an unknown subnet, there is no link,
     // because an offer from another one is forbidden.
-    let position = if let Some(subnet) = request.relay.link_selection {
+    let position = if let Some(subnet) = relay.link_selection {
         position_of(subnet)
     // [O-13] Option 118 comes next, with the same effect.
-    } else if let Some(subnet) = request.message.subnet_selection().filter(|_| by_option) {
+    } else if let Some(subnet) = message.subnet_selection().filter(|_| by_option) {
         position_of(subnet)
-    } else if request.is_relayed() {
+    } else if !header.giaddr.is_unspecified() {
         let by_relay = context.index.subnet_of_relay(VpnAddress { vpn, ip: header.giaddr });
         by_relay.or_else(|| position_of(header.giaddr))
-    } else if let Some(link) = request.arrival.link {
+    } else if let Some(link) = arrival.link {
         position_of(link)
     } else {
         // The message is a unicast without a relay agent. So the client has an address, which works
@@ -76,9 +88,7 @@ pub(crate) fn select<'a, V: LedgerView>(
         position_of(header.ciaddr)
     };
     // [H-33] giaddr selects the whole link, and not only its subnet.
-    let link = Link { settings, vpn, positions: context.index.link(position?) };
-    context.found(link.subnets().next(), ClassSet::default());
-    Some(link)
+    Some(Link { settings, vpn, positions: context.index.link(position?) })
 }
 
 /// Returns the message limits of the client's subnet.

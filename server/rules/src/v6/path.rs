@@ -1,0 +1,33 @@
+//! The evidence of relay coverage in a DHCPv6 message.
+
+use super::link::Link;
+use super::parsed_message::ParsedMessage;
+use crate::context::DecisionContext;
+use crate::coverage::{ClientPath, PathMessage, Step, client_hash};
+use replication_ledger::LedgerView;
+use server_wire::v6::MessageType;
+
+/// Returns what a message of a permitted sender says about its path. `is_answered` is true if this
+/// server has not dropped it.
+pub fn path_message<V: LedgerView>(
+    parsed: &ParsedMessage<'_>,
+    is_answered: bool,
+    context: &DecisionContext<'_, V>,
+) -> Option<PathMessage> {
+    let message = &parsed.packet.message;
+    let step = match message.message_type {
+        MessageType::SOLICIT if is_answered => Step::Offered,
+        MessageType::SOLICIT | MessageType::REBIND => Step::Search,
+        MessageType::REQUEST if is_answered => Step::Chosen,
+        MessageType::REQUEST if context.mode.serves() => Step::PassedOver,
+        _ => return None,
+    };
+    let link = Link::of(parsed, context)?;
+    let subnet = link.subnets().map(|subnet| subnet.prefix.address).min()?;
+    // The source address of a relay agent may differ from server to server.
+    let named = Some(parsed.link_address());
+    let address = named.filter(|it| !it.is_unspecified() && !it.is_unicast_link_local());
+    let (address, is_direct) = (address.unwrap_or(subnet).into(), !parsed.is_relayed());
+    let path = ClientPath { vpn: link.vpn, address, is_direct };
+    Some(PathMessage { path, subnet: subnet.into(), client: client_hash(parsed.duid?), step })
+}
