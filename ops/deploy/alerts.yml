@@ -78,6 +78,20 @@ groups:
           description: "A drained server does not take over if another one fails. A pair has no failover meanwhile."
           page: docs/operate/monitoring.md#leaseholdmemberdrained
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdrained
+      - alert: LeaseholdNotRedundant
+        # A single server has no redundancy by design. Drains and missing members have their own alerts.
+        expr: |
+          max by (cluster) (leasehold_redundant) == 0
+            and on (cluster) count by (cluster) (leasehold_member_info{role="server"}) > 1
+            unless on (cluster) (leasehold_member_drained == 1 or leasehold_peer_contact == 0)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Some clients would lose service if one member stopped"
+          action: "`leasehold status` names the member, and `leasehold cluster can-stop NAME` what to do."
+          description: "All members are running, but a relay agent, an address family or a pool depends on one of them."
+          page: docs/operate/monitoring.md#leaseholdnotredundant
+          runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnotredundant
       - alert: LeaseholdNoQuorum
         expr: max by (cluster) (leasehold_mode{mode=~"quorum|sole"}) == 0
         for: 15s

@@ -82,3 +82,21 @@ tests:
         eval_time: 7m
         exp_samples:
           - { labels: '{cluster="reinstalled", peer="3"}', value: 1 }
+
+  - name: missing redundancy is reported for running pairs only
+    interval: 1m
+    input_series:
+      - { series: 'leasehold_redundant{cluster="single", instance="a"}', values: 0x20 }
+      - { series: 'leasehold_member_info{cluster="single", instance="a", role="server"}', values: 1x20 }
+      - { series: 'leasehold_redundant{cluster="pair", instance="b"}', values: 0x20 }
+      - { series: 'leasehold_member_info{cluster="pair", instance="b", role="server"}', values: 1x20 }
+      - { series: 'leasehold_member_info{cluster="pair", instance="c", role="server"}', values: 1x20 }
+      - { series: 'leasehold_redundant{cluster="drained", instance="d"}', values: 0x20 }
+      - { series: 'leasehold_member_info{cluster="drained", instance="d", role="server"}', values: 1x20 }
+      - { series: 'leasehold_member_info{cluster="drained", instance="e", role="server"}', values: 1x20 }
+      - { series: 'leasehold_member_drained{cluster="drained", instance="d", member="2"}', values: 1x20 }
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertname="LeaseholdNotRedundant", alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - { labels: '{alertname="LeaseholdNotRedundant", cluster="pair"}', value: 1 }

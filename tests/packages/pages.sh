@@ -277,7 +277,9 @@ done
 on b sed -i 's/192.0.2.2:6747/198.51.100.2:6747/' /etc/leasehold/member.toml
 on b systemctl restart leasehold
 page docs/operate/maintenance.md "Change addresses"
-page docs/operate/maintenance.md "Stop a server without any client noticing"
+page docs/operate/maintenance.md "Relay coverage"
+page docs/operate/maintenance.md "Check that a member can be stopped"
+page docs/operate/maintenance.md "Stop a server for a longer time"
 dpkg-deb --raw-extract "$packages"/leasehold_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 9.0.0/' "$work/next/DEBIAN/control"
 dpkg-deb --root-owner-group -Zzstd --build "$work/next" "$work/a/leasehold_9.0.0_amd64.deb" >/dev/null

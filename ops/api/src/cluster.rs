@@ -276,6 +276,9 @@ pub struct DrainRequest {
     /// Ends the drain when the server has restarted and caught up.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_restart: bool,
+    /// Drains it even if a relay agent or an address family has no other server.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub force: bool,
 }
 
 /// Body of `POST /v1/cluster/transfer`, `undrain` (member may be null there) and `remove`.

@@ -27,6 +27,7 @@ mod open_enum;
 pub mod openapi;
 pub mod partner_down;
 pub mod problem;
+pub mod redundancy;
 pub mod rejoin;
 pub mod search;
 pub mod sign_in;

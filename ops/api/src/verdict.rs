@@ -14,6 +14,12 @@ pub struct Verdict {
     pub all_served: bool,
     /// The same in a sentence.
     pub headline: String,
+    /// True if they would still be served after any one member has stopped; absent before 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redundant: Option<bool>,
+    /// The same in a sentence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redundancy: Option<String>,
     /// The problems, the most urgent first.
     pub items: Vec<ServiceProblem>,
     /// Always null.
@@ -103,12 +109,14 @@ open_enum! {
         MissingFamily = "missing_family",
         /// A member keeps running on the other side of a restore or a partner-down.
         SecondCluster = "second_cluster",
+        /// A relay agent or a link reaches only one server.
+        RelayCoverage = "relay_coverage",
     }
 }
 
 impl ProblemKind {
     /// All kinds that this release knows.
-    pub const ALL: [ProblemKind; 18] = [
+    pub const ALL: [ProblemKind; 19] = [
         ProblemKind::NoCluster,
         ProblemKind::Isolated,
         ProblemKind::Silent,
@@ -127,5 +135,6 @@ impl ProblemKind {
         ProblemKind::Certificate,
         ProblemKind::MissingFamily,
         ProblemKind::SecondCluster,
+        ProblemKind::RelayCoverage,
     ];
 }

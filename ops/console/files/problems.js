@@ -25,7 +25,7 @@ const ACTIONS = {
   pool_full: addAddresses,
   pool_filling: addAddresses,
   default_limit: () => [UNSERVED],
-  unserved: ({ reason }) => reason === "send_failed" ? [] : [UNSERVED],
+  unserved: ({ reason }) => ["send_failed", "relay_not_covered"].includes(reason) ? [] : [UNSERVED],
 };
 
 /** Returns the problems of a verdict as `problemList` shows them.

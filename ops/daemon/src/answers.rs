@@ -38,6 +38,9 @@ pub(crate) fn answer(
             let sources = path.recent6.iter().flat_map(|recent| recent.relay_sources.all());
             sources.flat_map(|source| source.octets()).collect()
         }
+        Ok(ServerQuestion::Paths(cursor)) => {
+            path.paths.answer(cursor, [path.has_ipv4, path.recent6.is_some()], running)
+        }
         Err(_) => Vec::new(),
     }
 }

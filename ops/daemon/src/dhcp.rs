@@ -5,6 +5,7 @@ use crate::error::ServeError;
 use crate::feed::console_records::ConsoleRecords;
 use crate::feed::dhcpd_log;
 use crate::http::auth::token_store::TokenStore;
+use crate::redundancy::report::OwnPaths;
 use crate::running_member::RunningMember;
 use crate::verdict::findings::PacketPath;
 use ops_config::MemberConfig;
@@ -53,6 +54,7 @@ pub(crate) fn serve(
     records: &Arc<ConsoleRecords>,
     tokens: &Arc<TokenStore>,
     offers: Arc<OfferTable>,
+    paths: OwnPaths,
 ) -> Result<PacketThreads, ServeError> {
     let me = MemberFacts {
         id: config.id,
@@ -62,7 +64,10 @@ pub(crate) fn serve(
     let (held, clock) = (Arc::clone(&offers), running.clone());
     running.member.set_offered(Arc::new(move |range| held.let_go(range, clock.lease_time())));
     let log = dhcpd_log::start(&config.log).map_err(ServeError::DhcpdLog)?;
-    let mut service = Service::new(running.member.clone(), me, offers).with_dhcpd_log(log);
+    let mut service = Service::new(running.member.clone(), me, offers)
+        .with_dhcpd_log(log)
+        .with_path_log(Arc::clone(&paths.log));
+    paths.follow(running);
     let mut listen = Vec::new();
     if let Some(dhcp) = &config.dhcp {
         service = service.with_rates(Rates::default().within(dhcp.rates));
@@ -81,6 +86,7 @@ pub(crate) fn serve(
         has_ipv4: config.dhcp.is_some(),
         health: service.socket_health(),
         listen,
+        paths,
     };
     let (backend, records) = (running.clone(), Arc::clone(records));
     let (console_url, tokens) = (config.console_url(), Arc::clone(tokens));

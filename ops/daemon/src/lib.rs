@@ -23,6 +23,7 @@ mod measurements;
 pub mod metrics;
 pub mod process;
 mod questions;
+mod redundancy;
 mod rejoin;
 pub mod restore;
 mod running_member;

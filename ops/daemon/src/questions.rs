@@ -1,6 +1,7 @@
 //! The questions between the servers of a cluster that are not in the log.
 
 use crate::history::copy::HistoryQuestion;
+use crate::redundancy::report::Cursor;
 use serde::{Deserialize, Serialize};
 
 /// A question.
@@ -25,4 +26,6 @@ pub(crate) enum ServerQuestion {
     Why6(Vec<u8>),
     /// The same as `RelaySources` for DHCPv6, sixteen octets each.
     RelaySources6,
+    /// The report for the redundancy check, with the paths that have changed since this position.
+    Paths(Cursor),
 }

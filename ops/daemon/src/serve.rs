@@ -23,6 +23,7 @@ use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
 use crate::process::reload::Reload;
 use crate::process::{descriptors, events, service_manager, targets};
+use crate::redundancy::watch::{self as coverage_watch, CoverageWatch};
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::tls::admin_certificate::AdminCertificateRenewal;
@@ -124,10 +125,12 @@ pub async fn serve(
     let leasequery_tls = leasequery.as_ref().and_then(|leasequery| leasequery.tls.clone());
     let records = Arc::new(ConsoleRecords::new(replies));
     let offers = Arc::new(OfferTable::new(OfferLimits::default()));
+    let coverage = Arc::new(CoverageWatch::open(&config));
     let (packets, requestors) = match listeners {
         Some(listeners) => {
+            let (offers, paths) = (Arc::clone(&offers), coverage.own.clone());
             let packets =
-                dhcp::serve(&config, listeners, &running, &records, &tokens, Arc::clone(&offers))?;
+                dhcp::serve(&config, listeners, &running, &records, &tokens, offers, paths)?;
             let me = AnsweringMember { id: config.id, server_identifier: dhcp::server_id(&config) };
             let requestors = leasequery.map(|leasequery| leasequery.serve(me, &running));
             (Some(packets), requestors.transpose()?)
@@ -150,6 +153,7 @@ pub async fn serve(
         pools: PoolGauges::default(),
         members: MemberGauges::default(),
         reconfigurer: packets.as_ref().map(|it| it.reconfigurer()).unwrap_or_default(),
+        coverage: Arc::clone(&coverage),
         network: Arc::default(),
         callers: Arc::clone(&callers),
         certificates: certificates.clone(),
@@ -176,6 +180,7 @@ pub async fn serve(
         // Listeners may read and write much. They must not delay messages between members.
         admin_runtime.spawn(keep_metrics(metrics)),
         admin_runtime.spawn(token_keeper::run(callers)),
+        admin_runtime.spawn(coverage_watch::run(Arc::clone(&coverage), running.clone())),
         admin_runtime.spawn(webhooks::run(running.clone())),
         admin_runtime.spawn(history::copy::run(running.clone())),
         admin_runtime.spawn(history::repair::run(running.clone())),
@@ -203,6 +208,10 @@ pub async fn serve(
         () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
+    // Only while this server runs can it be seen to miss a relay agent.
+    let _ = tokio::time::timeout(HAND_OVER_DEADLINE / 2, coverage.refresh(&running)).await;
+    let member_of_coverage = running.clone();
+    let stored = tokio::task::spawn_blocking(move || coverage.store(&member_of_coverage));
     if ended == Ended::Stopped {
         let suspended = running.member.suspend_drain_if_last();
         within("the suspension of a drain", SUSPENSION_DEADLINE, suspended).await;
@@ -213,6 +222,7 @@ pub async fn serve(
         handover::run(&running, &offers).await;
     }
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
+    within("relay coverage", HAND_OVER_DEADLINE, stored).await;
     watchers.iter().for_each(JoinHandle::abort);
     drop(directory);
     tracing::info!(target: targets::SERVE, event = events::STOPPED, %member);

@@ -46,6 +46,7 @@ pub(super) fn warn_of_missing_families(api: &AdminClient) {
 
 fn text(verdict: &Verdict) -> String {
     let mut lines = vec![format!("{}.", verdict.headline)];
+    lines.extend(verdict.redundancy.iter().map(|headline| format!("{headline}.")));
     for ServiceProblem { severity, title, detail, advice, deadline, until, .. } in &verdict.items {
         lines.extend([String::new(), format!("{}: {title}", severity.to_string().to_uppercase())]);
         lines.push(format!("  {detail}"));

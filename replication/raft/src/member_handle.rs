@@ -258,6 +258,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         clock.lease(self.context.clocks.boot(), LogTime::default())
     }
 
+    /// Returns [`MemberHandle::lease_time`] as a function that does not keep the member alive.
+    pub fn lease_clock(&self) -> impl Fn() -> Timestamp + Send + Sync + use<RT, S> {
+        let (publication, clocks) =
+            (Arc::clone(&self.context.publication), self.context.clocks.clone());
+        move || publication.load().standing.clock.lease(clocks.boot(), LogTime::default())
+    }
+
     /// The wall clock of this machine.
     pub fn wall_time(&self) -> Timestamp {
         self.context.clocks.wall()

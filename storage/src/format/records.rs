@@ -63,6 +63,7 @@ fields! {
             11 leasequery, 12 packet_rules, 13 vendor_classes, 14 classes, 15 dns,
             16 history_keep_seconds, 17 hooks;
         since 7: 18 waits_after_restart, 19 ipv6;
+        since 8: 20 single_server_relays;
     }
     Settings6 {
         since 7: 1 options, 2 subnets, 3 prefix_pools, 4 server_duid, 5 former_server_duids,

@@ -204,7 +204,27 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     if let Some(waits) = cluster.take("after_restart").and_then(|item| item.parse(choice)) {
         settings.waits_after_restart = waits;
     }
+    if let Some(item) = cluster.take("single_server_relays") {
+        settings.single_server_relays = item.parse_each(network_of_any_family);
+    }
     cluster.finish();
+}
+
+/// Parses an address or a network. IPv4 is mapped into IPv6.
+fn network_of_any_family(text: &str) -> Result<replication_ledger::Prefix6, String> {
+    use ipnet::IpNet;
+    let network = text.parse().or_else(|_| text.parse::<std::net::IpAddr>().map(IpNet::from));
+    let (address, len) = match network {
+        Ok(IpNet::V4(network)) => (network.addr().to_ipv6_mapped(), network.prefix_len() + 96),
+        Ok(IpNet::V6(network)) => (network.addr(), network.prefix_len()),
+        Err(_) => {
+            return Err(format!(
+                "`{text}` is not an address or a network; write for example \"10.30.0.1\" or \
+                 \"2001:db8::/48\""
+            ));
+        }
+    };
+    (address, len).try_into().map_err(|reason| format!("`{text}`: {reason}"))
 }
 
 fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {

@@ -6,6 +6,7 @@ use super::handlers::network::NetworkState;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
+use crate::redundancy::watch::CoverageWatch;
 use crate::rejoin::Rejoin;
 use crate::running_member::RunningMember;
 use crate::tls::certificates::Certificates;
@@ -30,6 +31,8 @@ pub(crate) struct Api {
     /// The gauges of the pools.
     pub(crate) pools: PoolGauges,
     pub(crate) members: MemberGauges,
+    /// The reports for the redundancy check.
+    pub(crate) coverage: Arc<CoverageWatch>,
     /// The objects of network.toml.
     pub(crate) network: Arc<NetworkState>,
     /// Everybody who may call.

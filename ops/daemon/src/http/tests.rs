@@ -82,6 +82,7 @@ impl Called {
             pools: PoolGauges::default(),
             members: MemberGauges::default(),
             network: Arc::default(),
+            coverage: Arc::default(),
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
             console_url: None,

@@ -6,6 +6,7 @@
 use super::one_if;
 use crate::measurements::Measurements;
 use metrics::{Gauge, gauge};
+use ops_api::redundancy::Redundancy;
 use replication_ledger::MemberId;
 use replication_raft::{ClusterStatus, MemberStatus};
 use std::collections::BTreeMap;
@@ -17,11 +18,15 @@ pub(crate) struct MemberGauges(Arc<Mutex<BTreeMap<(MemberId, usize), Gauge>>>);
 
 impl MemberGauges {
     /// Shows all members.
-    pub(crate) fn show(&self, status: &ClusterStatus) {
+    pub(crate) fn show(&self, status: &ClusterStatus, redundancy: &Redundancy) {
         let mut shown = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut stale = std::mem::take(&mut *shown);
         for member in &status.members {
-            for (position, (gauge, value)) in values_of(member, status).into_iter().enumerate() {
+            let can_stop =
+                redundancy.members.iter().any(|it| it.member == member.id.0 && it.can_stop);
+            for (position, (gauge, value)) in
+                values_of(member, status, can_stop).into_iter().enumerate()
+            {
                 gauge.set(value.unwrap_or(f64::NAN));
                 stale.remove(&(member.id, position));
                 shown.insert((member.id, position), gauge);
@@ -31,11 +36,18 @@ impl MemberGauges {
     }
 }
 
-fn values_of(member: &MemberStatus, status: &ClusterStatus) -> Vec<(Gauge, Option<f64>)> {
+fn values_of(
+    member: &MemberStatus,
+    status: &ClusterStatus,
+    can_stop: bool,
+) -> Vec<(Gauge, Option<f64>)> {
     let id = || member.id.to_string();
     let flag = |is_set| Some(one_if(is_set));
     let drained = gauge!("leasehold_member_drained", "member" => id());
-    let mut values = vec![(drained, flag(member.drain.is_some()))];
+    let mut values = vec![
+        (drained, flag(member.drain.is_some())),
+        (gauge!("leasehold_member_can_stop", "member" => id()), flag(can_stop)),
+    ];
     if member.id == status.me {
         return values;
     }

@@ -17,6 +17,7 @@ use crate::usage6::usage6;
 use ::metrics::{Unit, counter, describe_counter, describe_gauge, gauge};
 use member_gauges::MemberGauges;
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
+use ops_api::redundancy::Redundancy;
 use ops_api::verdict::{ProblemKind, Verdict};
 use ops_console::replies::{ReplyCounters, ReplyRecorder};
 use pool_gauges::PoolGauges;
@@ -151,6 +152,11 @@ fn describe() {
     );
     gauge("leasehold_all_served", "1 if all clients are served, as far as this member knows.");
     gauge("leasehold_problems", "Problems of `leasehold status` that this member knows, by kind.");
+    gauge("leasehold_redundant", "1 if any one member can be stopped without effect on clients.");
+    gauge(
+        "leasehold_member_can_stop",
+        "1 for a member that `leasehold cluster can-stop` calls safe.",
+    );
     gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
     gauge("leasehold_cluster_info", "1, with the ID of this member's cluster as label.");
     gauge(
@@ -180,7 +186,12 @@ fn describe() {
 
 /// Sets the gauges. With many bindings this takes long, so tasks that serve callers must not run it
 /// themselves.
-pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges, members: &MemberGauges) {
+pub(crate) fn refresh(
+    backend: &RunningMember,
+    pools: &PoolGauges,
+    members: &MemberGauges,
+    redundancy: &Redundancy,
+) {
     gauge!("leasehold_build_info", "version" => env!("CARGO_PKG_VERSION")).set(1.0);
     let status = backend.status();
     for mode in ["quorum", "isolated", "silent", "sole"] {
@@ -203,7 +214,8 @@ pub(crate) fn refresh(backend: &RunningMember, pools: &PoolGauges, members: &Mem
     if let Some(cluster) = status.cluster {
         gauge!("leasehold_cluster_info", "cluster_id" => cluster.to_string()).set(1.0);
     }
-    members.show(&status);
+    members.show(&status, redundancy);
+    gauge!("leasehold_redundant").set(one_if(redundancy.redundant));
     // The count is committed. So it is the same on every member, even after a restart.
     counter!("leasehold_lease_conflicts_total").absolute(conflicts);
     // Alerts use the highest free count of all members, so missing leases would hide a full pool.

@@ -49,6 +49,9 @@ pub const DISK_HAS_ROOM: &str = "disk_has_room";
 /// A part did not stop in time.
 pub const STOP_OVERDUE: &str = "stop_overdue";
 
+/// The file with the relay coverage cannot be written.
+pub const COVERAGE_NOT_STORED: &str = "coverage_not_stored";
+
 /// A client got an address.
 pub const LEASE_BEGAN: &str = "lease_began";
 /// A client got an IPv6 address or prefix.
@@ -184,6 +187,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (PEER_UNREACHABLE, "Another member is unreachable."),
     (PEER_BACK, "Another member is reachable again."),
+    (
+        COVERAGE_NOT_STORED,
+        "Relay coverage could not be saved. After a restart, relay agents may show as unconfirmed.",
+    ),
     (STOP_OVERDUE, "A part of the member did not stop within its deadline and was abandoned."),
     (
         LEASE6_BEGAN,

@@ -48,7 +48,7 @@ fn of_ipv6(problem: ServiceProblem) -> ServiceProblem {
 fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceProblem {
     let lacks =
         |id| evidence.findings.get(&id).is_some_and(|it| it.missing_sections.contains(section));
-    let (severity, detail) = match evidence.servers().all(|server| lacks(server.id)) {
+    let (severity, detail) = match evidence.allocating().all(|server| lacks(server.id)) {
         true => (Critical, "No server answers the clients of these subnets."),
         false => (Warning, "Its share of their clients must wait until another server takes over."),
     };

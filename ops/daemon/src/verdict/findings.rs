@@ -1,5 +1,6 @@
 //! What only one server knows: its sockets, and the clients that it has left without an address.
 
+use crate::redundancy::report::{Abilities, OwnPaths};
 use crate::running_member::RunningMember;
 use replication_ledger::{
     Binding, BindingState, LedgerView, Octets, Subnet6, Timestamp, VpnAddress,
@@ -79,6 +80,19 @@ pub(crate) struct Findings {
     pub(super) second_cluster: Option<u64>,
 }
 
+impl Findings {
+    /// Returns the abilities of a server of an earlier release. Release 0.1.0 has no findings, and
+    /// serves only IPv4.
+    pub(crate) fn abilities(answer: &[u8]) -> Abilities {
+        let findings: Option<Findings> = serde_json::from_slice(answer).ok();
+        let has = |section: &str| {
+            findings.as_ref().map(|it| it.missing_sections.iter().all(|missing| missing != section))
+        };
+        let (has_ipv4, has_ipv6) = (has("dhcp").unwrap_or(true), has("dhcp6").unwrap_or(false));
+        Abilities { has_ipv4, has_ipv6, ..Abilities::default() }
+    }
+}
+
 /// A client whose newest message got no reply.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct UnservedClient {
@@ -99,6 +113,7 @@ pub(crate) struct PacketPath {
     pub(crate) health: Arc<SocketHealth>,
     /// The addresses of `listen`; none if they are in a VRF, where they cannot be checked.
     pub(crate) listen: Vec<SocketAddr>,
+    pub(crate) paths: OwnPaths,
 }
 
 impl PacketPath {

@@ -5,7 +5,9 @@
 mod clients;
 pub(crate) mod findings;
 mod members;
+mod relays;
 
+use crate::redundancy::relays::Relay;
 use crate::usage6::PoolUsage6;
 use findings::Findings;
 use ops_api::cluster::{Cluster, Member, MemberMode, MemberRole};
@@ -25,6 +27,8 @@ pub(crate) struct Evidence {
     pub(crate) pools6: Vec<PoolUsage6>,
     /// The findings of the servers that have answered, by member id.
     pub(crate) findings: BTreeMap<u64, Findings>,
+    /// The relay agents that are not known to reach all servers.
+    pub(crate) relays: Vec<Relay>,
     /// The time of day, in seconds since 1970.
     pub(crate) now: u64,
 }
@@ -45,6 +49,14 @@ impl Evidence {
         self.cluster.members.iter().filter(|member| member.role == MemberRole::Server)
     }
 
+    /// The servers that give addresses to new clients.
+    fn allocating(&self) -> impl Iterator<Item = &Member> {
+        self.servers().filter(|server| {
+            server.mode.as_ref().is_some_and(|it| *it != MemberMode::Silent)
+                && server.drain.is_none_or(|drain| drain.buckets > 0)
+        })
+    }
+
     /// The names of the servers that answer clients.
     fn serving(&self) -> Vec<&str> {
         let serves =
@@ -57,6 +69,7 @@ impl Evidence {
 pub(crate) fn judge(evidence: &Evidence) -> Verdict {
     let mut items = members::problems(evidence);
     items.extend(clients::problems(evidence));
+    items.extend(relays::problems(evidence));
     let rank = |severity: &Severity| {
         [Severity::Critical, Severity::Warning].iter().take_while(|it| *it != severity).count()
     };
@@ -86,7 +99,7 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
         }
         _ => (true, "All clients are served".to_owned()),
     };
-    Verdict { all_served, headline, items, next: None }
+    Verdict { all_served, headline, redundant: None, redundancy: None, items, next: None }
 }
 
 /// Returns a problem of no particular member or time.

@@ -31,7 +31,14 @@ fn pair(cluster: &Value, [first, second]: [Value; 2]) -> Evidence {
         "waits": [], "removal_wait_seconds": 0, "next_id": 3, "needs_id": false, "certificates": [],
     });
     let cluster = serde_json::from_value(merged(usual, cluster)).expect("a cluster");
-    Evidence { cluster, pools: Vec::new(), pools6: Vec::new(), findings: BTreeMap::new(), now: NOW }
+    Evidence {
+        cluster,
+        pools: Vec::new(),
+        pools6: Vec::new(),
+        findings: BTreeMap::new(),
+        relays: Vec::new(),
+        now: NOW,
+    }
 }
 
 fn healthy() -> Evidence {

@@ -36,8 +36,8 @@ impl MemberArguments {
         let member = cluster.members.iter().find(|member| member.id == id);
         if let Some(witness) = member.filter(|member| member.role == MemberRole::Witness) {
             bail!(
-                "{} is a witness, so there is nothing to drain; stop and start it \
-                 while `leasehold cluster status` shows all other members in contact",
+                "{} is a witness, so there is nothing to drain; stop it when \
+                 `leasehold cluster can-stop` says that this is safe",
                 witness.name
             );
         }
@@ -56,6 +56,9 @@ pub(crate) struct DrainArguments {
     /// End the drain when the server has restarted and caught up
     #[arg(long)]
     until_restart: bool,
+    /// Drain it even if a relay agent or an address family has no other server
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     member: MemberArguments,
 }
@@ -70,6 +73,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.server_in(&cluster)?;
+    super::redundancy::warn_of_unconfirmed_relays(&api, id);
     let until_restart = arguments.until_restart;
     let way_back = match until_restart {
         true => "it returns to service after its restart".to_owned(),
@@ -82,7 +86,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
              member {id}.\nA pair has no failover until the drain ends: {way_back}."
         ),
     )?;
-    let body = DrainRequest { member: Some(id), until_restart };
+    let body = DrainRequest { member: Some(id), until_restart, force: arguments.force };
     let cluster: Cluster = api.post(DRAIN_PATH, &body)?;
     if arguments.wait == 0 {
         println!("member {id} is being drained: {}", progress_of(&cluster, id)?);

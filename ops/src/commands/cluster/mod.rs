@@ -12,6 +12,7 @@ mod migration;
 mod named_member;
 mod partner_down;
 mod password_encryption;
+mod redundancy;
 pub(crate) mod rejoin;
 mod replace;
 mod resume;
@@ -35,6 +36,7 @@ use ops_api::cluster::{
 use ops_config::value::display_duration;
 use ops_daemon::tls::certificates::is_near;
 use partner_down::PartnerDownArguments;
+use redundancy::{CanStopArguments, RelaysArguments};
 use rejoin::RejoinArguments;
 use replace::ReplaceArguments;
 use replication_ledger::Version;
@@ -56,6 +58,10 @@ pub(crate) enum Command {
     Rejoin(RejoinArguments),
     /// Show the members
     Status(StatusArguments),
+    /// Check whether a member can be stopped without effect on clients. Exit status 1 if not
+    CanStop(CanStopArguments),
+    /// List the relay agents, and the servers that they reach
+    Relays(RelaysArguments),
     /// Move clients and addresses away from a server, so that it can be stopped without effect on
     /// clients
     Drain(DrainArguments),
@@ -176,6 +182,8 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
             println!("member {} leads", answer.leader);
         }
+        Command::CanStop(arguments) => redundancy::can_stop(&arguments)?,
+        Command::Relays(arguments) => redundancy::relays(&arguments)?,
         Command::Drain(arguments) => drain::drain(&arguments)?,
         Command::PartnerDown(arguments) => partner_down::run(&arguments)?,
         Command::Resume(arguments) => resume::run(&arguments)?,

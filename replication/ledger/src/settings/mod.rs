@@ -235,6 +235,8 @@ pub struct Settings {
     pub auto_partner_down: Option<AutoPartnerDown>,
     /// A server of a pair that starts without contact serves only while its authority lasts [AV-I7].
     pub waits_after_restart: bool,
+    /// Relay agents and links that reach only one server by design. IPv4 networks are mapped into IPv6.
+    pub single_server_relays: Vec<crate::Prefix6>,
     /// Options for all clients.
     pub options: Vec<OptionValue>,
     /// The subnets, sorted by the number of their VPN and by prefix. Those of one VPN are disjoint.
@@ -281,6 +283,7 @@ impl Default for Settings {
             takeover_secs: 3,
             auto_partner_down: None,
             waits_after_restart: false,
+            single_server_relays: Vec::new(),
             options: Vec::new(),
             subnets: Vec::new(),
             leasequery: LeasequerySettings::default(),

@@ -43,9 +43,10 @@ async fn readyz(State(api): State<Api>) -> (StatusCode, String) {
 async fn metrics(State(api): State<Api>) -> impl IntoResponse {
     // Each server exports its own findings, so a scrape waits for no other member.
     let (backend, me) = (api.backend.clone(), api.backend.member.member_id());
-    metrics::show_verdict(&super::problems::verdict(&api, |server| server == me).await);
+    let (verdict, redundancy) = super::problems::verdict(&api, |server| server == me).await;
+    metrics::show_verdict(&verdict);
     let rendered = tokio::task::spawn_blocking(move || {
-        metrics::refresh(&backend, &api.pools, &api.members);
+        metrics::refresh(&backend, &api.pools, &api.members, &redundancy);
         metrics::old_names::add_to(api.metrics.render()) + &ops_process_metrics::render()
     });
     let text = match rendered.await {

@@ -5,12 +5,13 @@ use crate::http::openapi::Operation;
 use crate::http::routes::Route;
 use crate::http::state::{Api, blocking};
 use crate::questions::ServerQuestion;
-use crate::usage6;
 use crate::verdict::{Evidence, judge};
+use crate::{redundancy, usage6};
 use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, header};
 use ops_api::cluster::{Member, MemberRole};
+use ops_api::redundancy::Redundancy;
 use ops_api::tokens::Permission::Read;
 use ops_api::verdict::{PROBLEMS_PATH, Verdict};
 use replication_ledger::MemberId;
@@ -32,15 +33,21 @@ async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<Verdict> {
     if !headers.contains_key(header::AUTHORIZATION) {
         tokio::spawn(console::read_ahead(api.clone()));
     }
-    Json(verdict(&api, |_| true).await)
+    api.coverage.refresh(&api.backend).await;
+    Json(verdict(&api, |_| true).await.0)
 }
 
-/// Returns the verdict, with the findings of those servers in contact for which `asks` holds.
-pub(super) async fn verdict(api: &Api, asks: impl Fn(MemberId) -> bool + Send) -> Verdict {
+/// Returns the verdict and the redundancy, with the findings of those servers in contact for which `asks` holds.
+pub(super) async fn verdict(
+    api: &Api,
+    asks: impl Fn(MemberId) -> bool + Send,
+) -> (Verdict, Redundancy) {
     let shared = api.clone();
-    let (cluster, pools, pools6) = blocking(move || {
+    let (cluster, pools, pools6, reports) = blocking(move || {
         let pools6 = usage6::fullest(&shared.backend, POOLS_MAX);
-        (cluster::shown(&shared), console::data::fullest(&shared, POOLS_MAX), pools6)
+        let cluster = cluster::shown(&shared);
+        let reports = redundancy::evidence(&cluster, &shared.backend, &shared.coverage);
+        (cluster, console::data::fullest(&shared, POOLS_MAX), pools6, reports)
     })
     .await;
     let answers = |member: &&Member| member.role == MemberRole::Server && member.contact;
@@ -56,5 +63,12 @@ pub(super) async fn verdict(api: &Api, asks: impl Fn(MemberId) -> bool + Send) -
             findings.extend(serde_json::from_slice(&answer).ok().map(|found| (server.0, found)));
         }
     }
-    judge(&Evidence { cluster, pools, pools6, findings, now: api.now().seconds() })
+    let checked = redundancy::check::judge(&cluster, &reports);
+    let (relays, now) = (reports.gaps, api.now().seconds());
+    let verdict = Verdict {
+        redundant: Some(checked.redundant),
+        redundancy: Some(checked.headline.clone()),
+        ..judge(&Evidence { cluster, pools, pools6, findings, relays, now })
+    };
+    (verdict, checked)
 }

@@ -96,7 +96,7 @@ impl Called {
         let recorder = PrometheusBuilder::new().build_recorder();
         let (running, (pools, members)) = (&self.member.running, Default::default());
         metrics::with_local_recorder(&recorder, || {
-            crate::metrics::refresh(running, &pools, &members)
+            crate::metrics::refresh(running, &pools, &members, &Default::default())
         });
         let text = recorder.handle().render();
         let lines = text.lines().filter_map(|line| line.strip_prefix("leasehold_"));

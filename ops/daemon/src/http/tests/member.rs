@@ -110,6 +110,7 @@ impl TestMember {
             has_ipv4: true,
             health,
             listen: Vec::new(),
+            paths: Default::default(),
         };
         let (url, tokens) = ("https://192.0.2.1:6780", self.tokens.clone());
         self.running.member.on_question(Arc::new(move |question| {

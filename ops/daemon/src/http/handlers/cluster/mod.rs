@@ -2,6 +2,7 @@
 
 mod backup;
 mod partner_down;
+mod redundancy;
 mod rejoin;
 mod status;
 
@@ -87,7 +88,7 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(CHANGE)
             .route(Admin, legacy_output),
     ];
-    [own, partner_down::routes(), rejoin::routes(), backup::routes()]
+    [own, partner_down::routes(), redundancy::routes(), rejoin::routes(), backup::routes()]
         .into_iter()
         .flatten()
         .collect()
@@ -213,6 +214,9 @@ async fn drain(
         let reason = "a drain until the restart needs release 0.3.0 on all members; drain without \
                       it, and undrain after the restart";
         return Err(ApiError::NotNow { reason: reason.to_owned() });
+    }
+    if !request.force {
+        redundancy::check_drain(&api, member).await?;
     }
     api.backend.drain(member, request.until_restart).await?;
     let what = "cluster drain";

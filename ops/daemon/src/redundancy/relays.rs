@@ -1,0 +1,150 @@
+//! The coverage of one relay agent or direct link.
+
+use super::report::Abilities;
+use crate::running_member::RunningMember;
+use ops_api::cluster::{Cluster, MemberRole};
+use ops_api::redundancy::{RelayAgent, RelayCoverage};
+use replication_ledger::{LedgerView, MemberId, VpnAddress};
+use server_rules::coverage::{ClientPath, PathState, Reach};
+use std::collections::BTreeMap;
+use std::fmt;
+use std::net::IpAddr;
+
+/// A relay agent or a direct link, with the servers that it reaches.
+#[derive(Clone, Debug)]
+pub(crate) struct Relay {
+    pub(crate) path: ClientPath,
+    pub(crate) vpn: Option<String>,
+    pub(crate) is_exempt: bool,
+    /// It has had enough clients for a conclusion.
+    pub(crate) is_known: bool,
+    /// The servers of its address family by id. `None` for one of an earlier release.
+    pub(crate) servers: BTreeMap<u64, Option<Reach>>,
+    /// The time of its last client, in seconds since 1970.
+    pub(crate) last_client: u64,
+}
+
+impl Relay {
+    /// Returns `None` if its subnet is not configured any more. Unless `all`, it does the same for
+    /// one that reaches each server.
+    pub(super) fn of(
+        path: &ClientPath,
+        seen: &PathState,
+        cluster: &Cluster,
+        abilities: &BTreeMap<u64, Abilities>,
+        running: &RunningMember,
+        all: bool,
+    ) -> Option<Relay> {
+        let servers = cluster.members.iter().filter(|member| member.role == MemberRole::Server);
+        let servers = servers.filter_map(|server| match abilities.get(&server.id) {
+            Some(it) if !it.serves(path.address.is_ipv6()) => None,
+            Some(it) if !it.tracks_paths => Some((server.id, None)),
+            _ => Some((server.id, Some(seen.reach(MemberId(server.id))))),
+        });
+        if !all && servers.clone().all(|(_, reach)| reach == Some(Reach::Receives)) {
+            return None;
+        }
+        let mapped = match path.address {
+            IpAddr::V4(address) => address.to_ipv6_mapped(),
+            IpAddr::V6(address) => address,
+        };
+        running.read(|view| {
+            let (globals, vpn) = (view.globals(), path.vpn);
+            let settings = &globals.settings;
+            match seen.subnet()? {
+                IpAddr::V4(ip) => settings.subnet_position(VpnAddress { vpn, ip })?,
+                IpAddr::V6(address) => settings.ipv6.subnet_position(vpn, address)?,
+            };
+            Some(Relay {
+                path: *path,
+                vpn: ops_config::vpn_of_number(globals, vpn),
+                is_exempt: settings.single_server_relays.iter().any(|it| it.contains(mapped)),
+                is_known: seen.is_known(),
+                servers: servers.collect(),
+                last_client: globals.log_time.to_wall(seen.last()).seconds(),
+            })
+        })
+    }
+
+    /// True if it should reach all servers, and is not known to.
+    pub(super) fn has_gap(&self) -> bool {
+        self.is_known && !self.is_exempt
+    }
+
+    /// True unless there is evidence against it, or the server has not received any client yet.
+    pub(crate) fn may_reach(&self, server: u64) -> bool {
+        matches!(self.servers.get(&server), Some(None | Some(Reach::Receives)))
+    }
+
+    /// True if the server has not received any client yet, but is not known to have missed one.
+    pub(crate) fn is_unconfirmed_at(&self, server: u64) -> bool {
+        self.servers.get(&server) == Some(&Some(Reach::NotHeard))
+    }
+
+    /// The names of the servers with this reach.
+    pub(crate) fn names(&self, reach: Reach, cluster: &Cluster) -> Vec<String> {
+        let members = cluster.members.iter();
+        let found = members.filter(|member| self.servers.get(&member.id) == Some(&Some(reach)));
+        found.map(|member| member.name.clone()).collect()
+    }
+
+    pub(crate) fn coverage(&self) -> RelayCoverage {
+        let count = |reach| self.servers.values().filter(|it| **it == reach).count();
+        let reached = count(Some(Reach::Receives));
+        if self.is_exempt {
+            RelayCoverage::Exempt
+        } else if reached >= 2 {
+            RelayCoverage::Covered
+        } else if !self.is_known || count(None) > 0 {
+            RelayCoverage::Unknown
+        } else if reached + count(Some(Reach::NotHeard)) >= 2 {
+            RelayCoverage::Unconfirmed
+        } else {
+            RelayCoverage::NotCovered
+        }
+    }
+
+    /// What to do if it does not reach all servers.
+    pub(crate) fn advice(&self, cluster: &Cluster) -> String {
+        let lost = self.names(Reach::RepliesLost, cluster).join(" and ");
+        let step = match (lost.is_empty(), self.path.is_direct) {
+            (false, _) => format!("Check the route and the firewall for replies from {lost}"),
+            (true, true) => "Attach another server to the link, and add it to `interfaces`".into(),
+            (true, false) => "Configure the addresses of all servers at the relay agent".into(),
+        };
+        format!(
+            "{step}. If one server is intended, add {} to `cluster.single_server_relays`.",
+            self.path.address
+        )
+    }
+
+    pub(crate) fn shown(&self, cluster: &Cluster) -> RelayAgent {
+        RelayAgent {
+            address: self.path.address,
+            vpn: self.vpn.clone(),
+            direct: self.path.is_direct,
+            coverage: self.coverage(),
+            reaches: self.names(Reach::Receives, cluster),
+            misses: self.names(Reach::Misses, cluster),
+            replies_lost: self.names(Reach::RepliesLost, cluster),
+            last_client: self.last_client,
+        }
+    }
+}
+
+impl fmt::Display for Relay {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = if self.path.is_direct { "Link" } else { "Relay agent" };
+        write!(f, "{kind} {}", self.path.address)?;
+        self.vpn.iter().try_for_each(|vpn| write!(f, " in VPN {vpn}"))
+    }
+}
+
+/// Names the first of some relay agents, and counts the others.
+pub(crate) fn first_of(relays: &[&Relay]) -> Option<String> {
+    Some(match relays {
+        [] => return None,
+        [only] => only.to_string(),
+        [first, others @ ..] => format!("{first} (and {} more)", others.len()),
+    })
+}

@@ -1,0 +1,86 @@
+//! What a server tells the other members for the redundancy check.
+
+use crate::running_member::RunningMember;
+use replication_ledger::Timestamp;
+use serde::{Deserialize, Serialize};
+use server_net::SharedPathLog;
+use server_rules::coverage::PathChanges;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+/// An answer stays below 16 KiB, so that it does not delay heartbeats on a slow link.
+const PATHS_PER_ANSWER: usize = 128;
+
+/// What a server can take over.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Abilities {
+    pub(crate) has_ipv4: bool,
+    pub(crate) has_ipv6: bool,
+    /// False for earlier releases, whose relay coverage is unknown.
+    pub(crate) tracks_paths: bool,
+    pub(crate) is_stopping: bool,
+}
+
+impl Abilities {
+    pub(crate) fn serves(self, is_ipv6: bool) -> bool {
+        if is_ipv6 { self.has_ipv6 } else { self.has_ipv4 }
+    }
+}
+
+/// The position up to which a member has copied a server's paths.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Cursor {
+    /// Changes are counted anew in each process.
+    pub(super) process: u64,
+    pub(super) change: u64,
+}
+
+/// One answer of a server.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct ServerReport {
+    pub(super) process: u64,
+    pub(super) abilities: Abilities,
+    /// Since when it has had a quorum; `None` without one. Before, its network may have been down.
+    pub(super) connected_since: Option<Timestamp>,
+    pub(super) now: Timestamp,
+    pub(super) changes: PathChanges,
+}
+
+/// The source of this server's reports.
+#[derive(Clone, Default)]
+pub(crate) struct OwnPaths {
+    pub(crate) log: SharedPathLog,
+    /// See [`ServerReport::connected_since`]; 0 for none.
+    connected_since: Arc<AtomicU64>,
+}
+
+impl OwnPaths {
+    /// Follows the mode of the member from now on.
+    pub(crate) fn follow(&self, running: &RunningMember) {
+        let (since, clock) = (Arc::clone(&self.connected_since), running.member.lease_clock());
+        running.member.on_mode(Arc::new(move |mode| {
+            since.store(if mode.commits() { clock().0 } else { 0 }, Ordering::Relaxed);
+        }));
+    }
+
+    /// Answers the question of a member.
+    pub(crate) fn answer(
+        &self,
+        cursor: Cursor,
+        [has_ipv4, has_ipv6]: [bool; 2],
+        running: &RunningMember,
+    ) -> Vec<u8> {
+        let member = &running.member;
+        let process = member.process_of(member.member_id()).unwrap_or_default();
+        let after = if cursor.process == process { cursor.change } else { 0 };
+        let since = self.connected_since.load(Ordering::Relaxed);
+        let is_stopping = member.is_leaving();
+        storage::encoding::encode(&ServerReport {
+            process,
+            abilities: Abilities { has_ipv4, has_ipv6, tracks_paths: true, is_stopping },
+            connected_since: (since > 0).then_some(Timestamp(since)),
+            now: running.lease_time(),
+            changes: self.log.lock().changes_after(after, PATHS_PER_ANSWER),
+        })
+    }
+}

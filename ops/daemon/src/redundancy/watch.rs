@@ -1,0 +1,210 @@
+//! Copies the reports of all servers, and keeps relay coverage across restarts.
+
+use super::relays::Relay;
+use super::report::{Abilities, Cursor, OwnPaths, ServerReport};
+use crate::http::state::blocking;
+use crate::private_file;
+use crate::process::{events, targets};
+use crate::questions::ServerQuestion;
+use crate::running_member::RunningMember;
+use crate::verdict::findings::Findings;
+use ops_api::cluster::Cluster;
+use ops_config::MemberConfig;
+use replication_ledger::{LedgerView, MemberId, Role};
+use server_rules::coverage::{ClientPath, Coverage, PathLog};
+use server_rules::limits::PATH_CONFIRMATION_MILLIS;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use storage::encoding;
+
+const FILE: &str = "relay-coverage";
+const READ_INTERVAL: Duration = Duration::from_secs(5);
+/// The abilities of a server count for this long.
+const REPORT_LIFETIME: Duration = Duration::from_secs(15);
+/// A server that has just stopped must not delay the check for longer.
+const QUESTION_TIMEOUT: Duration = Duration::from_millis(700);
+/// Without other news, paths are expired and the file is written this often.
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(600);
+/// After news, it is done at most this often.
+const NEWS_INTERVAL: Duration = Duration::from_secs(15);
+/// The answers that are read from one server in one round. That is enough for a full table.
+const ANSWERS_MAX: usize = 512;
+
+#[derive(Default)]
+struct State {
+    coverage: Coverage,
+    abilities: BTreeMap<MemberId, (Abilities, Instant)>,
+    has_news: bool,
+}
+
+/// The reports of all servers, at one member.
+#[derive(Default)]
+pub(crate) struct CoverageWatch {
+    pub(crate) own: OwnPaths,
+    state: Mutex<State>,
+    /// It is locked during a round.
+    cursors: tokio::sync::Mutex<BTreeMap<MemberId, Cursor>>,
+    /// The file, and the DHCP addresses of this server as a text. It is locked while it is written.
+    file: Mutex<Option<(PathBuf, String)>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl CoverageWatch {
+    /// Reads the file of the last run, unless it is missing or damaged. A server with other
+    /// addresses starts without paths, because relay agents may still use the old ones.
+    pub(crate) fn open(config: &MemberConfig) -> CoverageWatch {
+        let v4 = config.dhcp.as_ref().map(|it| (&it.listen, &it.interfaces, &it.vrf, it.server_id));
+        let v6 = config.dhcp6.as_ref().map(|it| (&it.listen, &it.interfaces, &it.vrf));
+        let (path, addresses) = (config.data_dir.join(FILE), format!("{v4:?} {v6:?}"));
+        let stored =
+            std::fs::read(&path).ok().and_then(|bytes| encoding::decode(&bytes, FILE).ok());
+        let (stored_addresses, coverage): (String, Coverage) = stored.unwrap_or_default();
+        let watch = CoverageWatch::default();
+        if stored_addresses == addresses {
+            *watch.own.log.lock() = PathLog::restore(coverage.paths_of(config.id));
+        }
+        lock(&watch.state).coverage = coverage;
+        lock(&watch.state).coverage.update(config.id, Vec::new(), stored_addresses != addresses);
+        *lock(&watch.file) = Some((path, addresses));
+        watch
+    }
+
+    /// The abilities of the servers that have answered recently, by id.
+    pub(super) fn servers(&self) -> BTreeMap<u64, Abilities> {
+        let state = lock(&self.state);
+        let recent = state.abilities.iter().filter(|(_, (_, at))| at.elapsed() < REPORT_LIFETIME);
+        recent.map(|(id, (abilities, _))| (id.0, *abilities)).collect()
+    }
+
+    /// Returns the paths of configured subnets. Unless `all`, those that reach each server are left
+    /// out.
+    pub(crate) fn relays(
+        &self,
+        cluster: &Cluster,
+        running: &RunningMember,
+        all: bool,
+    ) -> Vec<Relay> {
+        let abilities = self.servers();
+        let state = lock(&self.state);
+        let relay = |(path, seen)| Relay::of(path, seen, cluster, &abilities, running, all);
+        state.coverage.paths().filter_map(relay).collect()
+    }
+
+    /// Reads all servers, and once more if that may confirm a missed path.
+    pub(crate) async fn refresh(&self, running: &RunningMember) {
+        let mut cursors = self.cursors.lock().await;
+        if self.read_all(running, &mut cursors).await {
+            let pause = Duration::from_millis(PATH_CONFIRMATION_MILLIS.unsigned_abs());
+            tokio::time::sleep(pause + pause / 10).await;
+            self.read_all(running, &mut cursors).await;
+        }
+    }
+
+    /// Returns true if a server seems to miss a path, but that is not confirmed.
+    async fn read_all(
+        &self,
+        running: &RunningMember,
+        cursors: &mut BTreeMap<MemberId, Cursor>,
+    ) -> bool {
+        let mut reports = Vec::new();
+        for server in running.status().members.into_iter().filter(|it| it.role == Role::Server) {
+            let cursor = cursors.entry(server.id).or_default();
+            let read = match server.in_contact {
+                true => self.read(running, server.id, cursor).await,
+                false => None,
+            };
+            match read {
+                Some((abilities, report)) => {
+                    lock(&self.state).abilities.insert(server.id, (abilities, Instant::now()));
+                    reports.extend(report.map(|report| (server.id, report)));
+                }
+                None => drop(lock(&self.state).abilities.remove(&server.id)),
+            }
+        }
+        let (mut state, mut has_doubts) = (lock(&self.state), false);
+        for (server, ServerReport { abilities, connected_since, now, .. }) in reports {
+            let Some(since) = connected_since.filter(|_| !abilities.is_stopping) else { continue };
+            let serves = |path: &ClientPath| abilities.serves(path.address.is_ipv6());
+            let (has_news, doubts) = state.coverage.compare(server, serves, since, now);
+            state.has_news |= has_news;
+            has_doubts |= doubts;
+        }
+        has_doubts
+    }
+
+    /// Copies the changed paths of a server. One of an earlier release has only abilities.
+    async fn read(
+        &self,
+        running: &RunningMember,
+        server: MemberId,
+        cursor: &mut Cursor,
+    ) -> Option<(Abilities, Option<ServerReport>)> {
+        let ask = |question: ServerQuestion| async move {
+            let answer = tokio::time::timeout(QUESTION_TIMEOUT, running.ask_one(server, &question));
+            answer.await.ok()?.ok()
+        };
+        let (mut next, mut paths) = (*cursor, Vec::new());
+        for _ in 0..ANSWERS_MAX {
+            let answer = ask(ServerQuestion::Paths(next)).await?;
+            if answer.is_empty() {
+                return Some((Findings::abilities(&ask(ServerQuestion::Findings).await?), None));
+            }
+            let mut report: ServerReport = encoding::decode(&answer, "a report").ok()?;
+            if report.process != next.process {
+                paths.clear();
+            }
+            paths.append(&mut report.changes.paths);
+            next = Cursor { process: report.process, change: report.changes.last };
+            if !report.changes.has_more {
+                let is_complete = std::mem::replace(cursor, next).process != next.process;
+                let mut state = lock(&self.state);
+                state.has_news |= state.coverage.update(server, paths, is_complete);
+                return Some((report.abilities, Some(report)));
+            }
+        }
+        None
+    }
+
+    /// Forgets obsolete paths, and writes the file. This waits for the disk.
+    pub(crate) fn store(&self, running: &RunningMember) {
+        let (known, now) = running.read(|view| {
+            let servers = view.globals().servers().filter(|(_, server)| !server.removed);
+            (Vec::from_iter(servers.map(|(id, _)| id)), view.globals().log_time.at)
+        });
+        let file = lock(&self.file);
+        let Some((path, addresses)) = file.as_ref().filter(|_| !known.is_empty()) else { return };
+        self.own.log.lock().expire(now);
+        let bytes = {
+            let mut state = lock(&self.state);
+            state.coverage.expire(&known, now);
+            state.has_news = false;
+            if state.coverage.paths().next().is_none() && !path.exists() {
+                return;
+            }
+            encoding::encode(&(addresses, &state.coverage))
+        };
+        if let Err(error) = private_file::write(path, bytes) {
+            tracing::warn!(target: targets::SERVE, event = events::COVERAGE_NOT_STORED, %error);
+        }
+    }
+}
+
+/// Keeps the reports recent. Runs until it is aborted.
+pub(crate) async fn run(watch: std::sync::Arc<CoverageWatch>, running: RunningMember) {
+    let mut stored_at = Instant::now();
+    loop {
+        watch.refresh(&running).await;
+        let interval = if lock(&watch.state).has_news { NEWS_INTERVAL } else { UPKEEP_INTERVAL };
+        if stored_at.elapsed() >= interval {
+            let (watch, running) = (watch.clone(), running.clone());
+            blocking(move || watch.store(&running)).await;
+            stored_at = Instant::now();
+        }
+        tokio::time::sleep(READ_INTERVAL).await;
+    }
+}

@@ -1,0 +1,40 @@
+//! The problems of relay agents and links that do not reach all servers.
+
+use super::{Evidence, problem};
+use crate::redundancy::relays::{Relay, first_of};
+use ops_api::redundancy::RelayCoverage;
+use ops_api::verdict::Severity::{Critical, Warning};
+use ops_api::verdict::{ProblemKind, ServiceProblem};
+use server_rules::coverage::Reach;
+
+pub(super) fn problems(evidence: &Evidence) -> impl Iterator<Item = ServiceProblem> {
+    let cluster = &evidence.cluster;
+    // A lacking address family and the loss of all servers are problems of their own.
+    let is_unserved = |relay: &&Relay| {
+        let servers = evidence.allocating().filter(|it| relay.servers.contains_key(&it.id));
+        let mut servers = servers.map(|server| server.id).peekable();
+        servers.peek().is_some()
+            && !servers.any(|id| relay.may_reach(id) || relay.is_unconfirmed_at(id))
+    };
+    let uncovered = evidence.relays.iter().filter(|relay| {
+        relay.servers.len() > 1
+            && (is_unserved(relay) || relay.coverage() == RelayCoverage::NotCovered)
+    });
+    let (unserved, exposed): (Vec<&Relay>, Vec<&Relay>) = uncovered.partition(is_unserved);
+    let unserved = first_of(&unserved).map(|relays| {
+        let title = format!("{relays} reaches no server that is in service");
+        let detail = "Its clients get no lease. `leasehold cluster relays` shows the servers.";
+        let advice = unserved[0].advice(cluster);
+        let found = problem(ProblemKind::Unserved, Critical, title, detail, advice);
+        ServiceProblem { reason: Some("relay_not_covered".to_owned()), ..found }
+    });
+    let exposed = first_of(&exposed).map(|relays| {
+        let title = match exposed[0].names(Reach::Receives, cluster).first() {
+            Some(server) => format!("{relays} reaches only {server}"),
+            None => format!("{relays} reaches at most one server"),
+        };
+        let detail = "Its clients have no failover. `leasehold cluster relays` shows the servers.";
+        problem(ProblemKind::RelayCoverage, Warning, title, detail, exposed[0].advice(cluster))
+    });
+    unserved.into_iter().chain(exposed)
+}
