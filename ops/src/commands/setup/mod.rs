@@ -4,6 +4,7 @@
 //! error, and continues from there.
 
 mod data_access;
+mod families;
 mod first_config;
 mod ipv6;
 mod links;
@@ -51,7 +52,8 @@ pub(crate) struct Arguments {
     /// The interface whose clients get addresses, such as eth1. Default: the only one with an
     /// address
     interface: Option<String>,
-    /// Serve DHCPv4, DHCPv6 or both. Default: ipv4, or ipv6 if the interface has no IPv4 address
+    /// Serve DHCPv4, DHCPv6 or both. Default: those of the cluster that it joins or restores;
+    /// otherwise ipv4, or ipv6 if the interface has no IPv4 address
     #[arg(long, value_enum, conflicts_with = "witness")]
     family: Option<Family>,
     /// Join the cluster of this member. Reads the token from standard input. Default: a new cluster
@@ -95,7 +97,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let interfaces = interfaces().context("cannot list the interfaces of this machine")?;
     let join = arguments.join.as_deref().map(first_config::peer_address);
     let path = &arguments.config;
-    if path.exists() {
+    let had_config = path.exists();
+    if had_config {
         println!("{}: is there already, and stays as it is", path.display());
     } else {
         if is_for_service(arguments) {
@@ -140,11 +143,22 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         }
     }
     let (api, cluster) = wait_until_ready(&config)?;
+    let chooses_families = !had_config && arguments.family.is_none() && !arguments.witness;
+    let (api, cluster, config) =
+        match chooses_families && families::adopt(arguments, &api, &config, &interfaces)? {
+            true => {
+                let config = ConfigSource::new(Some(path)).read()?;
+                let (api, cluster) = wait_until_ready(&config)?;
+                (api, cluster, config)
+            }
+            false => (api, cluster, config),
+        };
     let config = config.with_id(MemberId(cluster.member));
     if cluster.config_revision == 0 {
         apply_network(&api, &config, &interfaces)?;
     }
     println!("{}", result(&config, &cluster));
+    super::status::warn_of_missing_families(&api);
     Ok(())
 }
 
