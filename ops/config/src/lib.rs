@@ -6,6 +6,7 @@
 //! refused completely. [`ops_config_file`] handles TOML and positions; the other modules handle the
 //! meaning of the keys. No database and no async runtime is used here.
 
+mod bootstrap;
 mod ca_names;
 pub mod edit;
 mod expression;
@@ -27,6 +28,7 @@ mod secrets;
 pub mod value;
 mod value6;
 
+pub use bootstrap::{BootstrapConfig, ListedMember};
 pub use ca_names::{CaNames, ca_name};
 pub use host_entry::{HostBoot, HostEntry, HostEntry6};
 pub use hosts::{changed_host, host, host_entry, host_keys};

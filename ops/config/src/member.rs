@@ -1,5 +1,6 @@
 //! member.toml: the settings of one member.
 
+use super::bootstrap::{self, BootstrapConfig};
 use super::ca_names::{CaNames, ca_name};
 use super::member_overrides::MemberOverrides;
 use super::network::clients;
@@ -37,6 +38,8 @@ pub struct MemberConfig {
     pub leasequery: LeasequeryConfig,
     /// The connections to the other members.
     pub peer: PeerConfig,
+    /// The members of a cluster that forms itself.
+    pub bootstrap: Option<BootstrapConfig>,
     /// The admin port.
     pub admin: AdminConfig,
     /// The log.
@@ -256,8 +259,11 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
         (Some(item), _) => item.section().map(|section| read_leasequery(section, base)),
         (None, _) => None,
     };
+    let own = identity.as_ref().map(|identity| (&identity.name[..], identity.role));
+    let bootstrap = root.section("bootstrap").map(|section| bootstrap::read(section, base, own));
+    let listed = bootstrap.as_ref().map(|read| Some(&read.as_ref()?.listed(own?.0)?.address));
     let peer = match root.section("peer") {
-        Some(section) => read_peer(section, base),
+        Some(section) => read_peer(section, base, listed),
         None => {
             root.fail("peer", "missing section; write [peer] with listen");
             None
@@ -302,6 +308,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
         dhcp6,
         leasequery: leasequery.unwrap_or_default(),
         peer: peer?,
+        bootstrap: bootstrap.flatten(),
         admin: admin?,
         log,
     })
@@ -338,17 +345,21 @@ fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
         .need("data_dir", "write for example data_dir = \"/var/lib/leasehold\"")
         .and_then(|item| path(&item, base));
     let role = match section.take("role") {
-        Some(item) => item.parse(|text| match text {
-            "server" => Ok(Role::Server),
-            "witness" => Ok(Role::Witness),
-            _ => Err(format!("`{text}` is not a role; write \"server\" or \"witness\"")),
-        }),
+        Some(item) => item.parse(role),
         None => Some(Role::Server),
     };
     section.finish();
     let id = written_id.unwrap_or(MemberId(1));
     let name = name.unwrap_or_else(|| default_name(id));
     Some(Identity { id, written_id, name, data_dir: data_dir?, role: role? })
+}
+
+pub(crate) fn role(text: &str) -> Result<Role, String> {
+    match text {
+        "server" => Ok(Role::Server),
+        "witness" => Ok(Role::Witness),
+        _ => Err(format!("`{text}` is not a role; write \"server\" or \"witness\"")),
+    }
 }
 
 fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
@@ -505,16 +516,27 @@ fn leasequery_socket(text: &str) -> Result<SocketAddr, String> {
     }
 }
 
-fn read_peer(mut section: Section<'_>, base: &Path) -> Option<PeerConfig> {
+/// With `[bootstrap]`, `listed` has the address of this member there, unless that section is wrong.
+fn read_peer(
+    mut section: Section<'_>,
+    base: &Path,
+    listed: Option<Option<&PeerAddress>>,
+) -> Option<PeerConfig> {
     let listen = section
         .need("listen", "write for example listen = \"198.51.100.1:6747\"")
         .and_then(|item| item.parse(value::socket));
     let advertise = section.take("advertise").map(|item| item.parse(PeerAddress::parse));
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "ca", true));
     old_names::ignore_insecure(&mut section);
-    let advertise = match advertise {
-        Some(address) => address,
-        None => {
+    let advertise = match (advertise, listed) {
+        (Some(Some(address)), Some(Some(listed))) if address != *listed => {
+            let problem = format!("differs from {listed} in `bootstrap.members`; remove this key");
+            section.fail("advertise", problem);
+            None
+        }
+        (Some(address), _) => address,
+        (None, Some(listed)) => listed.cloned(),
+        (None, None) => {
             if listen.is_some_and(|listen| listen.ip().is_unspecified()) {
                 section.fail("advertise", "missing; write the address that other members use");
             }

@@ -12,7 +12,7 @@ const UNSERVED = { href: "#unserved", text: "Show the clients" };
 
 /** The buttons of each kind of problem. */
 const ACTIONS = {
-  no_cluster: () => [{ deed: "found", text: "Found a cluster", role: "admin" }],
+  no_cluster: ({ advice }) => advice.includes("[bootstrap]") ? [] : [{ deed: "found", text: "Found a cluster", role: "admin" }],
   isolated: ({ advice }) => advice.includes("partner-down") ? [PARTNER_DOWN] : [],
   silent: ({ advice }) => advice.includes("partner-down") ? [PARTNER_DOWN] : [],
   no_contact: ({ member }) => [

@@ -9,6 +9,7 @@
 //!   directly.
 
 mod answers;
+pub mod bootstrap;
 pub mod config_source;
 pub mod data_directory;
 mod dhcp;

@@ -5,6 +5,7 @@
 //! first transfers the lead and its clients. Then it stops DHCP, replication and the admin API, in this order. A
 //! part that does not stop before its timeout is abandoned. Like a crash, this loses no data.
 
+use crate::bootstrap::Bootstrap;
 use crate::config_source::ConfigSource;
 use crate::data_directory::DataDirectory;
 use crate::disk_space::DiskSpace;
@@ -96,6 +97,7 @@ pub async fn serve(
     let admin_places = descriptors::reserve();
     let admin = ReservedPort::bind(config.admin.listen).map_err(admin_port(&config))?;
     let admin_tls = config.admin.tls.as_ref().map(pem::admin_server).transpose()?;
+    let bootstrap = Bootstrap::of(&config)?;
     let listeners = dhcp::bind(&config)?;
     let leasequery = Leasequery::open(&config.leasequery)?;
     let certificates = Certificates::default();
@@ -160,8 +162,10 @@ pub async fn serve(
         console_url: config.admin.listen.ip().is_unspecified().then(|| config.console_url()),
         stopping: stopping.clone(),
         data_dir: config.data_dir.clone(),
+        bootstrap: bootstrap.clone(),
         rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
     };
+    let forming = bootstrap.map(|bootstrap| admin_runtime.spawn(bootstrap.run(api.clone())));
     let admin = port::serve(admin, tls_in_force, admin_places, router(api), stopped(stopping));
     let admin = admin_runtime.spawn(admin);
     service_manager::report_ready();
@@ -208,6 +212,8 @@ pub async fn serve(
         () = has_room_again(&running, &config.data_dir, started) => Ended::Again,
     };
     tracing::info!(target: targets::SERVE, event = events::STOPPING, %member);
+    forming.iter().for_each(JoinHandle::abort);
+    running.member.on_bootstrap(None);
     // Only while this server runs can it be seen to miss a relay agent.
     let _ = tokio::time::timeout(HAND_OVER_DEADLINE / 2, coverage.refresh(&running)).await;
     let member_of_coverage = running.clone();

@@ -10,7 +10,7 @@ use crate::error::{ProposeError, ReplicationError};
 use crate::existing_cluster::ClusterCalls;
 use crate::join_tokens::LocalToken;
 use crate::lifecycle::Lifecycle;
-use crate::member_handle::Questions;
+use crate::member_handle::{BootstrapAnswerer, Questions};
 use crate::peers::identity::Identity;
 use crate::peers::network::{Peer, Peers};
 use crate::peers::slow_links::SlowLinks;
@@ -50,6 +50,7 @@ pub(crate) struct Context<RT: AsyncRuntime, S: StateMachineStore> {
     pub(crate) events: mpsc::UnboundedSender<Event>,
     pub(crate) lifecycle: Arc<Lifecycle>,
     pub(crate) questions: Questions,
+    pub(crate) bootstrap: Mutex<Option<BootstrapAnswerer>>,
     /// The open connections of the other members.
     pub(crate) lanes: Mutex<OpenLanes>,
     /// The join tokens that are not replicated, by secret.

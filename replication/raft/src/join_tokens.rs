@@ -4,6 +4,7 @@
 //! Without a quorum, or during an upgrade, it exists only in the memory of the server that made it.
 
 use crate::consensus::state_machine::StateMachineStore;
+use crate::consensus::types::MemberAddress;
 use crate::context::{Context, stopped};
 use crate::error::ReplicationError;
 use crate::limits;
@@ -20,6 +21,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 #[derive(Clone, Debug)]
 pub(crate) struct LocalToken {
     over_at: BootTime,
+    /// The only member that may use it, if it was made for `[bootstrap]`.
+    admits: Option<MemberAddress>,
 }
 
 /// A token that was used up, and can be put back if the join fails.
@@ -30,6 +33,11 @@ pub(crate) enum TakenToken {
 
 fn hash_of(secret: u128) -> Fingerprint {
     Fingerprint(Sha256::digest(secret.to_be_bytes()).into())
+}
+
+/// An invitation is kept like a token. No secret has its hash, because that is of a longer text.
+fn hash_of_invitation(name: &str) -> Fingerprint {
+    Fingerprint(Sha256::digest(format!("invitation of the member {name}")).into())
 }
 
 fn millis(duration: Duration) -> i64 {
@@ -49,17 +57,21 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     }
 
     /// Creates a token that works only at this server, until it restarts.
-    pub(crate) fn mint_local_token(&self) -> Result<JoinToken, ReplicationError> {
+    pub(crate) fn mint_local_token(
+        &self,
+        admits: Option<MemberAddress>,
+    ) -> Result<JoinToken, ReplicationError> {
         let (token, now) = (self.draw_token()?, self.clocks.boot());
         let mut tokens = self.tokens.lock();
-        tokens.retain(|_, known| known.over_at > now);
+        tokens
+            .retain(|_, known| known.over_at > now && (admits.is_none() || known.admits != admits));
         if tokens.len() >= limits::JOIN_TOKENS_MAX
             && let Some((&soonest, _)) = tokens.iter().min_by_key(|(_, known)| known.over_at)
         {
             tokens.remove(&soonest);
         }
         let over_at = now.plus_millis(millis(limits::JOIN_TOKEN_LIFETIME));
-        tokens.insert(token.secret, LocalToken { over_at });
+        tokens.insert(token.secret, LocalToken { over_at, admits });
         Ok(token)
     }
 
@@ -69,7 +81,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         match self.replicate(hash_of(token.secret), limits::JOIN_TOKEN_LIFETIME).await {
             true => Ok(token),
             // The first secret may still be committed, and must not work twice.
-            false => self.mint_local_token(),
+            false => self.mint_local_token(None),
         }
     }
 
@@ -86,6 +98,36 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     fn replicated_until(&self, hash: Fingerprint) -> Option<Timestamp> {
         let view = self.ledger.view();
         view.globals().join_tokens.valid_until(hash, view.globals().log_time.at)
+    }
+
+    pub(crate) async fn invite(&self, name: &str, lifetime: Duration) -> bool {
+        self.replicate(hash_of_invitation(name), lifetime).await
+    }
+
+    pub(crate) fn is_invited(&self, name: &str) -> bool {
+        self.replicated_until(hash_of_invitation(name)).is_some()
+    }
+
+    /// Ends the invitation of a member that has joined. If that fails, it expires.
+    pub(crate) async fn end_invitation(&self, name: &str) {
+        if self.is_invited(name) {
+            drop(
+                self.propose_and_wait(vec![Command::TakeJoinToken(hash_of_invitation(name))]).await,
+            );
+        }
+    }
+
+    /// Checks that a token is not bound to another member. One from `[bootstrap]` permits no
+    /// hand-over of leases, which has no `newcomer`.
+    pub(crate) fn check_holder(
+        &self,
+        secret: u128,
+        newcomer: Option<&MemberAddress>,
+    ) -> Result<(), ReplicationError> {
+        match self.tokens.lock().get(&secret).and_then(|known| known.admits.as_ref()) {
+            Some(admits) if Some(admits) != newcomer => Err(ReplicationError::BadToken),
+            _ => Ok(()),
+        }
     }
 
     /// Checks a token without using it up.

@@ -186,6 +186,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let newcomer = JoinRequest { key: shown.and_then(ShownCertificate::key), ..newcomer };
         let lineage = self.identity.lineage().ok_or(ReplicationError::NotInitialized)?;
         self.check_token(token)?;
+        self.check_holder(token, Some(&newcomer.address))?;
         let (member, role) = (newcomer.member, newcomer.role());
         let cluster_key = match role {
             Role::Server => Some(self.identity.cluster_key()?),
@@ -195,11 +196,13 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let issued = shown.map(|shown| transport.issue(shown, member, role));
         let issued = issued.transpose()?.unwrap_or_default();
         self.check_replaceable(&newcomer).await?;
+        let name = newcomer.address.name.clone();
         let taken = self.take_token(token).await?;
         if let Err(error) = self.ask_leader(LeaderRequest::Admit(newcomer)).await {
             self.put_back(taken).await;
             return Err(error);
         }
+        self.end_invitation(&name).await;
         tracing::info!(event = "member_joined", member = member.0);
         Ok(Admission { lineage, issued, cluster_key })
     }

@@ -65,7 +65,10 @@ pub use error::{
     ClusterId, ErrorClass, HandshakeRefusal, Malformed, ProposeError, ReplicationError,
     TransportError,
 };
-pub use member_handle::{Answerer, Incomplete, MemberHandle, MemberOptions, MemberResources};
+pub use member_handle::{
+    Answerer, BootstrapAnswerer, Incomplete, MemberHandle, MemberOptions, MemberResources,
+    SessionBinding,
+};
 pub use openraft::TokioRuntime;
 pub use peers::admin_certificate::AdminCertificate;
 pub use peers::credentials::CLUSTER_AUTHORITY;

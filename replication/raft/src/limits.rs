@@ -119,3 +119,5 @@ pub const JOIN_TOKEN_LIFETIME: Duration = Duration::from_secs(24 * 3600);
 pub const JOIN_TOKENS_MAX: usize = 64;
 /// A join waits this long for the server that it calls to have a quorum.
 pub const JOIN_QUORUM_TIMEOUT: Duration = Duration::from_secs(8);
+/// Timeout of a call between members with `[bootstrap]`, including the lookup of the name.
+pub const BOOTSTRAP_CALL_TIMEOUT: Duration = Duration::from_secs(5);

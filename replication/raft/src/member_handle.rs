@@ -26,6 +26,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use storage::BackupKeys;
 
+mod bootstrap;
 mod completeness;
 mod drain_plans;
 mod membership;
@@ -33,6 +34,7 @@ mod questions;
 mod start;
 mod stopping;
 
+pub use bootstrap::{BootstrapAnswerer, SessionBinding};
 pub use completeness::Incomplete;
 pub use questions::Answerer;
 pub(crate) use questions::Questions;
@@ -301,7 +303,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// # Errors
     /// [`ReplicationError::NotInitialized`] if this member belongs to no cluster.
     pub fn mint_join_token(&self) -> Result<String, ReplicationError> {
-        self.context.mint_local_token().map(|token| token.to_string())
+        self.context.mint_local_token(None).map(|token| token.to_string())
     }
 
     /// Like [`MemberHandle::mint_join_token`], but with a quorum the token survives a restart, and

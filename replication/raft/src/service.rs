@@ -73,7 +73,10 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if self.identity.guard.is_unknown() && !may_ask {
             return;
         }
-        if let Err(refusal) = self.identity.judge(&hello, connection.certificate.as_ref()) {
+        let may_bootstrap = hello.lane == Lane::Join && self.bootstrap.lock().is_some();
+        if !may_bootstrap
+            && let Err(refusal) = self.identity.judge(&hello, connection.certificate.as_ref())
+        {
             self.refused(refusal, Some(&hello));
             let is_told_to_stop = refusal == HandshakeRefusal::Replaced;
             if !is_told_to_stop
@@ -157,6 +160,14 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             let Some(frame) = self.next_frame(&mut connection).await else { return };
             let header = RequestHeader::of(&frame);
             let answer = match frame.kind {
+                kind::BOOTSTRAP => {
+                    let answerer = self.bootstrap.lock().clone();
+                    let Some((answerer, binding)) = answerer.zip(connection.binding) else {
+                        return;
+                    };
+                    Ok(answerer(frame.body.to_vec(), binding).await.into())
+                }
+                _ if self.identity.lineage().is_none() => return,
                 kind::JOIN => {
                     self.admit_with_token(frame.body, connection.certificate.as_ref()).await
                 }

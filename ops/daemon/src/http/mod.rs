@@ -12,7 +12,7 @@ pub mod auth;
 mod body_limit;
 mod complete_data;
 mod connections;
-mod error;
+pub(crate) mod error;
 pub(crate) mod handlers;
 mod legacy_output;
 mod old_names;

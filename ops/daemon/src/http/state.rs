@@ -3,6 +3,7 @@
 use super::auth::callers::Callers;
 use super::error::ApiError;
 use super::handlers::network::NetworkState;
+use crate::bootstrap::Bootstrap;
 use crate::feed::console_records::ConsoleRecords;
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
@@ -44,6 +45,8 @@ pub(crate) struct Api {
     /// True when the member stops. Then answers without an end are ended, too.
     pub(crate) stopping: watch::Receiver<bool>,
     pub(crate) data_dir: PathBuf,
+    /// `None` without `[bootstrap]`.
+    pub(crate) bootstrap: Option<Arc<Bootstrap>>,
     /// The steps by which this member gets a new id.
     pub(crate) rejoin: Rejoin,
     /// Tells DHCPv6 clients to renew.

@@ -83,6 +83,7 @@ impl Called {
             members: MemberGauges::default(),
             network: Arc::default(),
             coverage: Arc::default(),
+            bootstrap: None,
             callers: Arc::new(Callers::new(tokens.clone(), member.running.clone())),
             certificates: Certificates::default(),
             console_url: None,

@@ -52,6 +52,11 @@ pub const STOP_OVERDUE: &str = "stop_overdue";
 /// The file with the relay coverage cannot be written.
 pub const COVERAGE_NOT_STORED: &str = "coverage_not_stored";
 
+/// A member with `[bootstrap]` cannot take its next step.
+pub const BOOTSTRAP_WAITS: &str = "bootstrap_waits";
+/// A listed member was not admitted.
+pub const BOOTSTRAP_REFUSED: &str = "bootstrap_refused";
+
 /// A client got an address.
 pub const LEASE_BEGAN: &str = "lease_began";
 /// A client got an IPv6 address or prefix.
@@ -190,6 +195,14 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         COVERAGE_NOT_STORED,
         "Relay coverage could not be saved. After a restart, relay agents may show as unconfirmed.",
+    ),
+    (
+        BOOTSTRAP_WAITS,
+        "The cluster of `[bootstrap]` cannot be formed or joined yet; `reason` says why.",
+    ),
+    (
+        BOOTSTRAP_REFUSED,
+        "An empty member of `[bootstrap]` was not admitted; `reason` says what to do.",
     ),
     (STOP_OVERDUE, "A part of the member did not stop within its deadline and was abandoned."),
     (

@@ -42,6 +42,11 @@ pub(crate) fn peer_transport(
     let advertised = config.peer.ip().to_canonical();
     let mut own = host_names::of_port(Ipv4Addr::UNSPECIFIED.into(), advertised);
     own.extend(config.peer.advertise.name().map(str::to_owned));
+    for listed in config.bootstrap.iter().flat_map(|bootstrap| &bootstrap.members) {
+        own.extend(listed.address.name().map(str::to_owned));
+        own.extend(listed.address.ip().map(|address| address.to_string()));
+        own.extend(ops_config::ca_name(&listed.name).ok());
+    }
     Ok(opened.permitting(name_constraints::of_founder(&own, advertised, &config.admin.ca_names)))
 }
 
@@ -201,7 +206,7 @@ fn read_key(key: &'static str, path: &Path) -> Result<String, ServeError> {
     Ok(text)
 }
 
-fn read(key: &'static str, path: &Path) -> Result<String, ServeError> {
+pub(crate) fn read(key: &'static str, path: &Path) -> Result<String, ServeError> {
     let mut read = std::fs::read_to_string(path);
     if read.as_ref().is_err_and(|error| error.kind() == ErrorKind::PermissionDenied) {
         let copies = [copy_of_unit(path), credential(path)];
@@ -226,7 +231,7 @@ fn credential(path: &Path) -> Option<PathBuf> {
     Some(copies.join(format!("{folder}_{}", path.file_name()?.to_str()?)))
 }
 
-fn unusable(key: &'static str, path: &Path, reason: String) -> ServeError {
+pub(crate) fn unusable(key: &'static str, path: &Path, reason: String) -> ServeError {
     ServeError::Certificate { key, path: path.to_owned(), reason }
 }
 

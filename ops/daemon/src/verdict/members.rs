@@ -40,6 +40,16 @@ const SILENT: [(&str, &str, &str); 8] = [
 
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     let cluster = &evidence.cluster;
+    if let Some(reason) = evidence.bootstrap.as_ref().filter(|_| cluster.config_revision == 0) {
+        return vec![problem(
+            ProblemKind::NoCluster,
+            Critical,
+            "The bootstrap of this member is waiting".to_owned(),
+            format!("It serves no clients: {reason}."),
+            "Start all members of `[bootstrap]` with the same list and secret, or remove the \
+             obstacle. It then continues by itself.",
+        )];
+    }
     if cluster.cluster.is_none() {
         return vec![problem(
             ProblemKind::NoCluster,

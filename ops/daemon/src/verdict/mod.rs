@@ -29,6 +29,8 @@ pub(crate) struct Evidence {
     pub(crate) findings: BTreeMap<u64, Findings>,
     /// The relay agents that are not known to reach all servers.
     pub(crate) relays: Vec<Relay>,
+    /// The reason why `[bootstrap]` has not formed or configured the cluster yet.
+    pub(crate) bootstrap: Option<String>,
     /// The time of day, in seconds since 1970.
     pub(crate) now: u64,
 }

@@ -37,6 +37,7 @@ fn pair(cluster: &Value, [first, second]: [Value; 2]) -> Evidence {
         pools6: Vec::new(),
         findings: BTreeMap::new(),
         relays: Vec::new(),
+        bootstrap: None,
         now: NOW,
     }
 }

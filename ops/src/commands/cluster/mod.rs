@@ -17,6 +17,7 @@ pub(crate) mod rejoin;
 mod replace;
 mod resume;
 mod take_backup;
+mod witness_secret;
 
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::{confirm, explain};
@@ -44,6 +45,7 @@ use resume::ResumeArguments;
 use std::io::{self, IsTerminal};
 use std::time::{Duration, Instant};
 use take_backup::BackupArguments;
+use witness_secret::WitnessSecretArguments;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -56,6 +58,8 @@ pub(crate) enum Command {
     /// Bring this member back under a new id, after it was replaced, removed or set back. Reads the
     /// token from standard input
     Rejoin(RejoinArguments),
+    /// Print a secret for the bootstrap of a witness, which admits no other member
+    WitnessSecret(WitnessSecretArguments),
     /// Show the members
     Status(StatusArguments),
     /// Check whether a member can be stopped without effect on clients. Exit status 1 if not
@@ -184,6 +188,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
         }
         Command::CanStop(arguments) => redundancy::can_stop(&arguments)?,
         Command::Relays(arguments) => redundancy::relays(&arguments)?,
+        Command::WitnessSecret(arguments) => witness_secret::run(&arguments)?,
         Command::Drain(arguments) => drain::drain(&arguments)?,
         Command::PartnerDown(arguments) => partner_down::run(&arguments)?,
         Command::Resume(arguments) => resume::run(&arguments)?,

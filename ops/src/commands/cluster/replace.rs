@@ -2,7 +2,7 @@
 
 use super::named_member::NamedMember;
 use super::{consequences_of_removing, next_member, partner_down};
-use crate::client::{AdminClient, AdminTarget};
+use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::confirmation::confirm;
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -73,7 +73,8 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     // The member may have started again with another address.
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    let token: JoinToken = api.post(JOIN_TOKEN_PATH, &serde_json::json!({}))?;
+    let path = format!("{JOIN_TOKEN_PATH}?invite={}", escape(&lost.name));
+    let token: JoinToken = api.post(&path, &serde_json::json!({}))?;
     println!("{}\n\n{}", next_member(&cluster, Some(&lost.role)), token.token);
     Ok(())
 }

@@ -254,6 +254,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
             events,
             lifecycle,
             questions: Questions::default(),
+            bootstrap: Mutex::default(),
             lanes: Mutex::default(),
             tokens: Mutex::default(),
             last_refusal: Mutex::default(),

@@ -262,7 +262,7 @@ async fn connect<RT: AsyncRuntime>(inner: Arc<Inner<RT>>, address: String) {
         let mut connection = connecting.await.map_err(|_| TransportError::Timeout)??;
         let target = match inner.expected {
             Expected::Member(member) => Some(member),
-            Expected::Key(_) | Expected::Cluster(_) => None,
+            Expected::Key(_) | Expected::Cluster(_) | Expected::Anybody => None,
         };
         let hello = inner.introduce.hello(inner.lane, target);
         let greeting = RT::timeout(deadline, greet(&mut connection, &hello));

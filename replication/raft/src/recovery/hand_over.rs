@@ -197,6 +197,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         }
         // The token stays valid, because the member joins with it afterwards.
         self.check_token(token)?;
+        self.check_holder(token, None)?;
         let merges = request.merges()?;
         if merges.iter().any(|merge| merge.record.member != member) {
             return Err(ReplicationError::NoSuchMember { member });

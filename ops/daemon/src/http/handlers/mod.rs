@@ -1,7 +1,7 @@
 //! The handlers of the admin API, by resource.
 
-mod cluster;
-mod config;
+pub(crate) mod cluster;
+pub(crate) mod config;
 mod conflicts;
 pub(crate) mod console;
 mod dns;

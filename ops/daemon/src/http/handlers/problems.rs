@@ -65,10 +65,11 @@ pub(super) async fn verdict(
     }
     let checked = redundancy::check::judge(&cluster, &reports);
     let (relays, now) = (reports.gaps, api.now().seconds());
+    let bootstrap = api.bootstrap.as_ref().and_then(|bootstrap| bootstrap.waits_for());
     let verdict = Verdict {
         redundant: Some(checked.redundant),
         redundancy: Some(checked.headline.clone()),
-        ..judge(&Evidence { cluster, pools, pools6, findings, relays, now })
+        ..judge(&Evidence { cluster, pools, pools6, findings, relays, bootstrap, now })
     };
     (verdict, checked)
 }

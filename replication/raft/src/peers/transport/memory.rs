@@ -156,6 +156,7 @@ impl<RT: AsyncRuntime> Transport for MemoryTransport<RT> {
             let (far_out, near_in) = wire::<RT>(&network, &to, &from);
             let connection = |outgoing, incoming| Connection {
                 caller: None,
+                binding: None,
                 outgoing,
                 incoming,
                 certificate: None,

@@ -91,6 +91,8 @@ pub mod kind {
     pub const REPAIR: u8 = 45;
     /// A question that the receiver answers from its own memory.
     pub const QUESTION: u8 = 38;
+    /// A message between members with `[bootstrap]`, of which at least one has no cluster.
+    pub const BOOTSTRAP: u8 = 46;
     /// Proposals for the leader, to which it sends no answer.
     pub const FORWARD_ONE_WAY: u8 = 39;
 }
@@ -143,6 +145,8 @@ pub struct Connection {
     pub certificate: Option<ShownCertificate>,
     /// The source address of an accepted TCP connection.
     pub(crate) caller: Option<std::net::IpAddr>,
+    /// A value that only the two ends of this TLS session know (RFC 9266).
+    pub(crate) binding: Option<[u8; 32]>,
     /// How much the peer may send.
     pub(crate) allowance: Arc<Allowance>,
     /// The place that the connection has until the peer is known to be a member.

@@ -266,7 +266,12 @@ async fn connect(
     if !tls.is_expected(expected, &shown, chain) {
         return Err(TransportError::Unwelcome(tls.refusal_of(expected, &shown)));
     }
-    Ok(run(stream, shown, None))
+    let binding = binding_of(stream.get_ref().1);
+    Ok(Connection { binding, ..run(stream, shown, None) })
+}
+
+fn binding_of<D>(session: &rustls::ConnectionCommon<D>) -> Option<[u8; 32]> {
+    session.export_keying_material([0; 32], b"EXPORTER-Channel-Binding", None).ok()
 }
 
 /// Listens also on an address that the host gets only later, as after a power cut (`IP_FREEBIND`).
@@ -331,7 +336,9 @@ async fn accept(listener: TcpListener, tls: Arc<ArcSwap<Tls>>, sender: mpsc::Sen
             };
             match secured {
                 Ok((stream, shown)) => {
+                    let binding = binding_of(stream.get_ref().1);
                     let mut connection = run(stream, shown, Some((stranger, place)));
+                    connection.binding = binding;
                     connection.caller = Some(from.ip().to_canonical());
                     // Sending fails if the listener was dropped meanwhile.
                     drop(sender.send(connection).await);
@@ -404,7 +411,17 @@ where
         }
     });
     let certificate = Some(certificate);
-    Connection { outgoing, incoming, certificate, caller: None, allowance, stranger, error, pace }
+    Connection {
+        outgoing,
+        incoming,
+        certificate,
+        caller: None,
+        binding: None,
+        allowance,
+        stranger,
+        error,
+        pace,
+    }
 }
 
 async fn write_frames(

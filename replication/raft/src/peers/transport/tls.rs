@@ -36,6 +36,8 @@ pub enum Expected {
     Key(Fingerprint),
     /// Any member of the cluster whose authority has this fingerprint.
     Cluster(Option<Fingerprint>),
+    /// Anybody. The caller authenticates the peer within the session.
+    Anybody,
 }
 
 /// The certificate that the other side of a connection has shown.
@@ -204,6 +206,7 @@ impl Tls {
     ) -> bool {
         match expected {
             Expected::Member(member) => shown.is_for(member),
+            Expected::Anybody => true,
             Expected::Key(key) => shown.key() == Some(key),
             Expected::Cluster(_) if shown.is_certified => is_named(&shown.leaf, ANY_MEMBER),
             // A new member trusts the authority that its join token names.

@@ -24,6 +24,7 @@ use ops_api::cluster::{
 use ops_api::tokens::Permission::{Admin, Operate, Read};
 use replication_ledger::{Command, DrainPlan, LedgerView, MemberId, Outcome};
 use replication_raft::ReplicationError;
+use replication_raft::limits::JOIN_TOKEN_LIFETIME;
 use serde::Deserialize;
 use status::{all_certificates, from_status};
 use utoipa::IntoParams;
@@ -34,6 +35,14 @@ use utoipa::IntoParams;
 struct InitQuery {
     /// Also if members of an existing cluster are calling this member.
     force: bool,
+}
+
+/// The query of the URL.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[serde(default)]
+struct TokenQuery {
+    /// The name of a removed member that `[bootstrap]` may admit once, without the token.
+    invite: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
@@ -54,6 +63,7 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(MEMBERSHIP)
             .route(Admin, init),
         Operation::post(JOIN_TOKEN_PATH, "Makes a token with which one new member can join")
+            .added_query::<TokenQuery>()
             .returns::<JoinToken>()
             .refuses(MEMBERSHIP)
             .route(Admin, token),
@@ -98,7 +108,7 @@ async fn show(State(api): State<Api>) -> Json<Cluster> {
     Json(shown(&api))
 }
 
-pub(super) fn shown(api: &Api) -> Cluster {
+pub(crate) fn shown(api: &Api) -> Cluster {
     let status = api.backend.status();
     api.backend.read(|view| {
         let globals = view.globals();
@@ -147,6 +157,11 @@ async fn init(
     if !force && let Some(caller) = api.backend.member.existing_cluster().await {
         return Err(ApiError::ClusterExists { caller });
     }
+    if !force && api.bootstrap.is_some() && api.backend.member.cluster_id().is_none() {
+        let reason = "this member creates or joins its cluster by itself, because member.toml has \
+                      `[bootstrap]`; `leasehold status` says what it waits for";
+        return Err(ApiError::NotNow { reason: reason.to_owned() });
+    }
     api.backend.init().await?;
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
@@ -158,8 +173,13 @@ async fn init(
 async fn token(
     State(api): State<Api>,
     Extension(caller): Extension<CallerName>,
+    Query(TokenQuery { invite }): Query<TokenQuery>,
 ) -> Result<Json<JoinToken>, ApiError> {
     let token = api.backend.token().await?;
+    if let Some(name) = invite {
+        // If this fails, the token still admits the member.
+        api.backend.member.invite(&name, JOIN_TOKEN_LIFETIME).await;
+    }
     tracing::info!(
         target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
         what = "cluster token"

@@ -185,6 +185,9 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
         let outcome = ConfigOutcome { revision: before.number, applied: false, effect };
         return Ok(Changed { tag, outcome, warnings, side_effects });
     }
+    if let Some(bootstrap) = &api.bootstrap {
+        api.backend.read(|view| bootstrap.check_formed(view.globals()))?;
+    }
     // The first line names the revision, and does not belong to the text.
     let (_, text) = ops_config::split_heading(&text);
     encrypt_secrets(&mut settings, text, &api.backend.cluster_key()?);

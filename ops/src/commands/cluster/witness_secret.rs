@@ -1,0 +1,27 @@
+//! `leasehold cluster witness-secret`: derives the `[bootstrap]` secret of a witness.
+
+use anyhow::{Context, Result, anyhow, ensure};
+use clap::Args;
+use ops_daemon::bootstrap::BootstrapSecret;
+use std::path::PathBuf;
+
+#[derive(Debug, Args)]
+pub(crate) struct WitnessSecretArguments {
+    /// The name of the witness in `bootstrap.members`
+    name: String,
+    /// The file with the secret of the cluster
+    #[arg(long, value_name = "FILE")]
+    secret_file: PathBuf,
+}
+
+pub(super) fn run(
+    WitnessSecretArguments { name, secret_file }: &WitnessSecretArguments,
+) -> Result<()> {
+    let path = secret_file.display();
+    let text =
+        std::fs::read_to_string(secret_file).with_context(|| format!("cannot read {path}"))?;
+    let secret = BootstrapSecret::parse(&text).map_err(|reason| anyhow!("{path}: {reason}"))?;
+    ensure!(!secret.is_derived(), "{path} has the secret of a witness; use the file of a server");
+    println!("{}", secret.key_of(name));
+    Ok(())
+}
