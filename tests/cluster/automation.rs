@@ -120,3 +120,41 @@ fn a_reinstalled_server_creates_no_second_cluster_and_joins_as_advised() -> Resu
     cluster.members[0].succeed(&["cluster", "init", "--force"])?;
     Ok(())
 }
+
+#[test]
+fn a_reinstalled_member_replaces_its_old_entry_with_a_token_from_before_a_restart() -> Result<()> {
+    let mut cluster = Cluster::start(3, false)?;
+    let token = cluster.join_token()?;
+    cluster.members[0].stop()?;
+    cluster.members[0].start()?;
+    cluster.wait_level()?;
+    let peer = cluster.members[1].addresses.peer.to_string();
+    let rejoin = ["cluster", "rejoin", "--peer", &peer, "--yes"];
+    let mut reinstall_and_join = || {
+        let third = &mut cluster.members[2];
+        third.kill()?;
+        fs::remove_dir_all(third.data_dir())?;
+        third.start()?;
+        third.command_with_input(&rejoin, &token)
+    };
+    let joined = reinstall_and_join()?;
+    ensure!(joined.status.success(), "{joined:?}");
+    refused(&reinstall_and_join()?, &["token is not valid"])?;
+    let members = status(&cluster.members[0])?["members"].as_array().cloned().unwrap_or_default();
+    assert_eq!(Vec::from_iter(members.iter().map(|it| it["id"].to_string())), ["1", "2", "4"]);
+    cluster.members[0].succeed(&["cluster", "remove", "3", "--yes"]).map(drop)
+}
+
+#[test]
+fn two_clusters_that_meet_both_report_it() -> Result<()> {
+    let mut cluster = Cluster::start(2, false)?;
+    cluster.members[0].kill()?;
+    fs::remove_dir_all(cluster.members[0].data_dir())?;
+    cluster.members[0].start()?;
+    cluster.members[0].succeed(&["cluster", "init", "--force"])?;
+    cluster.members.iter().try_for_each(|member| {
+        wait::success(|| {
+            refused(&member.command(&["status", "--check"])?, &["second `cluster init`"])
+        })
+    })
+}

@@ -43,7 +43,11 @@ pub(crate) fn problem(at: &MemberProcess, kind: &str) -> Result<String> {
 pub(crate) fn has_no_problem(at: &MemberProcess) -> Result<()> {
     wait::success(|| {
         let text = at.succeed(&["status", "--check"])?;
-        ensure!(text == "All clients are served.\n", "{text}");
+        // The second line is about redundancy.
+        ensure!(
+            text.starts_with("All clients are served.\n") && text.lines().count() <= 2,
+            "{text}"
+        );
         ensure!(at.metric("leasehold_all_served", &[])? == Some(1.0));
         Ok(())
     })

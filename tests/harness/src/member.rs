@@ -330,6 +330,14 @@ impl MemberProcess {
         Ok(status)
     }
 
+    /// Sends SIGTERM, and does not wait.
+    ///
+    /// # Errors
+    /// The process does not run.
+    pub fn terminate(&self) -> Result<()> {
+        self.signal(Signal::SIGTERM)
+    }
+
     /// Pauses the process (SIGSTOP), as if its host did not respond.
     ///
     /// # Errors

@@ -1,0 +1,156 @@
+//! `cluster can-stop`, relay coverage, and drains that end by themselves.
+
+use anyhow::{Result, ensure};
+use serde_json::Value;
+use tests::cluster::{Cluster, NETWORK, NETWORK6, has_its_share, seen};
+use tests::member::MemberProcess;
+use tests::wait;
+
+use crate::formation::refused;
+use crate::subscribers::Subscribers;
+
+pub(crate) fn wait_until_redundant(cluster: &Cluster) -> Result<()> {
+    wait::success(|| {
+        let (_, body) = cluster.members[0].get("/v1/cluster/redundancy")?;
+        ensure!(serde_json::from_str::<Value>(&body)?["redundant"] == true, "{body}");
+        Ok(())
+    })
+}
+
+fn cannot_stop(member: &MemberProcess, words: &[&str]) -> Result<()> {
+    refused(&member.command(&["cluster", "can-stop"])?, words)
+}
+
+fn coverage(at: &MemberProcess) -> Result<Vec<String>> {
+    let listed = at.succeed(&["cluster", "relays", "--output", "csv"])?;
+    let columns = |line: &str| Vec::from_iter(line.split(',').step_by(3).take(2)).join(" ");
+    Ok(listed.lines().skip(1).map(columns).collect())
+}
+
+#[test]
+fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected() -> Result<()> {
+    let mut cluster = Cluster::start6(2, false, &format!("{NETWORK}{NETWORK6}"))?;
+    wait_until_redundant(&cluster)?;
+    let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
+    assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10]);
+    assert_eq!(coverage(&cluster.members[1])?, ["127.0.1.1 covered", "2001:db8:1::1 covered"]);
+    assert!(cluster.members[0].succeed(&["status"])?.contains("\nRedundant"));
+
+    v6.forward_to(&cluster, &[0]);
+    assert_eq!(v6.serve(10)?, 10);
+    let reason = ["Relay agent 2001:db8:1::1 reaches only m1"];
+    cannot_stop(&cluster.members[0], &reason)?;
+    refused(&cluster.members[1].command(&["cluster", "drain", "m1"])?, &[reason[0], "--force"])?;
+    assert!(cluster.members[0].succeed(&["status", "--check"])?.contains(reason[0]));
+    assert_eq!(
+        cluster.members[0].metric("leasehold_member_can_stop", &["member=\"1\""])?,
+        Some(0.0)
+    );
+    cluster.members[1].succeed(&["cluster", "can-stop"])?;
+
+    // The evidence survives a restart of both, and counts as an outage while the one server is down.
+    for member in &mut cluster.members {
+        member.stop()?;
+    }
+    cluster.members[1].start()?;
+    cluster.wait_ready()?;
+    refused(&cluster.members[1].command(&["status", "--check"])?, &["reaches no server"])?;
+    cluster.members[0].start()?;
+    wait::success(|| cannot_stop(&cluster.members[0], &reason))?;
+
+    cluster.apply(&format!(
+        "[cluster]\nsingle_server_relays = [\"2001:db8::/32\"]\n{NETWORK}{NETWORK6}"
+    ))?;
+    wait_until_redundant(&cluster)?;
+    cluster.apply(&format!("{NETWORK}{NETWORK6}"))?;
+    cannot_stop(&cluster.members[0], &reason)?;
+    v6.forward_to(&cluster, &[0, 1]);
+    assert_eq!(v6.serve(1)?, 1);
+    cluster.members[0].succeed(&["cluster", "can-stop"])?;
+
+    v4.deaf_to = Some(*cluster.members[1].addresses.dhcp.ip());
+    assert_eq!(v4.serve(40)?, 40);
+    cannot_stop(&cluster.members[0], &["127.0.1.1 reaches only m1", "replies from m2"])?;
+    cluster.members[0].succeed(&["cluster", "drain", "--force", "--wait", "0s"]).map(drop)
+}
+
+#[test]
+fn the_last_server_of_a_family_is_not_drained_and_its_stop_is_an_outage() -> Result<()> {
+    let mut cluster = Cluster::unformed(2, false)?;
+    cluster.members[1].serve_ipv6()?;
+    let mut cluster = cluster.started(&format!("{NETWORK}{NETWORK6}"))?;
+    cannot_stop(&cluster.members[1], &["No other server serves DHCPv6", "[dhcp6]"])?;
+    refused(&cluster.members[1].command(&["cluster", "drain"])?, &["DHCPv6"])?;
+    cluster.members[1].stop()?;
+    wait::success(|| refused(&cluster.members[0].command(&["status", "--check"])?, &["IPv6"]))
+}
+
+fn wait_for_drain(at: &MemberProcess, id: u64, is_drained: bool) -> Result<()> {
+    wait::success(|| {
+        let member = seen(at, id)?;
+        let is_reached = match is_drained {
+            true => member["drain"]["done"] == true,
+            false => member["drain"].is_null() && member["drained_until_restart"].is_null(),
+        };
+        ensure!(is_reached && member["drain_suspended_by"].is_null(), "{member}");
+        Ok(())
+    })
+}
+
+#[test]
+fn a_drain_is_suspended_while_the_last_server_is_stopped_and_can_end_with_a_restart() -> Result<()>
+{
+    let mut cluster = Cluster::start6(2, false, &format!("{NETWORK}{NETWORK6}"))?;
+    has_its_share(&cluster.members[0], 2)?;
+    cluster.members[0].succeed(&["cluster", "drain", "m2", "--until-restart"])?;
+    cannot_stop(&cluster.members[0], &["m2 is drained", "cluster undrain 2"])?;
+    ensure!(cluster.members[0].stop()?.success());
+    let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
+    cluster.wait_ready()?;
+    assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10], "{}", cluster.last_words());
+    assert!(cluster.members[1].succeed(&["status"])?.contains("The drain of m2 is suspended"));
+
+    cluster.members[0].start()?;
+    wait_for_drain(&cluster.members[0], 2, true)?;
+    cluster.members[1].stop()?;
+    cluster.members[1].start()?;
+    wait_for_drain(&cluster.members[0], 2, false)?;
+    wait_until_redundant(&cluster)?;
+
+    wait::success(|| {
+        let (_, events) = cluster.members[0].get("/v1/cluster/events")?;
+        let kinds = "member_joined member_started member_stopped leader_elected drain_started \
+                     drain_suspended drain_ended";
+        kinds.split(' ').try_for_each(|kind| {
+            ensure!(events.contains(kind), "no {kind} in {events}");
+            Ok(())
+        })
+    })
+}
+
+#[test]
+#[ignore = "test-system/load: generates load"]
+fn a_kill_at_any_step_of_a_suspension_is_recovered() -> Result<()> {
+    let mut cluster = Cluster::start(2, false)?;
+    has_its_share(&cluster.members[0], 2)?;
+    cluster.members[0].succeed(&["cluster", "drain", "m2"])?;
+    let mut clients = Subscribers::v4(&cluster, 1)?;
+    for (millis, stops_both) in
+        [(0, true), (5, false), (20, false), (60, true), (150, false), (400, false)]
+    {
+        for member in &cluster.members[..if stops_both { 2 } else { 1 }] {
+            member.terminate()?;
+        }
+        wait::hold(std::time::Duration::from_millis(millis));
+        if stops_both {
+            ensure!(cluster.members[1].stop()?.success());
+            cluster.members[1].start()?;
+        }
+        cluster.members[0].kill()?;
+        cluster.members[0].start()?;
+        cluster.wait_level()?;
+        wait_for_drain(&cluster.members[0], 2, true)?;
+        assert_eq!(clients.serve(10)?, 10, "after {millis} ms");
+    }
+    Ok(())
+}
