@@ -78,6 +78,9 @@ impl Provider {
         let [nonce, mut claims, user_info]: [Value; 3] =
             serde_json::from_slice(&BASE64.decode(code)?)?;
         self.user_info = user_info;
+        if claims.get("rotate_key").is_some() {
+            self.key = KeyPair::generate_for(&PKCS_ED25519)?;
+        }
         if self.user_info.is_object() {
             self.user_info["sub"] = SUBJECT.into();
         }

@@ -130,3 +130,18 @@ fn token_and_link_cookies_are_secure_behind_a_tls_proxy() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn a_refused_user_info_a_new_key_and_a_group_overage_are_handled() -> Result<()> {
+    let cluster = start("")?;
+    let check = |claims: Value, user_info: Value, status: u16, text: &str| {
+        let [_, response] = sign_in(&cluster.members[0], &claims, &user_info)?;
+        let has_text = response.body.to_string().contains(text);
+        ensure!(response.status == status && has_text, "{claims}: {response:?}");
+        Ok(())
+    };
+    check(json!({"groups": [EMAIL]}), json!(401), 200, SUBJECT)?;
+    check(json!({"preferred_username": "anna"}), json!(401), 503, "")?;
+    check(json!({"groups": [EMAIL], "rotate_key": true}), json!({}), 200, SUBJECT)?;
+    check(json!({"_claim_names": {"groups": "src1"}}), json!({}), 403, "app roles")
+}

@@ -42,9 +42,21 @@ impl Person {
         }
     }
 
-    /// True if these claims have a name and groups.
-    pub(crate) fn is_complete(claims: &[Value], config: &OidcConfig) -> bool {
-        name(claims, config).is_some() && find(claims, &config.groups_claim).is_some()
+    /// True if these claims have a name.
+    pub(crate) fn has_name(claims: &[Value], config: &OidcConfig) -> bool {
+        name(claims, config).is_some()
+    }
+
+    /// True if these claims have the groups.
+    pub(crate) fn has_groups(claims: &[Value], config: &OidcConfig) -> bool {
+        find(claims, &config.groups_claim).is_some()
+    }
+
+    /// True if the provider refers to another source for the groups (OpenID Connect Core section
+    /// 5.6.2), as Entra ID does above 200 groups.
+    pub(crate) fn has_groups_elsewhere(claims: &[Value], config: &OidcConfig) -> bool {
+        let refers = |set: &Value| set["_claim_names"].get(&config.groups_claim).is_some();
+        !Person::has_groups(claims, config) && claims.iter().any(refers)
     }
 }
 

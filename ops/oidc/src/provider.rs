@@ -48,6 +48,13 @@ pub enum SignInError {
          address at the provider, then sign in again"
     )]
     UnverifiedEmail(String),
+    /// The provider has sent a reference in place of the groups.
+    #[error(
+        "the provider has left out the groups of {0}, because there are too many (group overage). \
+         At the provider, send only the groups that are assigned to this application, or use app \
+         roles with `groups_claim = \"roles\"`"
+    )]
+    GroupOverage(String),
 }
 
 /// The random values of one sign-in. Each has 43 to 128 letters or digits.
@@ -181,11 +188,19 @@ impl Provider {
             }
             other => unusable(other),
         })?;
-        let verified = self.verify(&client, &tokens, attempt, now)?;
+        let verified = match self.verify(&client, &tokens, attempt, now) {
+            // The provider may have rotated its key (OpenID Connect Core section 10.1.1).
+            Err(SignInError::Invalid(_)) if discovery.at != now => {
+                let renewed = self.fetch_discovery(files, now)?;
+                self.verify(&self.client(&renewed, files)?, &tokens, attempt, now)?
+            }
+            verified => verified?,
+        };
         let mut claims = vec![serde_json::to_value(&verified).map_err(unusable)?];
         // Many providers keep the ID token short, and have the other claims at this endpoint.
         let subject = Some(verified.subject().clone());
-        let is_complete = Person::is_complete(&claims, &self.config);
+        let has_groups = Person::has_groups(&claims, &self.config);
+        let is_complete = has_groups && Person::has_name(&claims, &self.config);
         let email_selects_role = self.config.groups_claim == EMAIL;
         if (!is_complete || email_selects_role && email::is_verified(&claims).is_none())
             && let Ok(request) = client.user_info(tokens.access_token().clone(), subject)
@@ -197,13 +212,17 @@ impl Provider {
                 // Some providers deny UserInfo to a client, so the claim is absent. Any other
                 // failure could hide `email_verified: false`.
                 Err(UserInfoError::Response(status, ..))
-                    if is_complete && matches!(status.as_u16(), 401 | 403) => {}
+                    if (has_groups || Person::has_groups_elsewhere(&claims, &self.config))
+                        && matches!(status.as_u16(), 401 | 403) => {}
                 Err(error) => return Err(unusable(error)),
             }
         }
         let person = Person::of(&claims, &self.config);
         if email_selects_role && email::is_verified(&claims) == Some(false) {
             return Err(SignInError::UnverifiedEmail(person.name));
+        }
+        if Person::has_groups_elsewhere(&claims, &self.config) {
+            return Err(SignInError::GroupOverage(person.name));
         }
         Ok(person)
     }
@@ -238,17 +257,23 @@ impl Provider {
         files: &ProviderFiles,
         now: SystemTime,
     ) -> Result<Arc<Discovery>, SignInError> {
-        let last = || self.discovery.lock().unwrap_or_else(PoisonError::into_inner);
         let is_fresh = |known: &Arc<Discovery>| {
             now.duration_since(known.at).is_ok_and(|age| age < DISCOVERY_LIFETIME)
         };
-        if let Some(known) = last().clone().filter(is_fresh) {
-            return Ok(known);
-        }
+        let known = self.discovery.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        known.filter(is_fresh).map_or_else(|| self.fetch_discovery(files, now), Ok)
+    }
+
+    fn fetch_discovery(
+        &self,
+        files: &ProviderFiles,
+        now: SystemTime,
+    ) -> Result<Arc<Discovery>, SignInError> {
         let transport = Transport::new(files.authority.as_deref());
         let issuer = IssuerUrl::new(self.config.issuer.clone()).map_err(unusable)?;
         let metadata = CoreProviderMetadata::discover(&issuer, &transport).map_err(unusable)?;
-        Ok(Arc::clone(last().insert(Arc::new(Discovery { at: now, metadata, transport }))))
+        let mut last = self.discovery.lock().unwrap_or_else(PoisonError::into_inner);
+        Ok(Arc::clone(last.insert(Arc::new(Discovery { at: now, metadata, transport }))))
     }
 
     fn client(&self, discovery: &Discovery, files: &ProviderFiles) -> Result<Client, SignInError> {
