@@ -1,4 +1,4 @@
-//! Unverified email addresses, and cookies behind a TLS proxy.
+//! Single sign-on, and the sessions of browsers.
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
@@ -18,12 +18,18 @@ struct Response {
 }
 
 fn start(keys: &str) -> Result<Cluster> {
-    let (mut cluster, issuer) = (Cluster::unformed(1, false)?, oidc_provider::start()?);
-    cluster.members[0].extend_config(&format!(
-        "[admin.oidc]\nissuer = '{issuer}'\nclient_id = '{CLIENT_ID}'\n{keys}\n\
-         [[admin.oidc.group]]\nname = '{EMAIL}'\nrole = 'admin'\n"
-    ))?;
-    cluster.members[0].start()?;
+    start_servers(1, keys)
+}
+
+fn start_servers(count: u64, keys: &str) -> Result<Cluster> {
+    let (mut cluster, issuer) = (Cluster::unformed(count, false)?, oidc_provider::start()?);
+    for member in &mut cluster.members {
+        member.extend_config(&format!(
+            "[admin.oidc]\nissuer = '{issuer}'\nclient_id = '{CLIENT_ID}'\n{keys}\n\
+             [[admin.oidc.group]]\nname = '{EMAIL}'\nrole = 'admin'\n"
+        ))?;
+        member.start()?;
+    }
     Ok(cluster)
 }
 
@@ -52,7 +58,15 @@ fn call(
 
 /// Returns the responses to both steps.
 fn sign_in(member: &MemberProcess, id_token: &Value, user_info: &Value) -> Result<[Response; 2]> {
-    let begun = call(member, ("POST", "/sign-in/oidc"), &[], None)?;
+    sign_in_across([member, member], id_token, user_info)
+}
+
+fn sign_in_across(
+    [first, member]: [&MemberProcess; 2],
+    id_token: &Value,
+    user_info: &Value,
+) -> Result<[Response; 2]> {
+    let begun = call(first, ("POST", "/sign-in/oidc"), &[], None)?;
     ensure!(begun.status == 200, "{begun:?}");
     let url = begun.body["url"].as_str().unwrap_or_default();
     let code = oidc_provider::code(parameter(url, "nonce")?, id_token, user_info);
@@ -144,4 +158,51 @@ fn a_refused_user_info_a_new_key_and_a_group_overage_are_handled() -> Result<()>
     check(json!({"preferred_username": "anna"}), json!(401), 503, "")?;
     check(json!({"groups": [EMAIL], "rotate_key": true}), json!({}), 200, SUBJECT)?;
     check(json!({"_claim_names": {"groups": "src1"}}), json!({}), 403, "app roles")
+}
+
+fn status_with(member: &MemberProcess, cookie: &str) -> Result<u16> {
+    Ok(call(member, ("GET", "/v1/tokens"), &[("cookie", cookie)], None)?.status)
+}
+
+fn sign_in_with_token(member: &MemberProcess) -> Result<String> {
+    let headers = [("authorization", &*member.authorization()?)];
+    Ok(call(member, ("POST", "/sign-in"), &headers, None)?.cookie)
+}
+
+fn sign_out(member: &MemberProcess, cookie: &str) -> Result<()> {
+    call(member, ("DELETE", "/sign-in"), &[("cookie", cookie)], None).map(drop)
+}
+
+#[test]
+fn a_session_works_at_every_member_until_its_sign_out() -> Result<()> {
+    let mut cluster = start_servers(2, "")?;
+    cluster.form()?;
+    let [first, second] = [&cluster.members[0], &cluster.members[1]];
+    let [_, person] = sign_in_across([second, first], &json!({"groups": [EMAIL]}), &json!({}))?;
+    let (ended, kept) = ([person.cookie, sign_in_with_token(first)?], sign_in_with_token(first)?);
+    for cookie in &ended {
+        ensure!([status_with(second, cookie)?, status_with(first, cookie)?] == [200, 200]);
+        sign_out(second, cookie)?;
+    }
+    cluster.members[0].stop()?;
+    cluster.members[0].start()?;
+    let [first, second] = [&cluster.members[0], &cluster.members[1]];
+    for cookie in &ended {
+        ensure!([status_with(first, cookie)?, status_with(second, cookie)?] == [401, 401]);
+    }
+    ensure!(status_with(first, &kept)? == 200);
+    Ok(())
+}
+
+#[test]
+fn a_local_session_ends_in_every_spelling() -> Result<()> {
+    let cluster = start("")?;
+    let member = &cluster.members[0];
+    let cookie = sign_in_with_token(member)?;
+    let respelled = cookie.replacen('=', "=0", 1);
+    ensure!(status_with(member, &respelled)? == 200);
+    sign_out(member, &cookie)?;
+    let next = sign_in_with_token(member)?;
+    ensure!([status_with(member, &respelled)?, status_with(member, &next)?] == [401, 200]);
+    Ok(())
 }

@@ -70,6 +70,7 @@ def process_of(data):
 
 def sign_in(browser, cluster):
     browser.driver.get(cluster.url)
+    browser.see("which serves clients.")
     browser.fill("Token", "wrong")
     browser.press("Sign in")
     browser.see("This token is unknown.")
@@ -348,25 +349,21 @@ def stop_the_member(browser, cluster):
         browser.heading("All clients were served at")
         browser.check("now-stale")
         if cluster.program:
-            use_another_console(browser, cluster)
+            use_another_console(browser)
     finally:
         os.kill(member, signal.SIGCONT)
     browser.until("the page is live", lambda: "Not live since" not in browser.driver.find_element(By.TAG_NAME, "body").text)
     browser.heading("All clients are served")
 
 
-def use_another_console(browser, cluster):
-    """The page of the silent member leads to the console of the other server, which needs a token of its own."""
+def use_another_console(browser):
+    """The page of the silent member leads to the console of the other server, where the session is valid too."""
     page = browser.driver.current_window_handle
     browser.press("the console of dhcp-b")
     browser.driver.switch_to.window(browser.until("another tab", lambda: [one for one in browser.driver.window_handles if one != page])[0])
     browser.look()
-    browser.see("You reach dhcp-b, which serves clients.")
-    secret = (cluster.data.parent.parent / "dhcp-b" / "data" / "authorization").read_text().split()[-1]
-    browser.fill("Token", secret + Keys.ENTER)
     browser.heading("All clients are served, by dhcp-b alone")
     browser.see("dhcp-a has not answered")
-    press_sign_out(browser)
     browser.driver.close()
     browser.driver.switch_to.window(page)
 

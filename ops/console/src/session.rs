@@ -2,13 +2,14 @@
 //!
 //! Scripts and files of the browser must not get the secret of a token, and a stolen cookie must
 //! expire. So the value has the name of the token, the end of the session, and a code that only
-//! this member can compute (HMAC). The member stores nothing, so a restart signs nobody out.
+//! needs a key (HMAC). A member accepts it if it has that key, or if the cluster lists the
+//! [hash](Claim::hash) of the value.
 //!
 //! The code covers the hash of the token. So a session ends with its token, even if a new token
 //! gets the same name.
 
 use hmac::{Hmac, KeyInit, Mac};
-use sha2::Sha256;
+use sha2::{Digest, Sha256};
 
 /// A session ends after this time, in seconds.
 pub const LIFETIME_SECONDS: u64 = 8 * 3600;
@@ -44,6 +45,13 @@ impl Claim<'_> {
             *octet = u8::from_str_radix(&digits[2 * position..2 * position + 2], 16).ok()?;
         }
         Some(Claim { token, until: until.parse().ok()?, code })
+    }
+
+    /// Returns the hash that identifies this session of the holder `scope`. All spellings of a value
+    /// have the same one.
+    pub fn hash(&self, scope: &str) -> [u8; 32] {
+        let text = format!("{} {} {scope}{}", self.until, scope.len(), self.token);
+        Sha256::new().chain_update(self.code).chain_update(text).finalize().into()
     }
 
     /// Returns true if this member made the value for the token with this hash, and it has not

@@ -270,6 +270,14 @@ impl<T: LedgerTable> Applying<'_, T> {
                 Ok(Outcome::Done { count: was_valid.into() })
             }
             Command::PlanDrain { member, plan } => self.plan_drain(member, plan),
+            Command::BeginConsoleSession { hash, session, now_seconds } => {
+                self.table.globals_mut().console_sessions.add(hash, session, now_seconds);
+                Ok(Outcome::Done { count: 1 })
+            }
+            Command::EndConsoleSessions(hashes) => {
+                self.table.globals_mut().console_sessions.remove(&hashes);
+                Ok(Outcome::Done { count: 1 })
+            }
             Command::SetSalt(salt) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
             }

@@ -38,6 +38,7 @@ pub use apply::{
     may_promise,
 };
 pub use cluster::buckets::{BUCKETS_LEN, BucketMap, bucket_of};
+pub use cluster::console_sessions::{ConsoleSession, ConsoleSessions};
 pub use cluster::drain_plan::DrainPlan;
 pub use cluster::globals::{ContactLoss, Fingerprint, Globals, MemberRecord, Role};
 pub use cluster::join_tokens::JoinTokens;

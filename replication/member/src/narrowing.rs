@@ -108,6 +108,8 @@ impl Narrowing {
             | Command::AddJoinToken { .. }
             | Command::TakeJoinToken(_)
             | Command::PlanDrain { .. }
+            | Command::BeginConsoleSession { .. }
+            | Command::EndConsoleSessions(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

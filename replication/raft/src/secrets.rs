@@ -65,6 +65,11 @@ impl ClusterKey {
         self.encrypt(b"reconfigure", &[0; 16])
     }
 
+    /// Returns the secret that protects a single sign-on in progress. It is the same on all servers.
+    pub fn sign_in_secret(&self) -> Octets {
+        self.encrypt(b"sign-in", &[0; 16])
+    }
+
     /// Encrypts the keys of DNS servers, and the secrets of requestors and hooks. The source text
     /// is left as it is.
     pub fn encrypt_settings(&self, settings: &mut Settings) {

@@ -23,10 +23,10 @@ use replication_ledger::{
     VendorClass, Version, Vpn, VpnAddress, VpnNumber, VpnRange, WallClock,
 };
 use replication_ledger::{
-    AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, DrainPlan, Host6,
-    IdentifyBy, JoinTokens, LifetimeOverrides, Lifetimes, MacSource, MemberChange, OptionValue6,
-    PoolRules6, Prefix6, PrefixPool, Range6, RecentEnds, RequestorSettings6, Reservation6,
-    Settings6, Subnet6,
+    AddressPool6, Class6, ClassFamily, ClassLimits6, ClientRules6, Conditional6, ConsoleSession,
+    ConsoleSessions, DrainPlan, Host6, IdentifyBy, JoinTokens, LifetimeOverrides, Lifetimes,
+    MacSource, MemberChange, OptionValue6, PoolRules6, Prefix6, PrefixPool, Range6, RecentEnds,
+    RequestorSettings6, Reservation6, Settings6, Subnet6,
 };
 use std::collections::VecDeque;
 
@@ -38,7 +38,7 @@ fields! {
         since 7: 18 tokens, 19 has_legacy_output, 20 imports, 21 mclt_index, 22 vacated,
             23 resumed, 24 host_lease_seconds_max, 25 spaces, 26 configured_keys,
             27 host_valid_seconds_max;
-        since 8: 28 recent_ends, 29 join_tokens, 30 drain_plans;
+        since 8: 28 recent_ends, 29 join_tokens, 30 drain_plans, 31 console_sessions;
     }
     ConfiguredKeys { since 7: 1 pools, 2 reservations; }
     AnnouncedImport { since 7: 1 index, 2 until, 3 ranges; }
@@ -219,7 +219,9 @@ variants! {
             38 Announce { member, change },
             39 AddJoinToken { hash, until },
             40 TakeJoinToken(hash),
-            41 PlanDrain { member, plan };
+            41 PlanDrain { member, plan },
+            42 BeginConsoleSession { hash, session, now_seconds },
+            43 EndConsoleSessions(hashes);
     }
     TakeOver { since 7: 0 Nothing, 1 Dhcpd, 2 Unowned, 3 All; }
     ClassFamily { since 7: 0 Ipv4, 1 Ipv6, 2 All; }
@@ -268,6 +270,7 @@ variants! {
 }
 
 // These have the same bytes in all versions. Most are written for each lease.
+plain! { ConsoleSession, ConsoleSessions }
 plain! { DrainPlan, JoinTokens, MemberChange, Prefix6, Range6, RecentEnds }
 plain! {
     AddressRange, Bind, BucketMap, Checksum, ClientKey, ConfigChange, ContactLoss, DnsResult,

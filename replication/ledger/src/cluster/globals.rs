@@ -2,9 +2,9 @@
 //! and stored as a whole.
 
 use crate::{
-    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, DrainPlan, EventId,
-    JoinTokens, LeaseKey, LogTime, MemberId, Octets, OwnershipMap, RecentEnds, Resumed, Session,
-    Settings, Spaces, Timestamp, Tokens, Version, VpnNumber, WallClock,
+    AnnouncedImport, Assertion, BucketMap, Checksum, ConfiguredKeys, Conflict, ConsoleSessions,
+    DrainPlan, EventId, JoinTokens, LeaseKey, LogTime, MemberId, Octets, OwnershipMap, RecentEnds,
+    Resumed, Session, Settings, Spaces, Timestamp, Tokens, Version, VpnNumber, WallClock,
 };
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -144,6 +144,8 @@ pub struct Globals {
     pub join_tokens: JoinTokens,
     /// The drains that end or resume after a restart.
     pub drain_plans: BTreeMap<MemberId, DrainPlan>,
+    /// The browsers that are signed in.
+    pub console_sessions: ConsoleSessions,
 }
 
 impl Globals {

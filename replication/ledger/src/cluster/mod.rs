@@ -1,6 +1,7 @@
 //! The state of the cluster: members, client buckets and partner-down.
 
 pub(crate) mod buckets;
+pub(crate) mod console_sessions;
 pub(crate) mod drain_plan;
 pub(crate) mod globals;
 pub(crate) mod join_tokens;

@@ -295,6 +295,17 @@ pub enum Command {
         /// The plan; the default one plans nothing.
         plan: crate::DrainPlan,
     },
+    /// Signs a browser in.
+    BeginConsoleSession {
+        /// The hash of its cookie.
+        hash: Fingerprint,
+        /// The session.
+        session: crate::ConsoleSession,
+        /// The sender's time in seconds since 1970. Sessions that ended before it are removed.
+        now_seconds: u64,
+    },
+    /// Ends the console sessions with these hashes.
+    EndConsoleSessions(Vec<Fingerprint>),
 }
 
 impl Command {

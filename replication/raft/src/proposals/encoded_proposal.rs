@@ -118,10 +118,11 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::AddJoinToken { .. }
         | Command::TakeJoinToken(_)
         | Command::PlanDrain { .. }
+        | Command::BeginConsoleSession { .. }
         | Command::AssertLostEntries
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,
-        Command::RecordTokenUses(_) => Proposes::Members,
+        Command::RecordTokenUses(_) | Command::EndConsoleSessions(_) => Proposes::Members,
         Command::ContactRestored { member, .. } | Command::Announce { member, .. } => {
             Proposes::Only(*member)
         }

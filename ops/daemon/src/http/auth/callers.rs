@@ -3,6 +3,7 @@
 //! It reads only what this member has applied, so it needs no quorum.
 
 use super::oidc::SingleSignOn;
+use super::sessions::{Holder, SignedOut};
 use super::token_store::{TokenFiles, TokenStore};
 use super::token_uses::TokenUses;
 use super::tokens::{self, LOCAL};
@@ -12,8 +13,8 @@ use crate::running_member::RunningMember;
 use axum::http::{HeaderMap, header};
 use ops_api::tokens::{Permission, TokenEntry, TokenScope, TokenState};
 use ops_console::links::Links;
-use ops_console::session::{self, Claim};
-use replication_ledger::{LedgerView, SecretHash, Token};
+use ops_console::session::Claim;
+use replication_ledger::{Fingerprint, LedgerView, SecretHash, Token};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -24,6 +25,15 @@ pub(crate) struct Callers {
     pub(crate) single_sign_on: Option<Arc<SingleSignOn>>,
     uses: Mutex<TokenUses>,
     links: Mutex<Links>,
+    signed_out: Mutex<SignedOut>,
+}
+
+/// A valid session of a browser.
+pub(crate) struct OpenSession {
+    pub(crate) caller: Caller,
+    pub(crate) hash: Fingerprint,
+    /// Its end, in seconds since 1970.
+    pub(crate) until: u64,
 }
 
 /// The holder of a valid token.
@@ -54,6 +64,7 @@ impl Callers {
             single_sign_on: None,
             uses: Mutex::default(),
             links: Mutex::default(),
+            signed_out: Mutex::default(),
         }
     }
 
@@ -64,6 +75,10 @@ impl Callers {
 
     pub(super) fn uses(&self) -> MutexGuard<'_, TokenUses> {
         self.uses.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn signed_out(&self) -> MutexGuard<'_, SignedOut> {
+        self.signed_out.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the tokens for whose hash and name `is_wanted` holds, without `local`.
@@ -154,23 +169,28 @@ impl Callers {
         tokens::hash_text(&self.files.in_force().local)
     }
 
-    /// Returns the value of the cookie with which this caller is signed in until then.
-    pub(crate) fn seal_session(&self, caller: &Caller, until: u64) -> String {
-        session::seal(&self.session_key(), &caller.name, &tokens::hash_text(&caller.hash), until)
+    /// Returns what binds a cookie to the token with this hash.
+    pub(super) fn holder(&self, hash: &SecretHash) -> Holder {
+        let purpose = tokens::hash_text(hash);
+        // Each member has its own `local`.
+        let is_local = *hash == self.files.in_force().local;
+        let scope = if is_local { LOCAL.to_owned() } else { purpose.clone() };
+        Holder { key: self.session_key(), purpose, scope }
     }
 
-    /// Returns the caller in this value of a cookie, and the end of the session. `now` is in
-    /// seconds since 1970.
-    pub(crate) fn open_session(&self, value: &str, now: u64) -> Option<(Caller, u64)> {
-        let person = self.single_sign_on.as_ref().and_then(|it| it.open_session(self, value, now));
+    /// Returns the session in this value of a cookie. `now` is in seconds since 1970.
+    pub(crate) fn open_session(&self, value: &str, now: u64) -> Option<OpenSession> {
+        let claim = Claim::parse(value)?;
+        let person = self.single_sign_on.as_ref().and_then(|it| it.open_session(self, &claim, now));
         if person.is_some() {
             return person;
         }
-        let (claim, key) = (Claim::parse(value)?, self.session_key());
         let named = self.list(|_, name| name == claim.token).into_iter().map(|(hash, _)| hash);
-        let mut hashes = named.chain((claim.token == LOCAL).then(|| self.files.in_force().local));
-        let hash = hashes.find(|hash| claim.is_valid(&key, &tokens::hash_text(hash), now))?;
-        Some((self.find_in_use(hash)?, claim.until))
+        let mut tokens = named.chain((claim.token == LOCAL).then(|| self.files.in_force().local));
+        tokens.find_map(|token| {
+            let hash = self.check_session(&claim, &self.holder(&token), now)?;
+            Some(OpenSession { caller: self.find_in_use(token)?, hash, until: claim.until })
+        })
     }
 
     /// Makes a link for this caller and returns its secret.

@@ -19,6 +19,8 @@ use std::time::{Duration, Instant};
 
 /// The delay of a refusal because of a missing token. It makes guessing slow.
 pub(crate) const REFUSAL_DELAY: Duration = Duration::from_secs(1);
+/// The time for this member to apply a session that has just begun at another one.
+const NEW_SESSION_DELAY: Duration = Duration::from_millis(250);
 /// The longest path in the log about a refused call, in characters.
 const LOGGED_PATH_LEN: usize = 100;
 
@@ -38,10 +40,16 @@ pub(crate) async fn admit(
     request: Request,
     next: Next,
 ) -> Result<Response, ApiError> {
-    let admitted = match request.headers().contains_key(header::AUTHORIZATION) {
+    let has_token = request.headers().contains_key(header::AUTHORIZATION);
+    let mut admitted = match has_token {
         true => gate.callers.admit(request.headers(), gate.permission),
         false => sign_in::admit(&gate.callers, &request, gate.permission),
     };
+    let has_cookie = sign_in::cookie_values(request.headers()).next().is_some();
+    if !has_token && has_cookie && matches!(admitted, Err(ApiError::Unauthorized)) {
+        tokio::time::sleep(NEW_SESSION_DELAY).await;
+        admitted = sign_in::admit(&gate.callers, &request, gate.permission);
+    }
     let admitted = admitted.and_then(|caller| match &caller.label {
         Some(label) if !gate.admits_limited => Err(ApiError::OutsideLabel {
             label: label.clone(),

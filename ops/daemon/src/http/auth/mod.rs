@@ -5,6 +5,7 @@ pub(crate) mod gate;
 pub(crate) mod oidc;
 pub mod old_names;
 pub(crate) mod refusals;
+mod sessions;
 pub(crate) mod sign_in;
 mod token_changes;
 pub(crate) mod token_keeper;

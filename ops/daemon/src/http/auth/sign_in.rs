@@ -4,8 +4,9 @@
 //! a cookie is accepted only from a page of this port. Calls with a token in the header
 //! `Authorization` need no such check.
 
-use super::callers::{Caller, Callers};
+use super::callers::{Caller, Callers, OpenSession};
 use super::oidc;
+use super::sessions::Holder;
 use crate::http::error::ApiError;
 use crate::http::openapi::Operation;
 use crate::http::port::CallerConnection;
@@ -46,9 +47,12 @@ pub(crate) fn routes() -> Vec<Route> {
             .returns::<SignedInUser>()
             .refuses(&[401])
             .public_route(open_link),
-        Operation::delete(SIGN_IN_PATH, "Signs a browser out: deletes the cookie")
-            .returns_nothing()
-            .public_route(end),
+        Operation::delete(
+            SIGN_IN_PATH,
+            "Signs a browser out: ends the session and deletes the cookie",
+        )
+        .returns_nothing()
+        .public_route(end),
         Operation::post(SIGN_IN_LINK_PATH, "Makes a link that signs a browser in once")
             .returns::<SignInLink>()
             .route(Read, make_link),
@@ -63,7 +67,7 @@ pub(crate) fn admit(
     needed: Permission,
 ) -> Result<Caller, ApiError> {
     let headers = request.headers();
-    let (caller, _) = session(callers, headers).ok_or(ApiError::Unauthorized)?;
+    let caller = session(callers, headers).ok_or(ApiError::Unauthorized)?.caller;
     if !request.method().is_safe() && !is_from_console(headers) {
         return Err(ApiError::ForeignPage);
     }
@@ -78,15 +82,29 @@ pub(super) fn is_from_console(headers: &HeaderMap) -> bool {
 
 /// True if the caller of a call with these headers would still be admitted.
 pub(crate) fn is_still_valid(callers: &Callers, caller: &Caller, headers: &HeaderMap) -> bool {
-    // A person has no token, only a session.
-    callers.find(caller.hash).is_some()
-        || session(callers, headers).is_some_and(|(found, _)| found.hash == caller.hash)
+    match headers.contains_key(header::AUTHORIZATION) {
+        true => callers.find(caller.hash).is_some(),
+        false => sessions(callers, headers).any(|found| found.caller.hash == caller.hash),
+    }
 }
 
-/// Returns the session in the cookies. Those of other members are ignored.
-fn session(callers: &Callers, headers: &HeaderMap) -> Option<(Caller, u64)> {
+/// Returns the valid sessions in the cookies. A browser has several if it has signed in at several
+/// members of one host.
+fn sessions(callers: &Callers, headers: &HeaderMap) -> impl Iterator<Item = OpenSession> {
     let now = now().seconds();
-    cookie_values(headers).find_map(|value| callers.open_session(value, now))
+    cookie_values(headers).filter_map(move |value| callers.open_session(value, now))
+}
+
+/// Returns the session that ends last, which is usually the newest.
+fn session(callers: &Callers, headers: &HeaderMap) -> Option<OpenSession> {
+    sessions(callers, headers).max_by_key(|session| session.until)
+}
+
+/// Ends all sessions in the cookies. A new sign-in does this too, so that an earlier role never
+/// outlives it in the cookie of another member.
+async fn end_sessions(callers: &Callers, headers: &HeaderMap) {
+    sessions(callers, headers).for_each(|it| callers.end_session(it.hash, it.until));
+    callers.publish_sign_outs().await;
 }
 
 /// Returns the values of our cookies, without those of other programs on this host.
@@ -107,14 +125,16 @@ async fn show(State(api): State<Api>, headers: HeaderMap) -> Json<SignedInUser> 
     Json(reader(&api, session))
 }
 
-pub(super) fn reader(api: &Api, session: Option<(Caller, u64)>) -> SignedInUser {
+pub(super) fn reader(api: &Api, session: Option<OpenSession>) -> SignedInUser {
     let status = api.backend.status();
     let me = status.members.into_iter().find(|member| member.id == status.me);
     let member = me.map_or_else(|| format!("member {}", status.me), |me| me.name);
     let serves = status.mode.serves();
-    let label = session.as_ref().and_then(|(caller, _)| caller.label.clone());
+    let label = session.as_ref().and_then(|session| session.caller.label.clone());
     let (name, role, until) = match session {
-        Some((Caller { name, role, .. }, until)) => (Some(name), Some(role), Some(until)),
+        Some(OpenSession { caller: Caller { name, role, .. }, until, .. }) => {
+            (Some(name), Some(role), Some(until))
+        }
         None => (None, None, None),
     };
     let single_sign_on = api.callers.single_sign_on.as_ref().map(|it| it.redirect_uri().to_owned());
@@ -131,7 +151,7 @@ async fn begin(
 ) -> Result<SignedIn, ApiError> {
     // A cookie is not enough. Otherwise a stolen one could be renewed for ever.
     let caller = api.callers.admit(&headers, Permission::Read)?;
-    Ok(sign_in(&api, &connection, &headers, caller))
+    sign_in(&api, &connection, &headers, &caller).await
 }
 
 /// Makes a link with which a browser gets the cookie for the token of this call.
@@ -153,27 +173,42 @@ async fn open_link(
     Body(link): Body<OpenedLink>,
 ) -> Result<SignedIn, ApiError> {
     let caller = api.callers.take_link(&link.secret, now().seconds());
-    Ok(sign_in(&api, &connection, &headers, caller.ok_or(ApiError::Unauthorized)?))
+    sign_in(&api, &connection, &headers, &caller.ok_or(ApiError::Unauthorized)?).await
 }
 
-fn sign_in(
+async fn sign_in(
     api: &Api,
     connection: &CallerConnection,
     headers: &HeaderMap,
-    caller: Caller,
-) -> SignedIn {
-    let until = now().seconds() + LIFETIME_SECONDS;
-    let value = api.callers.seal_session(&caller, until);
-    let cookie = cookie(api, connection, headers, COOKIE, &value, LIFETIME_SECONDS);
-    (cookie, Json(reader(api, Some((caller, until)))))
+    caller: &Caller,
+) -> Result<SignedIn, ApiError> {
+    let holder = api.callers.holder(&caller.hash);
+    begin_session(api, connection, headers, (&holder, &caller.name), LIFETIME_SECONDS).await
 }
 
-/// Deletes the cookie.
+/// Replaces the sessions of a browser with a new one that has this content.
+pub(super) async fn begin_session(
+    api: &Api,
+    connection: &CallerConnection,
+    headers: &HeaderMap,
+    (holder, content): (&Holder, &str),
+    seconds: u64,
+) -> Result<SignedIn, ApiError> {
+    end_sessions(&api.callers, headers).await;
+    let now = now().seconds();
+    let value = api.callers.begin_session(holder, content, now, now + seconds).await?;
+    let cookie = cookie(api, connection, headers, COOKIE, &value, seconds);
+    Ok((cookie, Json(reader(api, api.callers.open_session(&value, now)))))
+}
+
+/// Ends the session and deletes the cookie. No foreign page can make this call: browsers would ask
+/// this port for its permission first.
 async fn end(
     State(api): State<Api>,
     Extension(connection): Extension<Arc<CallerConnection>>,
     headers: HeaderMap,
 ) -> (StatusCode, [(HeaderName, String); 1]) {
+    end_sessions(&api.callers, &headers).await;
     (StatusCode::NO_CONTENT, cookie(&api, &connection, &headers, COOKIE, "", 0))
 }
 

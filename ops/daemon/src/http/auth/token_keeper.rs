@@ -1,4 +1,4 @@
-//! The task that keeps this member and the cluster in agreement about tokens.
+//! The task that keeps this member and the cluster in agreement about tokens and sessions.
 
 use super::callers::Callers;
 use crate::http::error::ApiError;
@@ -32,6 +32,7 @@ async fn turn(callers: &Callers, saved: &mut (u64, usize)) -> Result<(), ApiErro
         *saved = present;
     }
     if callers.member.mode().commits() {
+        callers.publish_sign_outs().await;
         callers.finish_removals().await?;
         report_uses(callers).await?;
     }

@@ -1,5 +1,4 @@
-//! The values of the cookies of single sign-on: JSON with an end and a code that only this member
-//! can compute.
+//! The values of the cookies of single sign-on: JSON with an end and a code that needs a key.
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use ops_console::session::{self, Claim};
@@ -21,9 +20,16 @@ pub(super) struct Session {
 
 /// Returns a value that is valid until then, in seconds since 1970.
 pub(super) fn seal(key: &str, purpose: &str, content: &impl Serialize, until: u64) -> String {
+    session::seal(key, &encode(content), purpose, until)
+}
+
+pub(super) fn encode(content: &impl Serialize) -> String {
     // Structures of texts always have a JSON form.
-    let json = serde_json::to_vec(content).unwrap_or_default();
-    session::seal(key, &BASE64_URL_SAFE_NO_PAD.encode(json), purpose, until)
+    BASE64_URL_SAFE_NO_PAD.encode(serde_json::to_vec(content).unwrap_or_default())
+}
+
+pub(super) fn decode<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_slice(&BASE64_URL_SAFE_NO_PAD.decode(text).ok()?).ok()
 }
 
 /// Returns the content and the end of a valid value.
@@ -34,8 +40,7 @@ pub(super) fn open<T: DeserializeOwned>(
     now: u64,
 ) -> Option<(T, u64)> {
     let claim = Claim::parse(value).filter(|claim| claim.is_valid(key, purpose, now))?;
-    let json = BASE64_URL_SAFE_NO_PAD.decode(claim.token).ok()?;
-    Some((serde_json::from_slice(&json).ok()?, claim.until))
+    Some((decode(claim.token)?, claim.until))
 }
 
 #[cfg(test)]

@@ -8,9 +8,10 @@ mod cookies;
 mod groups;
 mod places;
 
-use super::callers::{Caller, Callers};
+use super::callers::{Caller, Callers, OpenSession};
 use super::gate::REFUSAL_DELAY;
 use super::refusals::RefusedCalls;
+use super::sessions::Holder;
 use super::sign_in::{self, SignedIn};
 use super::tokens;
 use crate::error::chain;
@@ -29,6 +30,7 @@ use axum::{Extension, Json};
 use cookies::{ATTEMPT, SESSION, Session};
 use ops_api::sign_in::{ProviderPage, ProviderReply, SIGN_IN_OIDC_PATH, SignedInUser};
 use ops_config::MemberConfig;
+use ops_console::session::Claim;
 use ops_oidc::{Attempt, Person, Provider, ProviderFiles, SignInError};
 use places::Places;
 use std::net::SocketAddr;
@@ -66,29 +68,39 @@ impl SingleSignOn {
         self.provider.redirect_uri()
     }
 
-    /// The key of its cookies. They end if the member gets another provider.
-    fn key(&self, callers: &Callers) -> String {
+    /// Returns what binds a cookie to this provider. Sessions end if the member gets another one.
+    fn holder(&self, callers: &Callers) -> Holder {
         let config = self.provider.config();
-        format!("{} {} {}", callers.session_key(), config.issuer, config.client_id)
+        let provider = format!("{} {}", config.issuer, config.client_id);
+        Holder {
+            key: format!("{} {provider}", callers.session_key()),
+            purpose: SESSION.to_owned(),
+            scope: format!("{SESSION} {provider}"),
+        }
     }
 
-    /// Returns the person in this value of a cookie, and the end of the session. The role is that
-    /// which the group has now.
+    /// Returns the key of attempts. Servers share it, so a sign-in can finish at another one.
+    fn attempt_key(&self, callers: &Callers) -> String {
+        let Holder { key, scope, .. } = self.holder(callers);
+        let shared = callers.member.cluster_key().map(|key| key.sign_in_secret());
+        shared.map_or(key, |secret| format!("{secret} {scope}"))
+    }
+
+    /// Returns the session of a person. The role is that which the group has now.
     pub(super) fn open_session(
         &self,
         callers: &Callers,
-        value: &str,
+        claim: &Claim<'_>,
         now: u64,
-    ) -> Option<(Caller, u64)> {
-        let (session, until): (Session, _) =
-            cookies::open(&self.key(callers), SESSION, value, now)?;
+    ) -> Option<OpenSession> {
+        let hash = callers.check_session(claim, &self.holder(callers), now)?;
+        let session: Session = cookies::decode(claim.token)?;
         let group = groups::strongest(&self.provider.config().groups, &[session.group])?;
         // No token has such a name, so nobody can pose as one in the log.
         let name = format!("{} (SSO)", session.name);
-        Some((
-            Caller { hash: tokens::hash(value), name, role: group.role.into(), label: None },
-            until,
-        ))
+        let role = group.role.into();
+        let caller = Caller { hash: tokens::hash(&hash.to_string()), name, role, label: None };
+        Some(OpenSession { caller, hash, until: claim.until })
     }
 
     /// Calls the provider on a thread of its own. The files are read each time, so that a new secret
@@ -161,8 +173,12 @@ async fn begin(
     let sso = admit(&api, &headers)?;
     let draw = || api.callers.files.draw_secret();
     let attempt = Attempt { state: draw()?, nonce: draw()?, verifier: draw()? };
-    let value =
-        cookies::seal(&sso.key(&api.callers), ATTEMPT, &attempt, now().seconds() + ATTEMPT_SECONDS);
+    let value = cookies::seal(
+        &sso.attempt_key(&api.callers),
+        ATTEMPT,
+        &attempt,
+        now().seconds() + ATTEMPT_SECONDS,
+    );
     let url = sso.call(connection.address, move |it, files, now| it.begin(&attempt, files, now));
     let url = url.await?;
     let cookie =
@@ -179,7 +195,7 @@ async fn finish(
     let (sso, caller) = (admit(&api, &headers)?, connection.address);
     let body = Body::from_request(request.map(port::with_timeout), &());
     let Body(ProviderReply { code, state }) = body.await?;
-    let key = sso.key(&api.callers);
+    let key = sso.attempt_key(&api.callers);
     let attempt = sign_in::cookie_values(&headers)
         .filter_map(|value| cookies::open::<Attempt>(&key, ATTEMPT, value, now().seconds()))
         .find(|(attempt, _)| attempt.state == state);
@@ -189,10 +205,9 @@ async fn finish(
     };
     let person = sso.call(caller, move |it, files, now| it.finish(&attempt, &code, files, now));
     let session = session_of(&sso, person.await?, caller)?;
-    let (now, seconds) = (now().seconds(), u64::from(sso.provider.config().session_seconds));
-    let value = cookies::seal(&key, SESSION, &session, now + seconds);
-    let user = sign_in::reader(&api, sso.open_session(&api.callers, &value, now));
-    Ok((sign_in::cookie(&api, &connection, &headers, sign_in::COOKIE, &value, seconds), Json(user)))
+    let seconds = u64::from(sso.provider.config().session_seconds);
+    let (holder, content) = (sso.holder(&api.callers), cookies::encode(&session));
+    sign_in::begin_session(&api, &connection, &headers, (&holder, &content), seconds).await
 }
 
 /// Chooses the group that gives a person a role, and writes the result to the audit log.
