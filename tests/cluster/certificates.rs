@@ -117,3 +117,25 @@ fn members_that_all_moved_find_each_other_again() -> Result<()> {
         cluster.members.iter().all(|member| known(member).as_ref() == Some(&expected)).then_some(())
     })
 }
+
+#[test]
+fn local_commands_work_with_a_certificate_that_has_only_a_dns_name() -> Result<()> {
+    let mut cluster = Cluster::unformed(1, false)?;
+    let issued = rcgen::generate_simple_self_signed(vec!["dhcp.example.net".to_owned()])?;
+    let (certificate, key) = (cluster.folder().join("a.pem"), cluster.folder().join("a.key"));
+    fs::write(&certificate, issued.cert.pem())?;
+    fs::write(&key, issued.signing_key.serialize_pem())?;
+    fs::set_permissions(&key, std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
+    let member = &mut cluster.members[0];
+    member
+        .extend_config(&format!("[admin.tls]\ncertificate = {certificate:?}\nkey = {key:?}\n"))?;
+    // The second start finds the socket of a killed process.
+    for _ in 0..2 {
+        member.start_with(&member.config_path())?;
+        let init = || member.succeed(&["cluster", "init", "--if-needed"]).ok();
+        wait::until("a local command", wait::TIMEOUT, init).context(member.last_words())?;
+        ensure!(member.succeed(&["cluster", "certificates"])?.contains("a.pem"));
+        member.kill()?;
+    }
+    Ok(())
+}

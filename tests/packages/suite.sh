@@ -95,7 +95,7 @@ on b sh -c 'printf "[admin.tls]\ncertificate = \"tls/admin.pem\"\nkey = \"tls/ad
 on b leasehold config check --member /etc/leasehold/member.toml
 on b systemctl restart leasehold
 on b leasehold cluster status --ca /etc/leasehold/tls/admin.pem | grep -q "^mode"
-on b leasehold cluster certificates --ca /etc/leasehold/tls/admin.pem | grep -q "^2 *admin .*dhcp-b"
+on b leasehold cluster certificates | grep -q "^2 *admin .*dhcp-b"
 on b cp /root/member.toml /etc/leasehold/member.toml
 on b systemctl restart leasehold
 

@@ -16,9 +16,9 @@ use crate::http::auth::callers::Callers;
 use crate::http::auth::oidc::SingleSignOn;
 use crate::http::auth::token_keeper;
 use crate::http::auth::token_store::TokenStore;
-use crate::http::port;
 use crate::http::router::router;
 use crate::http::state::Api;
+use crate::http::{local_socket, port};
 use crate::metrics::member_gauges::MemberGauges;
 use crate::metrics::pool_gauges::PoolGauges;
 use crate::metrics::{self, Counted};
@@ -31,6 +31,7 @@ use crate::tls::admin_certificate::AdminCertificateRenewal;
 use crate::tls::certificates::Certificates;
 use crate::tls::pem;
 use crate::{answers, dhcp, handover, history, restore};
+use futures_util::future::OptionFuture;
 use metrics_exporter_prometheus::PrometheusHandle;
 use ops_config::{LeasequeryConfig, MemberConfig};
 use replication_ledger::Version;
@@ -44,6 +45,7 @@ use server_rules::OfferLimits;
 use server_rules::leasequery::AnsweringMember;
 use std::future::Future;
 use std::net::{Ipv4Addr, Ipv6Addr};
+use std::os::unix::net::UnixListener;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -109,6 +111,7 @@ pub async fn serve(
     let (tls, tls_in_force) = watch::channel(admin_tls);
     let renewal = AdminCertificateRenewal::new(&config, &transport, &certificates, &tls);
     renewal.renew(restore::now().seconds())?;
+    let local = open_local_socket(&config, directory.path())?;
     let tokens = open_tokens(&config, &directory, &admin)?;
     // A script that waits for the port can now read its address and a token in the data directory.
     let admin = listen(admin, admin_runtime).map_err(admin_port(&config))?;
@@ -166,8 +169,12 @@ pub async fn serve(
         rejoin: Rejoin::new(config.data_dir.clone(), config.written_id),
     };
     let forming = bootstrap.map(|bootstrap| admin_runtime.spawn(bootstrap.run(api.clone())));
-    let admin = port::serve(admin, tls_in_force, admin_places, router(api), stopped(stopping));
-    let admin = admin_runtime.spawn(admin);
+    let router = router(api);
+    let local = local.map(|it| port::serve_local(it, router.clone(), stopped(stopping.clone())));
+    let admin = port::serve(admin, tls_in_force, admin_places, router, stopped(stopping));
+    let admin = admin_runtime.spawn(async {
+        tokio::join!(admin, OptionFuture::from(local));
+    });
     service_manager::report_ready();
     let reload = Reload {
         tokens,
@@ -230,6 +237,7 @@ pub async fn serve(
     stop_in_order(running, packets, requestors, admin, stop_admin).await;
     within("relay coverage", HAND_OVER_DEADLINE, stored).await;
     watchers.iter().for_each(JoinHandle::abort);
+    local_socket::remove(directory.path());
     drop(directory);
     tracing::info!(target: targets::SERVE, event = events::STOPPED, %member);
     Ok(ended)
@@ -244,6 +252,16 @@ fn listen(port: ReservedPort, runtime: &Handle) -> std::io::Result<TcpListener> 
     // A socket wakes the runtime on which it was created.
     let _runtime = runtime.enter();
     port.listen().and_then(TcpListener::from_std)
+}
+
+fn open_local_socket(
+    config: &MemberConfig,
+    data_dir: &Path,
+) -> Result<Option<UnixListener>, ServeError> {
+    local_socket::remove(data_dir);
+    let bound = config.admin.tls.as_ref().map(|_| local_socket::bind(data_dir));
+    let path = data_dir.join(local_socket::LOCAL_SOCKET);
+    bound.transpose().map_err(|source| ServeError::DataDirectory { path, source })
 }
 
 /// Opens the tokens, and writes the address of the admin port for commands on this machine.

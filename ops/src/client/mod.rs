@@ -2,6 +2,7 @@
 
 pub(crate) mod profile;
 mod proxy;
+mod unix_socket;
 
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Args;
@@ -10,6 +11,7 @@ use ops_daemon::config_source::ConfigSource;
 use ops_daemon::data_directory;
 use ops_daemon::http::auth::old_names::strongest_secret;
 use ops_daemon::http::auth::token_store::{AUTHORIZATION, read_secret};
+use ops_daemon::http::local_socket::LOCAL_SOCKET;
 use ops_daemon::tls::pem::PEER_KEY;
 use profile::Profile;
 use serde::Serialize;
@@ -101,6 +103,11 @@ impl AdminTarget {
     /// True if `base` is the URL of the member that uses the data directory.
     fn is_local(&self, base: &str) -> bool {
         data_directory::admin_url(self.directory()).is_ok_and(|url| url.as_deref() == Some(base))
+    }
+
+    /// True if calls go through the member's Unix socket. With `--ca`, they test the port itself.
+    fn uses_socket(&self, base: &str) -> bool {
+        self.ca.is_none() && self.is_local(base) && self.directory().join(LOCAL_SOCKET).exists()
     }
 
     /// True if `base` was read in the data directory, and not named by the user.
@@ -220,11 +227,15 @@ impl AdminClient {
             .timeout_connect(Some(CONNECT_DEADLINE))
             .timeout_await_100(Some(CONTINUE_DEADLINE))
             .timeout_global(Some(ANSWER_DEADLINE));
-        if base.starts_with("https://") {
+        let uses_socket = target.uses_socket(&base);
+        if base.starts_with("https://") && !uses_socket {
             let roots = RootCerts::from(target.authorities(&base)?);
             config = config.tls_config(TlsConfig::builder().root_certs(roots).build());
         }
-        let agent = config.build().into();
+        let agent = match uses_socket {
+            true => unix_socket::agent(config.build(), target.directory()),
+            false => config.build().into(),
+        };
         Ok(AdminClient { agent, base, token, if_match: None, accepts_legacy: false })
     }
 

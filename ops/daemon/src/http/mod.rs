@@ -15,6 +15,7 @@ mod connections;
 pub(crate) mod error;
 pub(crate) mod handlers;
 mod legacy_output;
+pub mod local_socket;
 mod old_names;
 mod openapi;
 mod plain_http;

@@ -26,7 +26,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpStream, UnixListener};
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout_at};
@@ -137,6 +137,33 @@ pub async fn serve(
     drop(socket);
     refused.iter().for_each(AbortHandle::abort);
     connections.without_valid_token().for_each(|connection| connection.task.abort());
+    shutdown.shutdown().await;
+}
+
+/// Serves the Unix socket until `stop` is done and the open calls are answered. Only the owner of
+/// the data directory can connect, so there is no limit. Calls need a token as on the port.
+pub(crate) async fn serve_local(
+    socket: std::os::unix::net::UnixListener,
+    router: Router,
+    stop: impl Future<Output = ()> + Send,
+) {
+    let Ok(socket) = UnixListener::from_std(socket) else { return };
+    let (service, shutdown) = (TowerToHyperService::new(router), GracefulShutdown::new());
+    let mut stop = pin!(stop);
+    loop {
+        let accepted = tokio::select! {
+            accepted = socket.accept() => accepted,
+            () = &mut stop => break,
+        };
+        let Ok((stream, _)) = accepted else {
+            tokio::time::sleep(ACCEPT_RETRY).await;
+            continue;
+        };
+        let address = SocketAddr::from(([127, 0, 0, 1], 0));
+        let caller = CallerConnection { address, uses_tls: false, has_valid_token: false.into() };
+        tokio::spawn(answer_calls(stream, service.clone(), Arc::new(caller), shutdown.watcher()));
+    }
+    drop(socket);
     shutdown.shutdown().await;
 }
 
