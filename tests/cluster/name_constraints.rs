@@ -77,6 +77,38 @@ fn the_authority_vouches_for_no_other_website() -> Result<()> {
 
 #[test]
 #[ignore = "test-system: needs OpenSSL and curl"]
+fn an_added_name_needs_the_new_authority_and_old_names_do_not() -> Result<()> {
+    const NAME: &str = "later.example.org";
+    let cluster = open_cluster()?;
+    let folder = cluster.folder();
+    let answers = |member: &MemberProcess, name: &str, authority: &str| {
+        let port = member.addresses.admin.port();
+        let curl = format!(
+            "curl --silent --max-time 30 --noproxy '*' --cacert {authority} --output /dev/null \
+             --resolve {name}:{port}:127.0.0.1 --write-out '%{{http_code}}' https://{name}:{port}/livez"
+        );
+        shell(folder, &curl).is_ok_and(|status| status == "200")
+    };
+    let others = [(&cluster.members[1], "server.pem"), (&cluster.members[2], "witness.pem")];
+    for (member, old) in others {
+        save_authority(member, folder)?;
+        fs::rename(folder.join("ca.pem"), folder.join(old))?;
+    }
+    let add = |name| cluster.members[0].succeed(&["cluster", "certificates", "--add-name", name]);
+    ensure!(add("192.0.2.0/24").is_err() && add(NAME)?.contains(NAME));
+    ensure!(add(NAME)?.starts_with("unchanged"));
+    for (member, old) in others {
+        wait::until("the added name", wait::TIMEOUT, || {
+            save_authority(member, folder).ok().filter(|()| answers(member, NAME, "ca.pem"))
+        })?;
+        ensure!(answers(member, "localhost", old) && answers(member, "localhost", "ca.pem"));
+        ensure!(!answers(member, NAME, old));
+    }
+    Ok(())
+}
+
+#[test]
+#[ignore = "test-system: needs OpenSSL and curl"]
 fn an_open_port_has_a_link_for_other_machines_and_redirects_plain_http() -> Result<()> {
     let cluster = open_cluster()?;
     let curl = |arguments: String| {

@@ -23,3 +23,23 @@ pub struct Certificate {
     /// renewals may change the key.
     pub key: Option<String>,
 }
+
+/// The DNS names that were added to the name constraints of the cluster's CA.
+pub const AUTHORITY_NAMES_PATH: &str = "/v1/cluster/authority/names";
+
+/// The request to add DNS names to the cluster's CA.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAuthorityNames {
+    /// The names. One with a dot includes the names below it.
+    pub names: Vec<String>,
+}
+
+/// The DNS names that the cluster's CA permits beyond those of its founding.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuthorityNames {
+    /// The added names.
+    pub added: Vec<String>,
+    /// The names of the answering member's machine that its certificate lacks.
+    pub lacking: Vec<String>,
+}

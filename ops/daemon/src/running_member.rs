@@ -13,6 +13,7 @@ use replication_raft::{
     ClusterKey, ClusterStatus, HandedOver, Incomplete, ProductionMember, ProposeError,
     ReplicationError,
 };
+use std::collections::BTreeSet;
 use storage::{BackupOrigin, EventPage, HistoryFamily, HistoryKey, IndexKey, Journaled, encoding};
 use tokio::runtime::Handle;
 
@@ -36,8 +37,18 @@ impl RunningMember {
     /// Renews the certificate after the member has joined a cluster, because it has another
     /// authority now, and operators request that next. If this fails, the next regular renewal
     /// reports it.
-    fn renew_certificate(&self) {
-        let _ = self.certificate.renew(restore::now().seconds());
+    pub(crate) fn renew_certificate(&self) {
+        let _ = self.certificate.renew_with(self.authority_names(), restore::now().seconds());
+    }
+
+    /// Returns the DNS names that were added to the cluster's authority.
+    pub(crate) fn authority_names(&self) -> BTreeSet<String> {
+        self.member.view().globals().authority_names.clone()
+    }
+
+    /// Returns the DNS names of this machine that the certificate of the admin port lacks.
+    pub(crate) fn lacking_names(&self) -> Vec<String> {
+        self.certificate.lacking_names()
     }
 
     /// Runs a call on the runtime of the member. The admin port has another one, and connections to

@@ -187,6 +187,8 @@ pub async fn serve(
     };
     server_dns::describe();
     let names = server_dns::Executor::new(Arc::new(running.member.clone()));
+    let member_of_names = running.clone();
+    let authority_names = move || member_of_names.authority_names();
     let watchers = [
         // Listeners may read and write much. They must not delay messages between members.
         admin_runtime.spawn(keep_metrics(metrics)),
@@ -204,7 +206,7 @@ pub async fn serve(
         tokio::spawn(names.run()),
         tokio::spawn(certificates.warn(|| restore::now().seconds() as i64)),
         tokio::spawn(reload.run(hangup)),
-        tokio::spawn(renewal.run(|| restore::now().seconds())),
+        tokio::spawn(renewal.run(authority_names, || restore::now().seconds())),
     ];
     let version = env!("CARGO_PKG_VERSION");
     let member = config.id;

@@ -278,6 +278,16 @@ impl<T: LedgerTable> Applying<'_, T> {
                 self.table.globals_mut().console_sessions.remove(&hashes);
                 Ok(Outcome::Done { count: 1 })
             }
+            Command::AddAuthorityNames(names) => {
+                let known = &mut self.table.globals_mut().authority_names;
+                let mut count = 0;
+                for name in names {
+                    if known.len() < crate::Globals::AUTHORITY_NAMES_MAX && known.insert(name) {
+                        count += 1;
+                    }
+                }
+                Ok(Outcome::Done { count })
+            }
             Command::SetSalt(salt) => {
                 Ok(Outcome::Done { count: self.table.globals_mut().spaces.set_salt(salt).into() })
             }

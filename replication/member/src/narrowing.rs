@@ -110,6 +110,7 @@ impl Narrowing {
             | Command::PlanDrain { .. }
             | Command::BeginConsoleSession { .. }
             | Command::EndConsoleSessions(_)
+            | Command::AddAuthorityNames(_)
             | Command::RecordTokenUses(_)
             | Command::AdvanceHook { .. } => {}
         }

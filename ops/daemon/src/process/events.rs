@@ -175,8 +175,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         CERTIFICATE_LACKS_NAMES,
         "The certificate of the admin port does not have these `names` of the machine, because the \
-         name constraints of the cluster's CA exclude them. Call the port by the address that \
-         `leasehold console` prints, or name a certificate of your own in `admin.tls`.",
+         name constraints of the cluster's CA exclude them. Add a DNS name with `leasehold cluster \
+         certificates --add-name NAME`, or call the port by the address that `leasehold console` \
+         prints.",
     ),
     (
         CERTIFICATE_OF_OWN_CA,

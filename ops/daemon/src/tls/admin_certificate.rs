@@ -6,13 +6,14 @@
 
 use super::certificates::Certificates;
 use super::name_constraints::{self, Fitted};
-use super::{host_names, pem};
+use super::{by_name, host_names, pem};
 use crate::error::{ServeError, chain};
 use crate::process::{events, targets};
 use ops_config::MemberConfig;
 use replication_ledger::{Fingerprint, Role};
 use replication_raft::transport::Transport;
 use replication_raft::transport::tcp::TcpTransport;
+use replication_raft::{AdminCertificate, PermittedNames};
 use rustls::ServerConfig;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -40,6 +41,10 @@ struct Renewal {
     advertised: IpAddr,
     advertised_name: Option<String>,
     is_witness: bool,
+    /// The names that were added to the authority. `None` until the ledger is open.
+    added: Option<BTreeSet<String>>,
+    /// The names of this machine that no certificate has.
+    lacking: Vec<String>,
     last: Option<Issue>,
     certificates: Certificates,
     tls: watch::Sender<Option<Arc<ServerConfig>>>,
@@ -48,6 +53,7 @@ struct Renewal {
 /// The names and the authority that a certificate was issued for.
 struct Issue {
     names: BTreeSet<String>,
+    added: Option<BTreeSet<String>>,
     authority: Option<Fingerprint>,
     /// In seconds since 1970.
     at: u64,
@@ -58,7 +64,7 @@ impl Issue {
     /// the certificate may not be valid yet.
     fn is_outdated(&self, next: &Issue) -> bool {
         let age = next.at.checked_sub(self.at);
-        (&self.names, self.authority) != (&next.names, next.authority)
+        (&self.names, &self.added, self.authority) != (&next.names, &next.added, next.authority)
             || age.is_none_or(|age| age >= RENEWAL_SECONDS)
     }
 }
@@ -78,6 +84,8 @@ impl AdminCertificateRenewal {
             advertised: config.peer.ip().to_canonical(),
             advertised_name: config.peer.advertise.name().map(str::to_owned),
             is_witness: config.role == Role::Witness,
+            added: None,
+            lacking: Vec::new(),
             last: None,
             certificates: certificates.clone(),
             tls: tls.clone(),
@@ -93,12 +101,26 @@ impl AdminCertificateRenewal {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).renew(now)
     }
 
+    /// Like [`Self::renew`], with the names that were added to the cluster's authority.
+    pub(crate) fn renew_with(&self, added: BTreeSet<String>, now: u64) -> Result<(), ServeError> {
+        let mut renewal = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        renewal.added = Some(added);
+        renewal.renew(now)
+    }
+
+    /// Returns the DNS names of this machine that the name constraints exclude.
+    pub(crate) fn lacking_names(&self) -> Vec<String> {
+        let renewal = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_dns_name =
+            |name: &&String| name.parse::<IpAddr>().is_err() && ops_config::ca_name(name).is_ok();
+        renewal.lacking.iter().filter(is_dns_name).cloned().collect()
+    }
+
     /// Renews the certificate whenever it is needed. Runs until it is aborted.
-    pub(crate) async fn run(self, now: impl Fn() -> u64) {
+    pub(crate) async fn run(self, added: impl Fn() -> BTreeSet<String>, now: impl Fn() -> u64) {
         let mut has_failed = false;
         loop {
-            tokio::time::sleep(CHECK_INTERVAL).await;
-            let renewed = self.renew(now());
+            let renewed = self.renew_with(added(), now());
             if let Err(error) = &renewed
                 && !has_failed
             {
@@ -109,6 +131,7 @@ impl AdminCertificateRenewal {
                 );
             }
             has_failed = renewed.is_err();
+            tokio::time::sleep(CHECK_INTERVAL).await;
         }
     }
 }
@@ -120,20 +143,43 @@ impl Renewal {
         }
         let mut names = host_names::of_port(self.listen, self.advertised);
         names.extend(self.advertised_name.clone());
-        let next = Issue { names, authority: self.transport.authority(), at: now };
+        let next = Issue {
+            names,
+            added: self.added.clone(),
+            authority: self.transport.authority(),
+            at: now,
+        };
         if self.last.as_ref().is_some_and(|last| !last.is_outdated(&next)) {
             return Ok(());
         }
-        let valid = now.saturating_sub(BACKDATED_SECONDS)..now + LIFETIME_SECONDS;
-        let Fitted { names, left_out, own_authority, is_outside } = self.fit(&next.names);
-        let issued = self.transport.issue_for_admin_port(names, valid, own_authority.as_ref());
-        let failed = |reason| ServeError::AdminCertificate { reason };
-        let issued = issued.map_err(|error| failed(error.to_string()))?;
-        let config = pem::admin_server_of(&issued.certificate, &issued.key);
-        let config = config.map_err(|error| failed(error.to_string()))?;
+        let permitted = self.transport.authority_certificate();
+        let permitted = permitted.and_then(|pem| name_constraints::of_authority(&pem));
+        let usual = self.fit(&next.names, permitted.clone());
+        let (mut issued, mut config) = self.issue(&usual, now)?;
+        let Fitted { names: usual_names, mut left_out, is_outside, .. } = usual;
+        if let Some(added) = self.added.as_ref().filter(|added| !added.is_empty()) {
+            let permitted = permitted.map(|it| name_constraints::widened(it, added));
+            let wider = self.fit(&(&next.names | added), permitted.clone());
+            let (more, more_config) = self.issue(&wider, now)?;
+            issued.authority = match permitted.filter(|_| wider.own_authority.is_none()) {
+                Some(permitted) => self.transport.reissue_authority(&permitted).map_err(failed)?,
+                None => more.authority,
+            };
+            let lower = |names: &[String]| -> BTreeSet<String> {
+                names.iter().map(|name| name.to_ascii_lowercase()).collect()
+            };
+            let new_names = &lower(&wider.names) - &lower(&usual_names);
+            config = by_name::combine(&config, &more_config, new_names);
+            left_out = wider.left_out;
+        }
         self.tls.send_replace(Some(config));
         self.certificates.set_issued(&issued);
         self.last = Some(next);
+        self.lacking.clone_from(&left_out);
+        if self.added.is_none() {
+            // The names are checked again when the ledger is open, and reported then.
+            return Ok(());
+        }
         if !left_out.is_empty() {
             tracing::info!(
                 target: targets::ADMIN_CERTIFICATE, event = events::CERTIFICATE_LACKS_NAMES,
@@ -154,15 +200,31 @@ impl Renewal {
         if self.listen.is_unspecified() { self.advertised } else { self.listen.to_canonical() }
     }
 
-    fn fit(&self, names: &BTreeSet<String>) -> Fitted {
-        let authority = self.transport.authority_certificate();
-        match authority.and_then(|pem| name_constraints::of_authority(&pem)) {
+    fn issue(
+        &self,
+        fitted: &Fitted,
+        now: u64,
+    ) -> Result<(AdminCertificate, Arc<ServerConfig>), ServeError> {
+        let valid = now.saturating_sub(BACKDATED_SECONDS)..now + LIFETIME_SECONDS;
+        let (names, own_authority) = (fitted.names.clone(), fitted.own_authority.as_ref());
+        let issued = self.transport.issue_for_admin_port(names, valid, own_authority);
+        let issued = issued.map_err(failed)?;
+        let config = pem::admin_server_of(&issued.certificate, &issued.key).map_err(failed)?;
+        Ok((issued, config))
+    }
+
+    fn fit(&self, names: &BTreeSet<String>, permitted: Option<PermittedNames>) -> Fitted {
+        match permitted {
             Some(permitted) => {
                 name_constraints::fit(names, self.address(), self.is_witness, permitted)
             }
             None => Fitted { names: names.iter().cloned().collect(), ..Fitted::default() },
         }
     }
+}
+
+fn failed(error: impl std::error::Error) -> ServeError {
+    ServeError::AdminCertificate { reason: error.to_string() }
 }
 
 #[cfg(test)]

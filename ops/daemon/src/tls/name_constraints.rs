@@ -51,6 +51,21 @@ pub(super) fn of_founder(
     }
 }
 
+/// Returns the constraints with more DNS names. A name with a dot includes the names below it. One
+/// without does not, because it may also be a top-level domain.
+pub(super) fn widened(mut permitted: PermittedNames, added: &BTreeSet<String>) -> PermittedNames {
+    for name in added {
+        permitted.excluded.retain(|suffix| !name.ends_with(suffix));
+        if !permitted.permits(name) {
+            permitted.domains.push(name.clone());
+            let below = format!(".{name}");
+            let is_wanted = permitted.domains.iter().chain(added).any(|it| it.ends_with(&below));
+            permitted.excluded.extend((!name.contains('.') && !is_wanted).then_some(below));
+        }
+    }
+    permitted
+}
+
 /// Returns the constraints in the certificate of an authority. Those of release 0.1.0 have none.
 pub(super) fn of_authority(pem: &str) -> Option<PermittedNames> {
     let der = CertificateDer::from_pem_slice(pem.as_bytes()).ok()?;
@@ -139,6 +154,15 @@ mod tests {
             &founder(&CaNames { domains: vec!["example.net".to_owned()], networks }),
             "dev b.example.net a.dev.example.net 10.1.2.3 192.0.2.1 127.0.0.1",
             "web.dev example.com badexample.net 10.2.0.1 192.0.2.2",
+        );
+    }
+
+    #[test]
+    fn added_names_permit_no_top_level_domain() {
+        check(
+            &widened(founder(&CaNames::default()), &set("app b.example.net")),
+            "dev app b.example.net www.b.example.net",
+            "web.dev web.app c.example.net",
         );
     }
 

@@ -4,7 +4,9 @@ use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::output::{Listing, Output, Row};
 use anyhow::Result;
 use clap::Args;
-use ops_api::certificates::{AUTHORITY_PATH, Certificate};
+use ops_api::certificates::{
+    AUTHORITY_NAMES_PATH, AUTHORITY_PATH, AuthorityNames, Certificate, NewAuthorityNames,
+};
 use ops_api::cluster::{CLUSTER_PATH, Cluster};
 use ops_daemon::tls::certificates::date;
 use std::io;
@@ -14,6 +16,9 @@ pub(crate) struct CertificatesArguments {
     /// Print the authority that browsers and Prometheus must trust, as PEM
     #[arg(long, conflicts_with = "output")]
     authority: bool,
+    /// Let the authority sign for this DNS name too. May be repeated
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["output", "authority"])]
+    add_name: Vec<String>,
     #[command(flatten)]
     output: Output,
     #[command(flatten)]
@@ -22,6 +27,9 @@ pub(crate) struct CertificatesArguments {
 
 pub(crate) fn run(arguments: &CertificatesArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
+    if !arguments.add_name.is_empty() {
+        return add_names(&api, arguments.add_name.clone());
+    }
     if arguments.authority {
         api.copy(AUTHORITY_PATH, &mut io::stdout().lock())?;
         return Ok(());
@@ -30,6 +38,34 @@ pub(crate) fn run(arguments: &CertificatesArguments) -> Result<()> {
     let mut listing = Listing::new(io::stdout().lock(), arguments.output.output);
     listing.page(&cluster.certificates)?;
     Ok(listing.finish()?)
+}
+
+fn add_names(api: &AdminClient, names: Vec<String>) -> Result<()> {
+    let before: AuthorityNames = api.get(AUTHORITY_NAMES_PATH)?;
+    if names.iter().all(|name| before.added.contains(&name.to_ascii_lowercase())) {
+        println!("unchanged: the authority already permits {}", names.join(", "));
+        return Ok(());
+    }
+    let after: AuthorityNames = api.post(AUTHORITY_NAMES_PATH, &NewAuthorityNames { names })?;
+    println!(
+        "Added names: {}.\nCallers that use them need the new output of `leasehold cluster \
+         certificates --authority`.",
+        after.added.join(", ")
+    );
+    Ok(())
+}
+
+/// Says on standard error if the member cannot be called over HTTPS by its host name.
+pub(super) fn note_lacking_names(api: &AdminClient) {
+    // An older member lacks the route.
+    let Ok(AuthorityNames { lacking, .. }) = api.get(AUTHORITY_NAMES_PATH) else { return };
+    if !lacking.is_empty() {
+        eprintln!(
+            "note: the cluster's CA does not permit this machine's host name. To call it over \
+             HTTPS by name, run `leasehold cluster certificates --add-name {}`",
+            lacking.join(" --add-name ")
+        );
+    }
 }
 
 /// Returns the text about a certificate that ends soon or has ended.

@@ -269,6 +269,7 @@ fn report_joined(api: &AdminClient, cluster: &Cluster) {
     // The member has joined, whatever the answer is.
     let members = api.get::<Cluster>(CLUSTER_PATH).unwrap_or_default().members;
     members.iter().flat_map(beyond_limits).for_each(|text| println!("WARNING: {text}"));
+    certificates::note_lacking_names(api);
 }
 
 fn remove(arguments: &RemoveArguments) -> Result<()> {

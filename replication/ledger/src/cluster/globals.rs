@@ -146,9 +146,16 @@ pub struct Globals {
     pub drain_plans: BTreeMap<MemberId, DrainPlan>,
     /// The browsers that are signed in.
     pub console_sessions: ConsoleSessions,
+    /// The DNS names that were added to the name constraints of the cluster's authority.
+    pub authority_names: BTreeSet<String>,
 }
 
 impl Globals {
+    /// The version from which names can be added to the cluster's authority.
+    pub const AUTHORITY_NAMES_SINCE: Version = Version(8);
+    /// The most added names.
+    pub const AUTHORITY_NAMES_MAX: usize = 64;
+
     /// Sets the checksum after the newest entry, and publishes it if that is due.
     pub fn set_checksum(&mut self, checksum: Checksum) {
         self.checksum = checksum;

@@ -306,6 +306,9 @@ pub enum Command {
     },
     /// Ends the console sessions with these hashes.
     EndConsoleSessions(Vec<Fingerprint>),
+    /// Adds DNS names to the name constraints of the cluster's authority. The count of the outcome
+    /// is the number of new names.
+    AddAuthorityNames(Vec<String>),
 }
 
 impl Command {

@@ -15,7 +15,8 @@ use super::credentials::{
 use super::permitted_names::PermittedNames;
 use crate::error::TransportError;
 use rcgen::{
-    CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose, date_time_ymd,
+    CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, KeyUsagePurpose, SerialNumber,
+    date_time_ymd,
 };
 use replication_ledger::MemberId;
 use std::ops::Range;
@@ -54,6 +55,7 @@ impl Credentials {
             None => {
                 parameters.distinguished_name = common_name(&member_common_name(member));
                 parameters.name_constraints = own_authority.map(PermittedNames::constraints);
+                parameters.serial_number = Some(random_serial_number()?);
                 let key = KeyPair::from_pem(&self.key).map_err(unusable)?;
                 (parameters.self_signed(&key).map_err(unusable)?.pem(), key)
             }
@@ -63,6 +65,31 @@ impl Credentials {
         let signed = port_certificate(names, valid)?.signed_by(&key, &issuer).map_err(unusable)?;
         Ok(AdminCertificate { certificate: signed.pem(), key: key.serialize_pem(), authority })
     }
+
+    /// Returns another certificate of the cluster's authority, with the same name and key and with
+    /// these constraints. It validates all that the authority has signed.
+    pub(crate) fn reissue_authority(
+        &self,
+        permitted: &PermittedNames,
+    ) -> Result<String, TransportError> {
+        let key = self.authority.as_ref().and_then(|authority| authority.key.as_ref());
+        let reason = "only servers of a cluster have the key of its authority".to_owned();
+        let key =
+            KeyPair::from_pem(key.ok_or(TransportError::Tls { reason })?).map_err(unusable)?;
+        let mut parameters = authority_certificate();
+        parameters.name_constraints = Some(permitted.constraints());
+        parameters.serial_number = Some(random_serial_number()?);
+        Ok(parameters.self_signed(&key).map_err(unusable)?.pem())
+    }
+}
+
+/// The default depends only on the key, and Firefox refuses two certificates with the same issuer
+/// and serial number.
+fn random_serial_number() -> Result<SerialNumber, TransportError> {
+    let mut octets = [0; 16];
+    let reason = "the system has no random numbers".to_owned();
+    aws_lc_rs::rand::fill(&mut octets).map_err(|_| TransportError::Tls { reason })?;
+    Ok(SerialNumber::from_slice(&octets))
 }
 
 fn port_certificate(

@@ -119,6 +119,7 @@ pub(crate) fn who_proposes(command: &Command) -> Proposes {
         | Command::TakeJoinToken(_)
         | Command::PlanDrain { .. }
         | Command::BeginConsoleSession { .. }
+        | Command::AddAuthorityNames(_)
         | Command::AssertLostEntries
         | Command::AnnounceImport(_)
         | Command::ImportLeases(_) => Proposes::Servers,

@@ -134,6 +134,16 @@ impl TcpTransport {
         keys.credentials().issue_for_admin_port(keys.member(), names, valid, own_authority)
     }
 
+    /// Returns the certificate of the cluster's authority with other name constraints, as PEM.
+    ///
+    /// # Errors
+    /// If this member does not have the key of the authority.
+    pub fn reissue_authority(&self, permitted: &PermittedNames) -> Result<String, TransportError> {
+        let reason = "the cluster has no authority of its own".to_owned();
+        let keys = self.keys.as_ref().ok_or(TransportError::Tls { reason })?;
+        keys.credentials().reissue_authority(permitted)
+    }
+
     /// Changes the credentials. They are in the file when this returns.
     fn change(
         &self,

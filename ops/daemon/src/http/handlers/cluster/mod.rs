@@ -1,5 +1,6 @@
 //! `/v1/cluster`: shows and changes the members.
 
+mod authority;
 mod backup;
 mod partner_down;
 mod redundancy;
@@ -15,7 +16,6 @@ use crate::http::state::{Api, commit, version_in_force};
 use crate::process::{events, targets};
 use axum::extract::State;
 use axum::{Extension, Json};
-use ops_api::certificates::AUTHORITY_PATH;
 use ops_api::cluster::{
     ADDRESS_PATH, CLUSTER_PATH, Cluster, DRAIN_PATH, DrainRequest, HandedOver, INIT_PATH,
     JOIN_PATH, JOIN_TOKEN_PATH, Join, JoinToken, Joined, LEGACY_OUTPUT_PATH, LegacyOutput,
@@ -48,10 +48,6 @@ struct TokenQuery {
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
         Operation::get(CLUSTER_PATH, "Shows the members").returns::<Cluster>().route(Read, show),
-        Operation::get(AUTHORITY_PATH, "The authority that has signed this port's certificate")
-            .returns_text(200, "text/plain", "A certificate as PEM")
-            .refuses(&[404])
-            .route(Read, authority),
         Operation::post(ADDRESS_PATH, "Sets the new address of another member")
             .body::<NewAddress>()
             .returns::<Cluster>()
@@ -98,10 +94,17 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(CHANGE)
             .route(Admin, legacy_output),
     ];
-    [own, partner_down::routes(), redundancy::routes(), rejoin::routes(), backup::routes()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        own,
+        authority::routes(),
+        partner_down::routes(),
+        redundancy::routes(),
+        rejoin::routes(),
+        backup::routes(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 async fn show(State(api): State<Api>) -> Json<Cluster> {
@@ -120,12 +123,6 @@ pub(crate) fn shown(api: &Api) -> Cluster {
         let needs_id = status.cluster.is_none() && api.rejoin.lets_cluster_choose();
         Cluster { certificates, needs_id, ..from_status(&status, globals, free) }
     })
-}
-
-/// Sends the authority that callers of this port must trust, as a PEM text.
-async fn authority(State(api): State<Api>) -> Result<String, ApiError> {
-    let what = "authority: `admin.tls` names the certificate of this port, or it needs none";
-    api.certificates.authority().ok_or_else(|| ApiError::NotFound { what: what.to_owned() })
 }
 
 async fn address(

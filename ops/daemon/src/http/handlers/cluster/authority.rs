@@ -1,0 +1,81 @@
+//! `/v1/cluster/authority`: the CA of the admin port, and the names that it permits.
+
+use crate::http::auth::tokens::CallerName;
+use crate::http::error::ApiError;
+use crate::http::openapi::{CHANGE, Operation};
+use crate::http::request::Body;
+use crate::http::routes::Route;
+use crate::http::state::{Api, commit, version_in_force};
+use crate::process::{events, targets};
+use axum::extract::State;
+use axum::{Extension, Json};
+use ops_api::certificates::{
+    AUTHORITY_NAMES_PATH, AUTHORITY_PATH, AuthorityNames, NewAuthorityNames,
+};
+use ops_api::tokens::Permission::{Admin, Read};
+use ops_config::CaNames;
+use replication_ledger::{Command, Globals};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Operation::get(AUTHORITY_PATH, "The authority that has signed this port's certificate")
+            .returns_text(200, "text/plain", "A certificate as PEM")
+            .refuses(&[404])
+            .route(Read, authority),
+        Operation::get(
+            AUTHORITY_NAMES_PATH,
+            "Lists the DNS names that were added to the authority",
+        )
+        .returns::<AuthorityNames>()
+        .route(Read, names),
+        Operation::post(AUTHORITY_NAMES_PATH, "Adds DNS names to the authority's name constraints")
+            .body::<NewAuthorityNames>()
+            .returns::<AuthorityNames>()
+            .refuses(CHANGE)
+            .route(Admin, add_names),
+    ]
+}
+
+/// Sends the authority that callers of this port must trust, as a PEM text.
+async fn authority(State(api): State<Api>) -> Result<String, ApiError> {
+    api.backend.renew_certificate();
+    let what = "authority: `admin.tls` names the certificate of this port, or it needs none";
+    api.certificates.authority().ok_or_else(|| ApiError::NotFound { what: what.to_owned() })
+}
+
+async fn names(State(api): State<Api>) -> Json<AuthorityNames> {
+    api.backend.renew_certificate();
+    let added = api.backend.authority_names().into_iter().collect();
+    Json(AuthorityNames { added, lacking: api.backend.lacking_names() })
+}
+
+async fn add_names(
+    State(api): State<Api>,
+    Extension(caller): Extension<CallerName>,
+    Body(request): Body<NewAuthorityNames>,
+) -> Result<Json<AuthorityNames>, ApiError> {
+    let bad = |reason| ApiError::BadRequest { reason };
+    let checked: Result<_, _> = request.names.iter().map(|it| ops_config::ca_name(it)).collect();
+    let CaNames { domains, networks } = CaNames::of(checked.map_err(bad)?);
+    if let Some(network) = networks.first() {
+        return Err(bad(format!("{network} is not a DNS name; addresses cannot be added later")));
+    }
+    let mut all = api.backend.authority_names();
+    all.extend(domains.iter().cloned());
+    if all.len() > Globals::AUTHORITY_NAMES_MAX {
+        let most = Globals::AUTHORITY_NAMES_MAX;
+        return Err(bad(format!("at most {most} names can be added; add their common domain")));
+    }
+    let has_cluster = api.backend.status().cluster.is_some();
+    if has_cluster && version_in_force(&api).await < Globals::AUTHORITY_NAMES_SINCE {
+        let reason = "adding names needs release 0.3.0 on all members".to_owned();
+        return Err(ApiError::NotNow { reason });
+    }
+    let added = domains.join(" ");
+    commit(&api, Command::AddAuthorityNames(domains)).await?;
+    tracing::info!(
+        target: targets::API_CLUSTER, event = events::ADMIN_CHANGE, caller = caller.0,
+        what = "cluster certificates", names = added
+    );
+    Ok(names(State(api)).await)
+}
