@@ -128,6 +128,7 @@ package() {
       install -m 755 "$deploy/netbox-sync.py" "$doc/examples"
       install -D -m 644 "$deploy/packages/$name/sysctl.conf" "$root/usr/lib/sysctl.d/30-$name.conf"
       install -D -m 755 {"$deploy/packages","$root/usr/lib"}/leasehold/copy-tls
+      cp -r "$deploy"/{ansible,compose} "$doc/examples"
       cp -r docs/* "$doc"
       ;;
     leasehold-relay)

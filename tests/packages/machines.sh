@@ -33,13 +33,13 @@ finish() {
 trap finish EXIT
 
 step="make the clean tree"
-# Beside Debian's smallest system, the machines have what our pages use.
-if [ ! -e "$tree/usr/bin/jq" ]; then
+# Beside Debian's smallest system, the machines have what our pages and Ansible use.
+if [ ! -e "$tree/usr/bin/python3" ]; then
   rm -rf "$tree.new"
   # The programs need the libraries of the release on which they were built.
   release=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
   debootstrap --variant=minbase \
-    --include=systemd,systemd-sysv,dbus,iproute2,libstdc++6,curl,openssl,jq,iputils-arping,isc-dhcp-server \
+    --include=systemd,systemd-sysv,dbus,iproute2,libstdc++6,curl,openssl,jq,iputils-arping,isc-dhcp-server,python3-apt \
     "$release" "$tree.new" >"$work/debootstrap.out"
   # It has the name of this machine. Each container has its own.
   rm "$tree.new/etc/hostname"
@@ -81,6 +81,15 @@ boot() {
     sleep 0.2
   done
   return 1
+}
+# Writes the files of the container image into a new folder.
+unpack_image() {
+  local layer
+  skopeo copy --quiet "docker-archive:$packages/leasehold-image.tar" "dir:$1.layers"
+  mkdir "$1"
+  for layer in $(jq -r '.layers[].digest | ltrimstr("sha256:")' "$1.layers/manifest.json"); do
+    tar -xf "$1.layers/$layer" -C "$1"
+  done
 }
 # Runs a command on a machine.
 on() {

@@ -30,6 +30,7 @@ check() {
 ops/deploy/package.sh "$programs" "$packages"
 check lintian lintian --allow-root --fail-on error --display-level '>=error' "$packages"/*.deb
 check "installation in containers" "${as_root[@]}" tests/packages/suite.sh "$packages"
+check "the Compose file and the playbook" "${as_root[@]}" tests/packages/examples.sh "$packages"
 check "the commands of the manual" "${as_root[@]}" tests/packages/pages.sh "$packages"
 check "Debian's kernel in QEMU" "${as_root[@]}" tests/machines/run.sh "$packages" "$LOAD_BIN" "${@:2}"
 exit $status

@@ -24,13 +24,9 @@ connect client ""
 main_process() { on "$1" systemctl show --property MainPID --value leasehold; }
 
 check "the container image has all that it needs"
-for format in docker-archive oci-archive; do
-  skopeo copy --quiet "$format:$packages/leasehold-image.tar" "dir:$work/$format"
-done
-mkdir -p "$work/image" "$work/container/etc" "$work/container/data"
-for layer in $(jq -r '.layers[].digest | ltrimstr("sha256:")' "$work/docker-archive/manifest.json"); do
-  tar -xf "$work/docker-archive/$layer" -C "$work/image"
-done
+skopeo copy --quiet "oci-archive:$packages/leasehold-image.tar" "dir:$work/oci-archive"
+unpack_image "$work/image"
+mkdir -p "$work/container/etc" "$work/container/data"
 container=(systemd-nspawn --quiet --register=no --keep-unit --directory="$work/image"
   --network-namespace-path="/run/netns/$lab-a" --bind="$work/container/etc:/etc/leasehold"
   --bind="$work/container/data:/var/lib/leasehold" /usr/bin/leasehold)
