@@ -115,6 +115,8 @@ fn a_drain_is_suspended_while_the_last_server_is_stopped_and_can_end_with_a_rest
     cluster.members[1].stop()?;
     cluster.members[1].start()?;
     wait_for_drain(&cluster.members[0], 2, false)?;
+    // m1 was down when these relay agents first appeared.
+    assert_eq!([v4.serve(1)?, v6.serve(1)?], [1, 1]);
     wait_until_redundant(&cluster)?;
 
     wait::success(|| {

@@ -149,7 +149,7 @@ const PURE: &[(&str, &[&str])] = &[
     ("server-wire", &["hmac", "md-5", "thiserror"]),
     ("replication-ledger", &["serde"]),
     ("replication-member", &["serde"]),
-    ("server-rules", &["thiserror"]),
+    ("server-rules", &["serde", "thiserror"]),
 ];
 
 /// Normal dependencies, and all kinds together, by crate.
