@@ -17,7 +17,8 @@ use crate::v6::reply::{IaReply, ReplyPlan};
 use crate::v6::request::Request;
 use crate::why::drop_reason::DropReason;
 use replication_ledger::{
-    BindingState, LedgerView, Prefix6, REPLY_SECONDS, Refusal, Reserved, waits_for_unseen_in,
+    BindingState, LedgerView, Prefix6, REPLY_SECONDS, Refusal, Reserved, settled_everywhere,
+    waits_for_unseen_in,
 };
 use server_wire::v6::{MessageType, StatusCode};
 
@@ -157,10 +158,13 @@ fn judge<'m, V: LedgerView>(
     }
     let is_certain = context.knows_all_about(choice.key)
         && !waits_for_unseen_in(context.globals(), choice.key.vpn);
-    // An IA with a running lease does not collect its former ones.
+    // An IA with a running lease does not collect its former ones, unless a server that has not
+    // seen their end may have given them to it again [AV-S7].
     let is_former = || {
-        search.own_record(lease).is_some()
-            && !search.recorded(|_| true, offers).is_some_and(|it| search.has(&it))
+        search.own_record(lease).is_some_and(|record| {
+            !settled_everywhere(context.globals(), record.end_index)
+                || !search.recorded(|_| true, offers).is_some_and(|it| search.has(&it))
+        })
     };
     match checked {
         Ok(()) if adopted.is_some() || choice.reservation.is_some() || is_former() => {

@@ -107,6 +107,26 @@ fn a_member_says_nothing_about_a_lease_that_another_may_have_promised() {
     assert_eq!(fixture.reply(&moved).revoked(), [address]);
 }
 
+// proves [AV-S7]
+#[test]
+fn a_released_lease_is_not_taken_back_while_another_server_may_have_given_it_again() {
+    for is_settled in [false, true] {
+        let mut fixture = Fixture6::new();
+        // The second lease is decided without knowledge of the first, as in a journal.
+        let second = router(1).then(Type::REQUEST, &[lease("2001:db8:100:500::/56")]);
+        let second = fixture.see(&second.encode()).expect("a promise");
+        let first = vec![lease("2001:db8:100:600::/56")];
+        assert_eq!(fixture.reply(&router(1).then(Type::REQUEST, &first)).leases(), first);
+        fixture.reply(&router(1).then(Type::RELEASE, &first));
+        assert!(fixture.finish(second).is_ok());
+        if is_settled {
+            fixture.cluster.settle();
+        }
+        let reply = fixture.reply(&router(1).then(Type::RENEW, &first));
+        assert_eq!(reply.revoked(), if is_settled { first } else { Vec::new() });
+    }
+}
+
 // proves [AV-S6]
 #[test]
 fn an_isolated_member_tells_less_than_its_limit_or_nothing() {
