@@ -125,6 +125,8 @@ groups:
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolatedserviceends
       - alert: LeaseholdPartnerMayServe
         expr: leasehold_partner_may_serve == 1
+        # A restarted server sees such a sign until it has heard its partner.
+        for: 15s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} started without its partner, which may be serving separately"

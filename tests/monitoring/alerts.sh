@@ -163,6 +163,8 @@ firing() {
 # name may fire or not.
 fires() {
   local alert wanted='' optional=()
+  # Many faults also cost the redundancy. The stage `coverage` checks that alert.
+  [ "$stage" = coverage ] || optional+=(LeaseholdNotRedundant)
   for alert in $(printf '%s\n' "${@:2}" | LC_ALL=C sort); do
     case $alert in *\?) optional+=("${alert%\?}") ;; *) wanted+=" $alert" ;; esac
   done
@@ -184,6 +186,7 @@ settles() { # WANTED [OPTIONAL...]
   return 1
 }
 exec 9>&1
+stage=start
 over() { fires "it is over"; }
 
 # --- The lab
@@ -252,6 +255,31 @@ stage_member_down() {
   over
 }
 
+stage_reboot() {
+  local name critical='max_over_time(ALERTS{severity="critical", alertstate="firing"}[5m])'
+  for name in "${NAMES[@]}"; do
+    admin "$name" cluster can-stop --wait 1m
+    kill "${member[$name]}"
+    wait "${member[$name]}"
+    fires "$name reboots" LeaseholdMemberDown
+    start "$name"
+    over
+  done
+  check "no reboot has fired a critical alert" lacks_data "$critical"
+}
+lacks_data() { [ "$(ask query --data-urlencode "query=$1" | jq '.data.result | length')" = 0 ]; }
+
+stage_coverage() {
+  # shellcheck disable=SC2034
+  local to=(--server 192.0.2.2:67)
+  # Half of the clients wait for `cluster.takeover`.
+  clients 10.16.0.3 5000 20 10 >/dev/null
+  fires "a relay agent reaches one server" LeaseholdNotRedundant
+  to+=(--server 192.0.2.1:67)
+  clients 10.16.0.3 5100 20 10 >/dev/null
+  over
+}
+
 stage_drained() {
   admin server1 cluster drain server2
   fires "a server stays drained" LeaseholdMemberDrained
@@ -266,10 +294,11 @@ stage_backup() {
   over
 }
 
-# The witness comes back empty and joins under a new ID, which leaves its old ID behind.
+# The witness comes back empty and joins under a new name, which leaves its old entry behind.
 stage_missing() {
   end witness
   empty_member witness 30
+  sed -i 's/^name = .*/name = "witness2"/' "$STATE/witness/member.toml"
   start witness
   admin server1 cluster token | admin witness cluster join --peer 192.0.2.1:6747
   write_authorities
@@ -505,6 +534,6 @@ is_in() { inside "$1" curl -ks "https://192.0.2.$(number "$1"):6780/readyz" | gr
 . "$here/faults6.sh"
 
 # `counted6` precedes `counted`, whose IPv4 names would take all attempts to reach the DNS server.
-STAGES=${STAGES:-member_down drained backup isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board
+STAGES=${STAGES:-reboot coverage member_down drained backup isolated no_quorum one_way clock disk_slow disk_full damage certificate pool link webhook relay board
   pool6 family link6 relay6 counted6 counted missing conflict}
 for stage in $STAGES; do "stage_$stage"; done

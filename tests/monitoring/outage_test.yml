@@ -72,13 +72,14 @@ tests:
               page: docs/operate/monitoring.md#leaseholdsecondcluster
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
 
-  - name: a sign that the partner serves separately is reported at once
+  - name: a sign that the partner serves separately is reported if it lasts
     interval: 15s
     input_series:
-      - { series: 'leasehold_partner_may_serve{instance="a"}', values: 0 1 }
-      - { series: 'leasehold_partner_may_serve{instance="b"}', values: 0 0 }
+      - { series: 'leasehold_partner_may_serve{instance="a"}', values: 0 1 1 }
+      - { series: 'leasehold_partner_may_serve{instance="b"}', values: 0 1 0 }
     alert_rule_test:
-      - eval_time: 15s
+      - { eval_time: 15s, alertname: LeaseholdPartnerMayServe }
+      - eval_time: 30s
         alertname: LeaseholdPartnerMayServe
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
