@@ -198,7 +198,9 @@ impl Soak {
         let id = cluster.members[place].id.to_string();
         let is_server = cluster.members[place].role == Role::Server;
         if is_server {
-            wait::success(|| cluster.members[place].succeed(&["cluster", "drain"]).map(drop))?;
+            // The hostile clients' relay agent sends to one server only.
+            let drain = ["cluster", "drain", "--force"];
+            wait::success(|| cluster.members[place].succeed(&drain).map(drop))?;
         }
         let status = cluster.members[place].stop()?;
         ensure!(status.success(), "m{id} ended with {status}");
