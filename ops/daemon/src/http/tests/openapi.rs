@@ -46,8 +46,18 @@ fn all_lists_have_one_shape() {
         let is_page = is_list("items") && properties.get("next").is_some();
         let lists = properties.as_object().into_iter().flatten().filter(|(key, _)| is_list(key));
         // A document about a single item may have lists, too.
-        let is_thing =
-            ["cluster", "ip", "name", "epoch", "source", "tag", "range", "leases6", "lacking"];
+        let is_thing = [
+            "cluster",
+            "ip",
+            "name",
+            "epoch",
+            "source",
+            "tag",
+            "range",
+            "leases6",
+            "lacking",
+            "redundant",
+        ];
         let is_thing = is_thing.iter().any(|key| properties.get(key).is_some());
         assert!(is_page || is_thing || lists.count() == 0, "{path}: {properties}");
     }
