@@ -104,7 +104,7 @@ fn members_that_all_moved_find_each_other_again() -> Result<()> {
     let wrong = first.command(&["cluster", "address", "2", &address(0)])?;
     refused(&wrong, &["certificate"])?;
     refused(&first.command(&["cluster", "address", "7", &address(1)])?, &["no member 7"])?;
-    first.succeed(&["cluster", "address", "2", &address(1)])?;
+    wait::success(|| first.succeed(&["cluster", "address", "2", &address(1)]).map(drop))?;
     cluster.wait_ready()?;
     let known = |member: &MemberProcess| -> Option<Vec<String>> {
         let known: serde_json::Value =

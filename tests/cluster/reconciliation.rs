@@ -48,12 +48,12 @@ impl Lone {
         self.cluster.members[0].addresses.dhcp.to_string()
     }
 
-    /// Waits until the last transaction is two seconds ago. Then the next one has a clearly later
+    /// Waits until the last transaction is three seconds ago. Then the next one has a clearly later
     /// time.
     fn until_past(&self) -> Result<()> {
-        wait::until("two seconds since a transaction", TIMEOUT, || {
+        wait::until("three seconds since a transaction", TIMEOUT, || {
             let reply = self.relay.exchange(&query(&Key::Ip(ADDRESS)), TIMEOUT).ok()?;
-            reply.number(option::LAST_TRANSACTION).filter(|ago| *ago >= 2)
+            reply.number(option::LAST_TRANSACTION).filter(|ago| *ago >= 3)
         })?;
         Ok(())
     }

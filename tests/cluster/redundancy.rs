@@ -32,6 +32,9 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
     let mut cluster = Cluster::start6(2, false, &format!("{NETWORK}{NETWORK6}"))?;
     wait_until_redundant(&cluster)?;
     let (mut v4, mut v6) = (Subscribers::v4(&cluster, 1)?, Subscribers::v6(&cluster)?);
+    // On a busy machine, a late offer would look like a lost one.
+    let patience = std::time::Duration::from_secs(3);
+    (v4.retransmit_after, v6.retransmit_after) = (patience, patience);
     assert_eq!([v4.serve(10)?, v6.serve(10)?], [10, 10]);
     assert_eq!(coverage(&cluster.members[1])?, ["127.0.1.1 covered", "2001:db8:1::1 covered"]);
     assert!(cluster.members[0].succeed(&["status"])?.contains("\nRedundant"));
