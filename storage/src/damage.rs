@@ -29,13 +29,31 @@ pub(crate) fn open_unchanged(
 /// checks the checksum of each block that it reads.
 pub(crate) fn scan(
     db: &DB,
+    family: (&'static str, &'static str),
+    from: &[u8],
+    take: impl FnMut(&[u8], &[u8]) -> bool,
+) -> Result<(), StorageError> {
+    scan_with(db, family, ReadOptions::default(), from, take)
+}
+
+/// Reads every block of a column family. A scan skips the blocks of a deleted range, but a
+/// compaction reads them, and stops all writes if one is damaged.
+pub(crate) fn verify(db: &DB, family: (&'static str, &'static str)) -> Result<(), StorageError> {
+    let mut options = ReadOptions::default();
+    #[expect(deprecated, reason = "the crate has no other way to read deleted ranges")]
+    options.set_ignore_range_deletions(true);
+    scan_with(db, family, options, &[], |_, _| true)
+}
+
+fn scan_with(
+    db: &DB,
     (database, family): (&'static str, &'static str),
+    mut options: ReadOptions,
     from: &[u8],
     mut take: impl FnMut(&[u8], &[u8]) -> bool,
 ) -> Result<(), StorageError> {
     let handle = db.cf_handle(family);
     let handle = handle.ok_or(StorageError::Corrupt { what: "the set of column families" })?;
-    let mut options = ReadOptions::default();
     options.fill_cache(false);
     let mut records = db.raw_iterator_cf_opt(handle, options);
     records.seek(from);

@@ -4,7 +4,7 @@
 //! it. The bindings are not read here, because loading the ledger reads them.
 
 use crate::StorageError;
-use crate::damage::{self, Aside, scan};
+use crate::damage::{self, Aside};
 use crate::format::layout;
 use crate::format::schema::ledger as schema;
 use crate::ledger::generations::{Generations, generation_dir, point_to};
@@ -46,7 +46,7 @@ impl ExaminedLedger {
         let header = read_meta(&db)?.map(|(header, _)| header);
         self.image = header.and_then(|header| Some((header.index, header.position?.into())));
         let mut families = schema::all_names().filter(|family| *family != schema::BINDINGS);
-        families.try_for_each(|family| scan(&db, (DATABASE, family), &[], |_, _| true))
+        families.try_for_each(|family| damage::verify(&db, (DATABASE, family)))
     }
 
     /// Sets all generations aside. The next ledger is empty.

@@ -122,7 +122,7 @@ fn read_all(db: &DB, directory: &Path) -> Result<Option<u64>, StorageError> {
         true
     })?;
     for family in [schema::JOURNAL, schema::ENTRIES] {
-        scan(db, ("log", family), &[], |_, _| true)?;
+        damage::verify(db, ("log", family))?;
     }
     Ok(purged.transpose()?.map(|(index, _)| index))
 }

@@ -209,6 +209,23 @@ fn damage_of_entries_that_the_image_has_loses_nothing() {
     assert_eq!((salvage.is_complete, salvage.entries.len()), (true, 40));
 }
 
+// proves [AV-F1]
+#[test]
+fn damage_of_purged_entries_is_found_before_a_compaction_meets_it() {
+    let dir = tempfile::tempdir().expect("a temporary directory");
+    let (log, purged) = (open(dir.path()), schema::PURGE_BLOCK_ENTRIES);
+    let entries = (0..purged + 10).map(|index| (index, Bytes::from(index.to_string().repeat(9))));
+    durably(|done| log.append(entries.collect(), done));
+    drop(log);
+    // The table is written by this start, and outlives the purge because it has later entries.
+    let log = open(dir.path());
+    log.purge(purged, Bytes::from("position")).expect("purged");
+    append(&log, purged + 10..purged + 11, 1);
+    drop(log);
+    flip(&largest(dir.path(), ".sst"));
+    assert!(ExaminedLog::of(dir.path()).expect("examined").damage().is_some());
+}
+
 #[test]
 fn a_torn_last_write_and_damaged_side_files_are_no_damage() {
     let (dir, _) = stored(true);
