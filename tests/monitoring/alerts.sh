@@ -256,7 +256,8 @@ stage_member_down() {
 }
 
 stage_reboot() {
-  local name critical='max_over_time(ALERTS{severity="critical", alertstate="firing"}[5m])'
+  # Before its first scrape, Prometheus sees no server. So only the time of this stage counts.
+  local name start=$SECONDS critical='ALERTS{severity="critical", alertstate="firing"}'
   for name in "${NAMES[@]}"; do
     admin "$name" cluster can-stop --wait 1m
     kill "${member[$name]}"
@@ -265,9 +266,11 @@ stage_reboot() {
     start "$name"
     over
   done
-  check "no reboot has fired a critical alert" lacks_data "$critical"
+  check "no reboot has fired a critical alert" lacks_data "max_over_time(${critical}[$((SECONDS - start))s])"
 }
-lacks_data() { [ "$(ask query --data-urlencode "query=$1" | jq '.data.result | length')" = 0 ]; }
+lacks_data() {
+  ask query --data-urlencode "query=$1" | jq -c '.data.result[].metric' | tee -a "$WORK/errors" | { ! grep -q .; }
+}
 
 stage_coverage() {
   # shellcheck disable=SC2034
