@@ -15,7 +15,7 @@ impl Changed {
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct ExitCodeArgument {
-    /// Exit with status 3 instead of 0 if this changes something, or would
+    /// Exit with status 3 instead of 0 if this changes something or would change it
     #[arg(long)]
     exit_code: bool,
 }
