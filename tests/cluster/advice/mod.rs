@@ -43,9 +43,11 @@ pub(crate) fn problem(at: &MemberProcess, kind: &str) -> Result<String> {
 pub(crate) fn has_no_problem(at: &MemberProcess) -> Result<()> {
     wait::success(|| {
         let text = at.succeed(&["status", "--check"])?;
-        // The second line is about redundancy.
+        let is_verdict =
+            |line: &str| line.starts_with("Redundant: ") || line.starts_with("Not redundant: ");
+        let lines: Vec<&str> = text.lines().collect();
         ensure!(
-            text.starts_with("All clients are served.\n") && text.lines().count() <= 2,
+            matches!(lines[..], ["All clients are served.", second] if is_verdict(second)),
             "{text}"
         );
         ensure!(at.metric("leasehold_all_served", &[])? == Some(1.0));
