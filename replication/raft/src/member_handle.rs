@@ -267,6 +267,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         move || publication.load().standing.clock.lease(clocks.boot(), LogTime::default())
     }
 
+    /// The boot clock of this machine.
+    pub fn boot_time(&self) -> replication_member::BootTime {
+        self.context.clocks.boot()
+    }
+
     /// The wall clock of this machine.
     pub fn wall_time(&self) -> Timestamp {
         self.context.clocks.wall()

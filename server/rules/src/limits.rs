@@ -153,5 +153,7 @@ pub const PATH_CLIENTS: usize = 5;
 pub const PATH_PASSED_OVER_MAX: u8 = 3;
 /// Missed clients count when they have not arrived for this long.
 pub const PATH_CONFIRMATION_MILLIS: i64 = 250;
+/// Two servers may give one message times that differ by this much.
+pub const PATH_CLOCK_SKEW_MILLIS: i64 = 500;
 /// A relay agent without a client for this long is forgotten.
 pub const PATH_EXPIRY_SECONDS: u32 = 7 * 86_400;

@@ -42,7 +42,6 @@ pub(super) struct ServerReport {
     pub(super) abilities: Abilities,
     /// Since when it has had a quorum; `None` without one. Before, its network may have been down.
     pub(super) connected_since: Option<Timestamp>,
-    pub(super) now: Timestamp,
     pub(super) changes: PathChanges,
 }
 
@@ -79,7 +78,6 @@ impl OwnPaths {
             process,
             abilities: Abilities { has_ipv4, has_ipv6, tracks_paths: true, is_stopping },
             connected_since: (since > 0).then_some(Timestamp(since)),
-            now: running.lease_time(),
             changes: self.log.lock().changes_after(after, PATHS_PER_ANSWER),
         })
     }

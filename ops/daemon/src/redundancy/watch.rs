@@ -121,13 +121,14 @@ impl CoverageWatch {
             match read {
                 Some((abilities, report)) => {
                     lock(&self.state).abilities.insert(server.id, (abilities, Instant::now()));
-                    reports.extend(report.map(|report| (server.id, report)));
+                    let now = running.member.boot_time();
+                    reports.extend(report.map(|report| (server.id, report, now)));
                 }
                 None => drop(lock(&self.state).abilities.remove(&server.id)),
             }
         }
         let (mut state, mut has_doubts) = (lock(&self.state), false);
-        for (server, ServerReport { abilities, connected_since, now, .. }) in reports {
+        for (server, ServerReport { abilities, connected_since, .. }, now) in reports {
             let Some(since) = connected_since.filter(|_| !abilities.is_stopping) else { continue };
             let serves = |path: &ClientPath| abilities.serves(path.address.is_ipv6());
             let (has_news, doubts) = state.coverage.compare(server, serves, since, now);

@@ -2,11 +2,15 @@
 //!
 //! Servers are read one after the other, so a difference may only be a message in flight. It counts
 //! when the server has still received nothing at a later reading.
+//!
+//! The times of messages are those of each server's lease clock, which lags by the delay of
+//! replication. So close times do not show which of two servers has missed the later clients.
 
 use super::log::is_obsolete;
 use super::{ClientPath, Heard};
-use crate::limits::{PATH_CONFIRMATION_MILLIS, PATHS_MAX};
+use crate::limits::{PATH_CLOCK_SKEW_MILLIS, PATH_CONFIRMATION_MILLIS, PATHS_MAX};
 use replication_ledger::{MemberId, Timestamp};
+use replication_member::BootTime;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -16,7 +20,8 @@ use std::net::IpAddr;
 pub enum Reach {
     /// It receives their messages.
     Receives,
-    /// It has received none at its present addresses, but is not known to have missed any.
+    /// It has received none at its present addresses, or it is unclear whether it received the last
+    /// ones. It is not known to have missed any.
     NotHeard,
     /// It was running, and has missed several clients in a row.
     Misses,
@@ -24,14 +29,24 @@ pub enum Reach {
     RepliesLost,
 }
 
+/// How the last clients of a server compare with those of the others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Gap {
+    None,
+    /// Another server has different clients of about the same time.
+    Unclear,
+    /// Another server has several later clients.
+    Missed,
+}
+
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 struct AtServer {
     server: MemberId,
     heard: Heard,
-    misses: bool,
+    gap: Gap,
     /// The reading at which it first seemed to miss clients.
     #[serde(skip)]
-    suspected_at: Option<Timestamp>,
+    suspected_at: Option<BootTime>,
 }
 
 /// One path at all servers.
@@ -47,7 +62,7 @@ impl PathState {
         let position = self.0.iter().position(|it| it.server == server).unwrap_or_else(|| {
             self.0.reserve_exact(1);
             let heard = Heard::default();
-            self.0.push(AtServer { server, heard, misses: false, suspected_at: None });
+            self.0.push(AtServer { server, heard, gap: Gap::None, suspected_at: None });
             self.0.len() - 1
         });
         &mut self.0[position]
@@ -56,7 +71,8 @@ impl PathState {
     /// Whether its clients reach this server.
     pub fn reach(&self, server: MemberId) -> Reach {
         match self.at(server) {
-            Some(AtServer { misses: true, .. }) => Reach::Misses,
+            Some(AtServer { gap: Gap::Missed, .. }) => Reach::Misses,
+            Some(AtServer { gap: Gap::Unclear, .. }) => Reach::NotHeard,
             Some(it) if it.heard.replies_are_lost() => Reach::RepliesLost,
             Some(it) if it.heard.last() != Timestamp(0) => Reach::Receives,
             _ => Reach::NotHeard,
@@ -78,13 +94,17 @@ impl PathState {
         self.0.iter().max_by_key(|it| it.heard.last())?.heard.subnet
     }
 
-    /// True if another server has received several clients since `since`, and this one none of them.
-    fn seems_to_miss(&self, server: MemberId, since: Timestamp) -> bool {
+    /// Looks for another server that has received several clients since `since`, of which this one
+    /// has none.
+    fn apparent_gap(&self, server: MemberId, since: Timestamp) -> Gap {
         let own = self.at(server).map(|it| it.heard).unwrap_or_default();
-        self.0.iter().any(|other| {
-            other.heard.several_since().is_some_and(|at| at > own.last().max(since))
-                && !other.heard.shares_message_with(&own)
-        })
+        let different = self.0.iter().filter(|other| !other.heard.shares_message_with(&own));
+        let times = different.filter_map(|other| other.heard.several_since());
+        match times.max().filter(|at| *at > since).map(|at| at.millis_since(own.last())) {
+            Some(lead) if lead > PATH_CLOCK_SKEW_MILLIS => Gap::Missed,
+            Some(lead) if lead > -PATH_CLOCK_SKEW_MILLIS => Gap::Unclear,
+            _ => Gap::None,
+        }
     }
 }
 
@@ -130,7 +150,7 @@ impl Coverage {
             let before = (state.reach(server), state.is_known());
             let own = state.at_mut(server);
             if heard.last() > own.heard.last() {
-                (own.misses, own.suspected_at) = (false, None);
+                (own.gap, own.suspected_at) = (Gap::None, None);
             }
             own.heard = heard;
             has_news |= before != (state.reach(server), state.is_known());
@@ -139,26 +159,25 @@ impl Coverage {
     }
 
     /// Looks for paths that a server misses. It has been listening since `since`, and was read at
-    /// `now`. Returns whether it has found new ones, and whether a later reading may find more.
+    /// `now` on the reader's clock. Returns whether it has found new ones, and whether a later reading may find more.
     pub fn compare(
         &mut self,
         server: MemberId,
         serves: impl Fn(&ClientPath) -> bool,
         since: Timestamp,
-        now: Timestamp,
+        now: BootTime,
     ) -> (bool, bool) {
         let (mut has_news, mut has_doubts) = (false, false);
         for (_, state) in self.paths.iter_mut().filter(|(path, _)| serves(path)) {
-            let seems_to_miss = state.seems_to_miss(server, since);
-            if !seems_to_miss && state.at(server).is_none() {
+            let gap = state.apparent_gap(server, since);
+            if gap == Gap::None && state.at(server).is_none() {
                 continue;
             }
             let own = state.at_mut(server);
-            own.suspected_at =
-                (seems_to_miss && !own.misses).then(|| own.suspected_at.unwrap_or(now));
+            own.suspected_at = (gap > own.gap).then(|| own.suspected_at.unwrap_or(now));
             match own.suspected_at {
                 Some(at) if now.millis_since(at) >= PATH_CONFIRMATION_MILLIS => {
-                    (own.misses, has_news) = (true, true);
+                    (own.gap, has_news) = (gap, true);
                 }
                 Some(_) => has_doubts = true,
                 None => {}

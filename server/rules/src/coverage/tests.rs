@@ -1,6 +1,7 @@
 use super::*;
 use crate::limits::{PATH_CLIENTS, PATH_EXPIRY_SECONDS, PATHS_MAX};
 use replication_ledger::{MemberId, Timestamp};
+use replication_member::BootTime;
 
 const A: usize = 0;
 const B: usize = 1;
@@ -25,7 +26,7 @@ struct Pair {
 impl Pair {
     fn send(&mut self, count: usize, to: &[usize]) {
         for _ in 0..count {
-            (self.now, self.clients) = (self.now + 1, self.clients + 1);
+            (self.now, self.clients) = (self.now + 1_000, self.clients + 1);
             for server in to {
                 self.logs[*server]
                     .take(&message(1, self.clients, Step::Search), Timestamp(self.now));
@@ -39,7 +40,7 @@ impl Pair {
             self.coverage.update(id, log.changes_after(0, 10).paths, true);
         }
         for (id, since) in IDS.into_iter().zip(self.since) {
-            self.coverage.compare(id, |_| true, Timestamp(since), Timestamp(self.now));
+            self.coverage.compare(id, |_| true, Timestamp(since), BootTime(self.now as i64));
         }
         let (_, state) = self.coverage.paths().next().unwrap();
         IDS.map(|id| state.reach(id))
@@ -85,6 +86,22 @@ fn downtime_delays_and_a_single_client_are_no_evidence() {
     (0..20)
         .for_each(|it| pair.logs[A].take(&message(1, 7, Step::Search), Timestamp(pair.now + it)));
     assert_eq!(pair.reach_of_b(), Reach::Receives);
+}
+
+#[test]
+fn a_lagging_clock_does_not_hide_that_a_server_misses_clients() {
+    let mut pair = Pair::default();
+    pair.send(20, &[A]);
+    // Both receive a burst. Only A receives the next one, 100 ms later, and its clock lags by 200 ms.
+    for (server, clients, at) in [(A, 50..60, 100), (B, 50..60, 300), (A, 60..70, 200)] {
+        let at = Timestamp(pair.now + at);
+        clients.for_each(|it| pair.logs[server].take(&message(1, it, Step::Search), at));
+    }
+    pair.read();
+    assert_eq!(pair.read(), [Reach::NotHeard; 2]);
+    pair.send(PATH_CLIENTS, &[A]);
+    pair.read();
+    assert_eq!(pair.read(), [Reach::Receives, Reach::Misses]);
 }
 
 #[test]
