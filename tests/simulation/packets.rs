@@ -80,6 +80,7 @@ impl Node {
             mode: self.standing_now(now).1,
             now: self.promise_time(now).lease.max(view.globals().log_time.at),
             is_unconfirmed: self.standing.is_unconfirmed,
+            is_late: false,
             // Otherwise most requests of a run would be left to a server that never gets them.
             serving: if checks_service { &self.standing.serving_peers } else { &[] },
             findings: Cell::default(),

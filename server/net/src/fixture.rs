@@ -11,7 +11,7 @@ use replication_member::{
 };
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The longest time for a reply on a slow machine. Tests that pass do not wait so long.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(20);
@@ -29,6 +29,12 @@ pub(crate) struct Cluster {
     pub(crate) unreachable: AtomicBool,
     pub(crate) panics_left: AtomicUsize,
     pub(crate) durable_index: AtomicU64,
+    /// The number of the standing.
+    pub(crate) standing: AtomicU64,
+    pub(crate) holds_messages: AtomicBool,
+    /// How often a thread has found `holds_messages` set.
+    pub(crate) holds: AtomicUsize,
+    pub(crate) serving: Mutex<Vec<MemberId>>,
 }
 
 impl Cluster {
@@ -41,6 +47,10 @@ impl Cluster {
             unreachable: AtomicBool::new(false),
             panics_left: AtomicUsize::new(0),
             durable_index: AtomicU64::new(u64::MAX),
+            standing: AtomicU64::new(1),
+            holds_messages: AtomicBool::new(false),
+            holds: AtomicUsize::new(0),
+            serving: Mutex::default(),
         };
         let member = MemberId(1);
         let (name, role, server_identifier) = ("m1".into(), Role::Server, None);
@@ -63,6 +73,14 @@ impl Cluster {
 
     pub(crate) fn hold_proposals(&self) {
         *self.held.lock() = Some(Vec::new());
+    }
+
+    /// Changes the phase while a proposal is in flight, and stops holding proposals.
+    pub(crate) fn interrupt(&self) {
+        let (commands, done) = until(|| self.held.lock().as_mut()?.pop());
+        *self.held.lock() = None;
+        done(commands.iter().map(|_| Err("the phase has ended")).collect());
+        self.standing.fetch_add(1, Ordering::Relaxed);
     }
 
     pub(crate) fn commit_held(&self) {
@@ -120,7 +138,13 @@ impl LeaseBackend for Cluster {
     }
 
     fn standing(&self) -> (u64, Mode) {
-        (1, Mode::Quorum)
+        (self.standing.load(Ordering::Relaxed), Mode::Quorum)
+    }
+
+    fn holds_messages(&self) -> bool {
+        let holds = self.holds_messages.load(Ordering::Relaxed);
+        self.holds.fetch_add(usize::from(holds), Ordering::Relaxed);
+        holds
     }
 
     fn repeat_facts(&self, _: VpnAddress) -> RepeatFacts {
@@ -134,7 +158,7 @@ impl LeaseBackend for Cluster {
     }
 
     fn serving(&self) -> Vec<MemberId> {
-        Vec::new()
+        self.serving.lock().clone()
     }
 
     fn is_unconfirmed(&self) -> bool {
@@ -155,4 +179,11 @@ impl LeaseBackend for Cluster {
 /// The time in all tests.
 pub(crate) fn now() -> Timestamp {
     Timestamp::from_seconds(1_000_000)
+}
+
+/// Waits until `found` returns something.
+pub(crate) fn until<T>(mut found: impl FnMut() -> Option<T>) -> T {
+    let start = Instant::now();
+    let pauses = std::iter::repeat_with(|| std::thread::sleep(Duration::from_millis(1)));
+    pauses.take_while(|()| start.elapsed() < TIMEOUT).find_map(|()| found()).expect("in time")
 }

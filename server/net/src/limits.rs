@@ -116,9 +116,18 @@ pub const PROBES_PER_MESSAGE_MAX: u8 = 4;
 /// While probes run, the time between two checks for new probes and for timeouts.
 pub const PROBE_TICK: Duration = Duration::from_millis(5);
 
-/// DHCPv6 messages that wait for a second decision after the ledger has refused one of their IAs, at
-/// most. Further ones are dropped.
+/// Messages of one family that wait for a second decision, at most. Further ones are dropped.
 pub const SECOND_DECISIONS_MAX: usize = 1024;
+
+/// A message whose promise is interrupted by a change of the phase is decided again if it is younger
+/// than this. The client of an older one may have retransmitted it.
+pub const INTERRUPTED_AGE_MAX: Duration = Duration::from_millis(700);
+
+/// Such a message waits at most this long for the next standing to be published.
+pub const NEXT_STANDING_WAIT_MAX: Duration = Duration::from_millis(100);
+
+/// After messages were held, a thread answers the clients of all buckets for this long.
+pub const LATE_PERIOD: Duration = Duration::from_millis(100);
 
 /// The time for which a stopping member waits for the outcomes of its promises.
 pub const STOP_WAIT_MAX: Duration = Duration::from_secs(3);

@@ -51,6 +51,9 @@ pub struct DecisionContext<'a, V> {
     pub mode: Mode,
     /// It has had no contact with its partner since it started or was paused [AV-I7].
     pub is_unconfirmed: bool,
+    /// The message has waited here during a change of the phase. The other servers have decided about
+    /// it meanwhile, perhaps while this one had its bucket.
+    pub is_late: bool,
     /// Its clock.
     pub now: Timestamp,
     /// The other members that are reachable and serve clients.
@@ -100,6 +103,12 @@ impl<'a, V: LedgerView> DecisionContext<'a, V> {
     /// True if this is another member, and it answers clients.
     pub(crate) fn serves_instead(&self, member: MemberId) -> bool {
         member != self.me.id && self.serving.contains(&member)
+    }
+
+    /// True if a message is left to the member that owns its bucket.
+    // [AV-Q7]
+    pub(crate) fn leaves_to(&self, bucket_owner: MemberId) -> bool {
+        !self.is_late && self.serves_instead(bucket_owner)
     }
 
     /// Stores the subnet and the classes of a DHCPv6 client.

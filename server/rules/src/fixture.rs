@@ -322,6 +322,7 @@ impl Fixture {
         let index = NetworkIndex::new(settings).with_leasequery_secrets(secrets);
         let context = DecisionContext {
             is_unconfirmed: self.is_unconfirmed,
+            is_late: false,
             view: &self.table,
             index: &index,
             me: &self.me,
@@ -368,6 +369,7 @@ impl Fixture {
         let index = NetworkIndex::new(&self.table.globals().settings);
         let context = DecisionContext {
             is_unconfirmed: self.is_unconfirmed,
+            is_late: false,
             view: &self.table,
             index: &index,
             me: &self.me,
@@ -433,6 +435,7 @@ impl Fixture {
         let index = NetworkIndex::new(&self.table.globals().settings);
         let context = DecisionContext {
             is_unconfirmed: self.is_unconfirmed,
+            is_late: false,
             view: &self.table,
             index: &index,
             me: &self.me,

@@ -3,8 +3,8 @@
 use crate::backend::LeaseBackend;
 use crate::leasequery::flood::FloodGuard;
 use crate::limits::{
-    BATCH_LEN_MAX, HOLD_CHECK_EVERY, PROMISES_BACKLOG, REQUEST_LEN_MAX, STOP_CHECK_EVERY,
-    STOP_WAIT_MAX,
+    BATCH_LEN_MAX, HOLD_CHECK_EVERY, LATE_PERIOD, PROMISES_BACKLOG, REQUEST_LEN_MAX,
+    STOP_CHECK_EVERY, STOP_WAIT_MAX,
 };
 use crate::metrics::ThreadCounters;
 use crate::packets::family::Family;
@@ -14,6 +14,7 @@ use crate::packets::observations::Observations;
 use crate::packets::outbox::{Datagram, Outbox};
 use crate::packets::overload::Overload;
 use crate::packets::rate::RateGuard;
+use crate::packets::second_decision::SecondDecisions;
 use crate::packets::service::Service;
 use crate::packets::sockets::{SocketId, Sockets};
 use crate::packets::transmit::{Completed, Overflow, Transmitter, transmit};
@@ -60,6 +61,8 @@ pub(crate) struct BatchOutput<F: Family> {
     pub(crate) recent: Vec<F::Recent>,
     /// The evidence of relay coverage.
     pub(crate) paths: Vec<PathMessage>,
+    /// See [`server_rules::DecisionContext::is_late`]. It is set before each batch.
+    pub(crate) is_late: bool,
     /// Keeps its state from batch to batch.
     pub(crate) flood: FloodGuard,
     /// Keeps its state from batch to batch.
@@ -83,6 +86,7 @@ impl<F: Family> Default for BatchOutput<F> {
             pending,
             recent,
             paths: Vec::new(),
+            is_late: false,
             flood,
             rates,
             limit_events,
@@ -119,6 +123,18 @@ pub(crate) struct Dispatcher<P: LeaseBackend, F: Family> {
     pub(crate) sockets: Arc<Sockets<F>>,
     /// It is locked before the offers.
     pub(crate) transmitter: Mutex<Transmitter<P::Error, F>>,
+    pub(crate) second_decisions: SecondDecisions<F>,
+}
+
+/// Waits while the member is between two phases that serve clients, because a dropped message would
+/// cost its client seconds. Returns true if it has waited.
+pub(crate) fn hold(backend: &impl LeaseBackend, stop: &AtomicBool) -> bool {
+    let mut has_waited = false;
+    while backend.holds_messages() && !stop.load(Ordering::Acquire) {
+        std::thread::sleep(HOLD_CHECK_EVERY);
+        has_waited = true;
+    }
+    has_waited
 }
 
 /// Serves one socket until the packet path stops.
@@ -132,6 +148,7 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
     let (mut output, mut counters) = (BatchOutput::<F>::default(), ThreadCounters::<F>::default());
     let mut headers = dispatcher.sockets.headers(socket_id);
     let (mut drops, mut drops_read_at) = (0, Instant::now());
+    let mut late_until = Instant::now();
     while !stop.load(Ordering::Acquire) {
         dispatcher.sockets.receive(
             socket_id,
@@ -159,10 +176,11 @@ pub(crate) fn receive<P: LeaseBackend, F: Family>(
             F::remember(&dispatcher.service, &mut output.recent);
             continue;
         }
-        // A dropped message would cost its client seconds. Later ones wait in the socket.
-        while dispatcher.service.backend.holds_messages() && !stop.load(Ordering::Acquire) {
-            std::thread::sleep(HOLD_CHECK_EVERY);
+        // Later messages wait in the socket, so they are late too.
+        if hold(&dispatcher.service.backend, stop) {
+            late_until = Instant::now() + LATE_PERIOD;
         }
+        output.is_late = received_at < late_until;
         let datagrams = received.iter().map(|datagram| Datagram {
             octets: &buffers[datagram.buffer][datagram.octets.clone()],
             source: datagram.source,
@@ -232,15 +250,15 @@ fn propose<P: LeaseBackend, F: Family>(
     }
     let service = &dispatcher.service;
     let (commands, pending) = (output.commands.split_off(0), F::take(&mut output.pending));
-    let commands_len = commands.len();
+    let (commands_len, standing) = (commands.len(), output.standing);
     service.add_pending(commands_len);
     let dispatcher = Arc::downgrade(dispatcher);
     let done = move |outcomes| {
-        let batch = Completed { socket_id, pending, commands_len, outcomes, received_at };
+        let batch = Completed { socket_id, standing, pending, commands_len, outcomes, received_at };
         // If the packet path has stopped, the replies are dropped.
         if let Some(dispatcher) = dispatcher.upgrade() {
             transmit(dispatcher, batch);
         }
     };
-    service.backend.propose_many(output.standing, commands, Box::new(done));
+    service.backend.propose_many(standing, commands, Box::new(done));
 }

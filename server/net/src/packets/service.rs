@@ -7,7 +7,6 @@ use crate::packets::rate::Rates;
 use crate::recent::RecentClientTable;
 use crate::v4::prober::Prober;
 use crate::v6::relay_targets::RelayTargets;
-use crate::v6::second_decision::SecondDecisions;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use replication_ledger::{Command, LedgerView, Settings, Timestamp, VpnAddress, VpnRange};
 use replication_member::RepeatFacts;
@@ -73,7 +72,6 @@ pub struct Service<P> {
     pub(crate) recent: Arc<RecentClientTable>,
     pub(crate) rates6: Rates,
     pub(crate) recent6: Arc<RecentClientTable<V6>>,
-    pub(crate) second_decisions: SecondDecisions,
     pub(crate) relay_targets: RelayTargets,
     pub(crate) health: Arc<SocketHealth>,
     pub(crate) dhcpd_log: Option<LineSink>,
@@ -104,7 +102,6 @@ impl<P: LeaseBackend> Service<P> {
             recent: Arc::default(),
             rates6: Rates::default(),
             recent6: Arc::default(),
-            second_decisions: SecondDecisions::default(),
             relay_targets: RelayTargets::default(),
             health: Arc::default(),
             dhcpd_log: None,
@@ -201,6 +198,15 @@ pub(crate) fn with_context<P: LeaseBackend, R>(
     service: &Service<P>,
     body: impl FnOnce(&DecisionContext<'_, P::View<'_>>, &mut Offers) -> R,
 ) -> (u64, R) {
+    with_batch_context(service, false, body)
+}
+
+/// Does the same as [`with_context`] for messages that may be [late](DecisionContext::is_late).
+pub(crate) fn with_batch_context<P: LeaseBackend, R>(
+    service: &Service<P>,
+    is_late: bool,
+    body: impl FnOnce(&DecisionContext<'_, P::View<'_>>, &mut Offers) -> R,
+) -> (u64, R) {
     let ((standing, mode), now) = (service.backend.standing(), service.backend.now());
     let (serving, is_unconfirmed) = (service.backend.serving(), service.backend.is_unconfirmed());
     let result = service.backend.with_view(|view| {
@@ -214,6 +220,7 @@ pub(crate) fn with_context<P: LeaseBackend, R>(
             me,
             mode,
             is_unconfirmed,
+            is_late,
             now,
             serving,
             findings,

@@ -6,6 +6,7 @@ use crate::limits::STOP_CHECK_EVERY;
 use crate::packets::direct_link::DirectLink;
 use crate::packets::family::Family;
 use crate::packets::receive::{Dispatcher, receive};
+use crate::packets::second_decision;
 use crate::packets::service::Service;
 use crate::packets::sockets::Sockets;
 use crate::packets::transmit::{Transmitter, send_overflow};
@@ -14,7 +15,7 @@ use crate::targets;
 use crate::v4::Dhcp4;
 use crate::v4::prober::probe;
 use crate::v6::reconfigure::{self, Reconfigurer};
-use crate::v6::{Dhcp6, member_watch, second_decision};
+use crate::v6::{Dhcp6, member_watch};
 use parking_lot::Mutex;
 use server_link::{InterfaceChanges, PacketSocket};
 use std::net::{SocketAddrV4, SocketAddrV6};
@@ -136,9 +137,7 @@ pub fn run<P: LeaseBackend>(
         threads.reconfigurer = Reconfigurer::new(&dispatcher);
         let shared = Arc::clone(&dispatcher);
         threads.spawn("dhcp6-reconfig", move |stop| reconfigure::run(&shared, stop))?;
-        let shared = Arc::clone(&dispatcher);
-        threads.spawn("dhcp6-members", move |stop| member_watch::watch(&shared, stop))?;
-        threads.spawn("dhcp6-again", move |stop| second_decision::run(&dispatcher, stop))?;
+        threads.spawn("dhcp6-members", move |stop| member_watch::watch(&dispatcher, stop))?;
     }
     let (shared, all) = (Arc::clone(&service), sockets.clone());
     threads.spawn("dhcp-partner", move |stop| partner_watch::watch(&shared, &all, stop))?;
@@ -151,8 +150,8 @@ pub fn run<P: LeaseBackend>(
 }
 
 impl PacketThreads {
-    /// Starts a thread for each socket of a family, and one that waits for full sockets. Returns
-    /// `None` if the family has no socket.
+    /// Starts a thread for each socket of a family, one for second decisions, and one that waits for
+    /// full sockets. Returns `None` if the family has no socket.
     fn serve<P: LeaseBackend, F: Family>(
         &mut self,
         service: &Arc<Service<P>>,
@@ -166,7 +165,10 @@ impl PacketThreads {
             service: Arc::clone(service),
             sockets: Arc::clone(sockets),
             transmitter: Mutex::new(Transmitter::new(overflow)),
+            second_decisions: Default::default(),
         });
+        let (name, shared) = (format!("{}-again", F::NAME), Arc::clone(&dispatcher));
+        self.spawn(&name, move |stop| second_decision::run(&shared, stop))?;
         let (shared, all) = (Arc::clone(service), Arc::clone(sockets));
         let name = format!("{}-overflow", F::NAME);
         self.spawn(&name, move |stop| send_overflow(&shared, &all, &waiting, stop))?;

@@ -24,6 +24,8 @@ use std::time::Instant;
 pub(crate) struct Completed<E, F: Family> {
     /// The socket that has received its datagrams.
     pub(crate) socket_id: SocketId,
+    /// The number of the standing under which its commands were decided.
+    pub(crate) standing: u64,
     pub(crate) pending: F::Pending,
     pub(crate) commands_len: usize,
     pub(crate) outcomes: Vec<Result<GatedOutcome, E>>,
@@ -116,7 +118,7 @@ pub(crate) fn transmit<P: LeaseBackend, F: Family>(
 }
 
 fn send_due<P: LeaseBackend, F: Family>(dispatcher: &Dispatcher<P, F>) {
-    let Dispatcher { service, sockets, transmitter } = dispatcher;
+    let Dispatcher { service, sockets, transmitter, .. } = dispatcher;
     let Transmitter { due, replies, overflow } = &mut *transmitter.lock();
     let Some(oldest) = due.iter().map(|batch| batch.received_at).min() else { return };
     for batches in due.chunk_by_mut(|one, next| one.socket_id == next.socket_id) {

@@ -10,7 +10,8 @@ use crate::packets::local_address::LocalAddress;
 use crate::packets::origin::Purpose;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::BatchOutput;
-use crate::packets::service::{Service, repeat_facts, with_context};
+use crate::packets::second_decision::KeptDatagram;
+use crate::packets::service::{Service, repeat_facts, with_batch_context};
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::targets;
 use crate::v4::Dhcp4;
@@ -40,7 +41,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     counters: &mut ThreadCounters<Dhcp4>,
 ) {
     let (at_millis, keys) = (service.recent.now_millis(), &service.recent.keys);
-    (output.standing, ()) = with_context(service, |context, offers| {
+    (output.standing, ()) = with_batch_context(service, output.is_late, |context, offers| {
         let settings = &context.view.globals().settings;
         let (network, revision) = ((settings, context.index), settings.revision);
         let mut last_relay = Ipv4Addr::UNSPECIFIED;
@@ -191,7 +192,7 @@ fn admit(
     let draft = || message.message_type_with(&leasequery::code_points(numbers));
     let message_type = message.message_type().or_else(draft);
     if datagram.passes > 0 {
-        // It was counted before its probe.
+        // It was counted at its first decision.
     } else if let Some(message_type) = message_type {
         counters.received(Some(message_type));
         output.overload.admit(message_type)?;
@@ -321,6 +322,7 @@ fn process<P: LeaseBackend>(
                 pending,
                 ack: held,
                 from: datagram.local,
+                request: KeptDatagram::new(datagram, &mut output.pending.requests),
                 ack_to: to(ack.message_type(), ack.yiaddr(), ack.is_always_broadcast()),
                 nak_to: to(Some(MessageType::Nak), Ipv4Addr::UNSPECIFIED, false),
             });

@@ -85,7 +85,7 @@ impl Family for Dhcp4 {
         batch: &mut Completed<P::Error, Dhcp4>,
         replies: &mut Replies<Dhcp4>,
     ) {
-        outcomes::add_replies(&dispatcher.service, &dispatcher.sockets, batch, replies);
+        outcomes::add_replies(dispatcher, batch, replies);
     }
 
     fn remember<P>(service: &Service<P>, recent: &mut Vec<ClientMessage>) {

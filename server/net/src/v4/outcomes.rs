@@ -3,7 +3,8 @@
 use crate::backend::LeaseBackend;
 use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Outbox;
-use crate::packets::service::Service;
+use crate::packets::receive::Dispatcher;
+use crate::packets::second_decision::{FirstAttempt, KeptDatagram, is_interruption};
 use crate::packets::sockets::Sockets;
 use crate::packets::transmit::{Completed, Replies};
 use crate::targets;
@@ -28,6 +29,8 @@ pub(crate) struct Pending {
     pub(crate) lines: Vec<Option<String>>,
     /// The encoded DHCPACKs of `outcomes`.
     pub(crate) acks: HeldAcks,
+    /// The datagrams of the DHCPACKs, in case they must be decided again.
+    pub(crate) requests: Vec<u8>,
 }
 
 impl Pending {
@@ -45,6 +48,7 @@ impl Pending {
             messages,
             lines: std::mem::take(&mut self.lines),
             acks: self.acks.take(),
+            requests: self.requests.split_off(0),
         }
     }
 }
@@ -58,6 +62,8 @@ pub(crate) enum PendingOutcome {
         ack_to: ReplyAddress,
         nak_to: ReplyAddress,
         from: Option<LocalAddress>,
+        /// It is in [`Pending::requests`]. `None` if this is not its first decision.
+        request: Option<KeptDatagram<Dhcp4>>,
     },
     /// There is no reply.
     Record { declined: Option<VpnAddress> },
@@ -67,16 +73,24 @@ pub(crate) enum PendingOutcome {
 
 /// Checks every outcome and puts the replies into the outbox.
 pub(crate) fn add_replies<P: LeaseBackend>(
-    service: &Service<P>,
-    sockets: &Sockets<Dhcp4>,
+    Dispatcher { service, sockets, second_decisions, .. }: &Dispatcher<P, Dhcp4>,
     batch: &mut Completed<P::Error, Dhcp4>,
     Replies { outbox, counters, recent }: &mut Replies<Dhcp4>,
 ) {
-    let mut offers = service.offers.lock();
+    let (attempt, mut offers) = (FirstAttempt::of(batch), service.offers.lock());
     let mut outcomes = std::mem::take(&mut batch.outcomes).into_iter();
     let mut lines = std::mem::take(&mut batch.pending.lines).into_iter();
-    for (pending_outcome, message) in batch.pending.outcomes.iter().zip(&batch.pending.messages) {
-        let result = match outcomes.next() {
+    let mut pending_outcomes = std::mem::take(&mut batch.pending.outcomes);
+    for (pending_outcome, message) in pending_outcomes.iter_mut().zip(&batch.pending.messages) {
+        let (outcome, line) = (outcomes.next(), lines.next().flatten());
+        if let PendingOutcome::Ack { request, .. } = pending_outcome
+            && attempt.is_interrupted()
+            && outcome.as_ref().is_some_and(is_interruption)
+            && second_decisions.add(request.take(), &batch.pending.requests, attempt)
+        {
+            continue;
+        }
+        let result = match outcome {
             Some(Ok(outcome)) => {
                 add_reply(sockets, batch, pending_outcome, outcome, outbox, &mut offers)
             }
@@ -88,7 +102,7 @@ pub(crate) fn add_replies<P: LeaseBackend>(
         }
         let is_done =
             matches!(result, Ok(CommandResult::Acknowledged(..) | CommandResult::Recorded));
-        service.log(lines.next().flatten().filter(|_| is_done));
+        service.log(line.filter(|_| is_done));
         let Some(message) = message else { continue };
         let mut message = *message;
         match result {
@@ -126,7 +140,7 @@ fn add_reply<E>(
     offers: &mut Offers,
 ) -> Result<CommandResult, DropReason> {
     let (pending, ack, ack_to, nak_to, from) = match pending_outcome {
-        PendingOutcome::Ack { pending, ack, ack_to, nak_to, from } => {
+        PendingOutcome::Ack { pending, ack, ack_to, nak_to, from, .. } => {
             (pending, ack, ack_to, nak_to, from)
         }
         PendingOutcome::Revocation => return Ok(CommandResult::Recorded),

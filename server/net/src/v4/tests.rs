@@ -2,15 +2,15 @@
 //! of one member commits.
 
 use super::*;
-use crate::fixture::{Cluster, TIMEOUT, now};
+use crate::fixture::{Cluster, TIMEOUT, now, until};
 use crate::limits::{REQUEST_LEN_MAX, STOP_CHECK_EVERY};
 use crate::packets::outbox::Outbox;
 use crate::packets::sockets::{ReplyRoute, SocketId, Sockets};
 use crate::packets::transmit::{Overflow, send_overflow};
 use crate::*;
 use replication_ledger::{
-    AddressRange, AuthenticationProtocol, Command, HardwareAddress, LeasequerySecret,
-    LeasequerySettings, LedgerView, MemberId, Outcome, Prefix, Settings, Subnet, VpnAddress,
+    AddressRange, AuthenticationProtocol, BucketMap, Command, HardwareAddress, LeasequerySecret,
+    LeasequerySettings, LedgerView, MemberId, Outcome, Prefix, Role, Settings, Subnet, VpnAddress,
 };
 use server_rules::{ClientSearch, Exchange, MemberFacts, OfferLimits};
 use server_wire::{Header, Message, MessageType, MessageWriter, Op, OptionCode};
@@ -134,6 +134,35 @@ fn a_client_is_served_through_its_relay() {
     let table = fixture.cluster.table.read();
     let binding = table.binding(VpnAddress::global(address));
     assert_eq!(binding.map(|binding| binding.giaddr), Some(Ipv4Addr::LOCALHOST));
+}
+
+#[test]
+fn a_request_that_a_change_of_the_phase_interrupts_is_answered() {
+    let fixture = Fixture::new();
+    let address = fixture.offer(1);
+    fixture.cluster.hold_proposals();
+    fixture.select(1, address);
+    fixture.cluster.interrupt();
+    assert_eq!(fixture.receive(), (MessageType::Ack, 1, address));
+}
+
+// proves [AV-Q7]
+#[test]
+fn a_held_message_is_answered_although_its_bucket_has_moved() {
+    let (fixture, other) = (Fixture::new(), MemberId(2));
+    let cluster = &fixture.cluster;
+    cluster.holds_messages.store(true, Ordering::Relaxed);
+    fixture.send(&message(1, 1, &[]));
+    until(|| (cluster.holds.load(Ordering::Relaxed) > 0).then_some(()));
+    cluster.serving.lock().push(other);
+    let (name, role, server_identifier) = ("m2".into(), Role::Server, None);
+    cluster.commit(vec![
+        Command::Enroll { member: other, name, role, server_identifier, key: None },
+        Command::SetBuckets { buckets: BucketMap::default().shared_by(&[other]) },
+    ]);
+    assert_eq!(cluster.table.read().globals().buckets.owner(0), Some(other));
+    cluster.holds_messages.store(false, Ordering::Relaxed);
+    assert_eq!(fixture.receive().0, MessageType::Offer);
 }
 
 #[test]

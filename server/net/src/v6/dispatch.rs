@@ -8,7 +8,7 @@ use crate::metrics::ThreadCounters;
 use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
 use crate::packets::receive::BatchOutput;
-use crate::packets::service::{Service, repeat_facts, with_context};
+use crate::packets::service::{Service, repeat_facts, with_batch_context};
 use crate::packets::sockets::ReplyRoute;
 use crate::targets;
 use crate::v6::routes::ReceivedOn;
@@ -48,7 +48,7 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
     counters: &mut ThreadCounters<Dhcp6>,
 ) {
     let at_millis = service.recent6.now_millis();
-    (output.standing, ()) = with_context(service, |context, offers| {
+    (output.standing, ()) = with_batch_context(service, output.is_late, |context, offers| {
         let mut batch =
             Batch { service, received_on, offers, output, counters, at_millis, last_relay: None };
         for datagram in datagrams {

@@ -84,7 +84,7 @@ impl Family for Dhcp6 {
         batch: &mut Completed<P::Error, Dhcp6>,
         replies: &mut Replies<Dhcp6>,
     ) {
-        outcomes::add_replies(&dispatcher.service, batch, replies);
+        outcomes::add_replies(dispatcher, batch, replies);
     }
 
     fn remember<P>(service: &Service<P>, recent: &mut Vec<ClientMessage<V6>>) {

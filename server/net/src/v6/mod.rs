@@ -8,7 +8,6 @@ mod outcomes;
 pub(crate) mod reconfigure;
 pub(crate) mod relay_targets;
 mod routes;
-pub(crate) mod second_decision;
 #[cfg(test)]
 mod tests;
 

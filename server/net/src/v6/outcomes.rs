@@ -2,19 +2,15 @@
 
 use crate::backend::LeaseBackend;
 use crate::metrics::{ThreadCounters, count_duid_change};
-use crate::packets::local_address::LocalAddress;
 use crate::packets::outbox::Datagram;
-use crate::packets::service::Service;
+use crate::packets::receive::Dispatcher;
+use crate::packets::second_decision::{FirstAttempt, KeptDatagram};
 use crate::packets::sockets::ReplyRoute;
 use crate::packets::transmit::{Completed, Replies};
 use crate::targets;
 use crate::v6::Dhcp6;
-use crate::v6::second_decision::RefusedMessage;
-use server_link::EthernetAddress;
 use server_rules::v6::{Answer, HeldReplies, LeaseReply, PendingReply, Summary, answer};
 use server_rules::{ClientMessage, DropReason, V6};
-use std::net::SocketAddrV6;
-use std::ops::Range;
 
 /// The replies of a batch that wait for its commands.
 #[derive(Default)]
@@ -32,11 +28,8 @@ struct PendingMessage {
     recent: Option<ClientMessage<V6>>,
     /// The lines of `log.dhcpd`.
     lines: Vec<String>,
-    /// Its position in [`Pending::requests`]. `None` if this is its second decision.
-    request: Option<Range<usize>>,
-    source: SocketAddrV6,
-    local: Option<LocalAddress>,
-    hardware: Option<EthernetAddress>,
+    /// It is in [`Pending::requests`]. `None` if this is its second decision.
+    request: Option<KeptDatagram<Dhcp6>>,
 }
 
 impl Pending {
@@ -49,22 +42,9 @@ impl Pending {
         recent: Option<ClientMessage<V6>>,
         lines: Vec<String>,
     ) {
-        let Datagram { octets, source, local, hardware, passes } = *datagram;
-        let request = (passes == 0).then(|| {
-            self.requests.extend_from_slice(octets);
-            self.requests.len() - octets.len()..self.requests.len()
-        });
+        let request = KeptDatagram::new(datagram, &mut self.requests);
         let reply = self.replies.hold(reply);
-        self.messages.push(PendingMessage {
-            reply,
-            route,
-            recent,
-            lines,
-            request,
-            source,
-            local,
-            hardware,
-        });
+        self.messages.push(PendingMessage { reply, route, recent, lines, request });
     }
 
     pub(crate) fn take(&mut self) -> Pending {
@@ -75,11 +55,11 @@ impl Pending {
 
 /// Checks every outcome and puts the replies into the outbox.
 pub(crate) fn add_replies<P: LeaseBackend>(
-    service: &Service<P>,
+    Dispatcher { service, second_decisions, .. }: &Dispatcher<P, Dhcp6>,
     batch: &mut Completed<P::Error, Dhcp6>,
     Replies { outbox, counters, recent }: &mut Replies<Dhcp6>,
 ) {
-    let (socket_id, received_at) = (batch.socket_id, batch.received_at);
+    let attempt = FirstAttempt::of(batch);
     let Pending { messages, replies, requests } = &mut batch.pending;
     let mut outcomes = batch.outcomes.drain(..).map(Result::ok);
     let mut offers = service.offers.lock();
@@ -92,18 +72,16 @@ pub(crate) fn add_replies<P: LeaseBackend>(
                 service.log(message.lines.drain(..));
                 Ok(reply.summary())
             }
-            Answer::DecideAgain(reason) => {
-                let PendingMessage { source, local, hardware, .. } = *message;
-                let refused = message.request.take().map(|position| {
-                    let octets = requests[position].into();
-                    RefusedMessage { octets, source, local, hardware, socket_id, received_at }
-                });
-                if refused.is_some_and(|refused| service.second_decisions.add(refused)) {
+            // A second decision about a Release or Decline could end a newer promise.
+            Answer::Drop(reason) if !attempt.is_interrupted() || !reply.summary().has_lease => {
+                Err(reason)
+            }
+            Answer::DecideAgain(reason) | Answer::Drop(reason) => {
+                if second_decisions.add(message.request.take(), requests, attempt) {
                     continue;
                 }
                 Err(reason)
             }
-            Answer::Drop(reason) => Err(reason),
         };
         conclude(result, message.recent.as_mut(), counters);
         recent.extend(message.recent);

@@ -1,7 +1,7 @@
 //! The tests play a relay agent on loopback, and decide the outcomes of proposals.
 
 use crate::backend::OnOutcomes;
-use crate::fixture::{Cluster, TIMEOUT};
+use crate::fixture::{Cluster, TIMEOUT, until};
 use crate::{Listeners, NetConfig, OfferTable, PacketThreads, Rates, Service, run};
 use replication_ledger::{
     AddressPool6, Bind, ClientKey, Command, Details6, Device6, IaType, Identity6, LedgerView,
@@ -12,7 +12,6 @@ use server_wire::v6::{MessageType, OptionCode, Packet, RelayHeader, Writer};
 use std::net::{Ipv4Addr, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
 
 /// A member that has received a Request for an address and a prefix, and cannot commit yet.
 struct Fixture {
@@ -55,12 +54,6 @@ impl Fixture {
     fn next_proposal(&self) -> (Vec<Command>, OnOutcomes<&'static str>) {
         until(|| self.cluster.held.lock().as_mut()?.pop())
     }
-}
-
-fn until<T>(mut found: impl FnMut() -> Option<T>) -> T {
-    let start = Instant::now();
-    let pauses = std::iter::repeat_with(|| std::thread::sleep(Duration::from_millis(1)));
-    pauses.take_while(|()| start.elapsed() < TIMEOUT).find_map(|()| found()).expect("in time")
 }
 
 fn request(link: Prefix6, server: &[u8]) -> Vec<u8> {
@@ -124,4 +117,14 @@ fn a_second_refusal_is_final_and_has_its_reason() {
     assert_eq!((client.exchanges[0].count, client.exchanges[0].reply), (1, ""));
     assert_eq!(fixture.cluster.calls.load(Ordering::Relaxed), 2);
     assert_eq!(fixture.service.promises_in_flight(), 0);
+}
+
+#[test]
+fn a_request_that_a_change_of_the_phase_interrupts_is_answered() {
+    let fixture = Fixture::new();
+    fixture.cluster.interrupt();
+    let mut buffer = [0; 1500];
+    let len = fixture.relay.recv(&mut buffer).expect("a reply");
+    let reply = Packet::decode(&buffer[..len]).expect("a message").message;
+    assert_eq!(reply.ias().flat_map(|ia| ia.leases()).count(), 2);
 }

@@ -19,9 +19,8 @@ pub(crate) fn answers<V: LedgerView>(
     message: &Message<'_>,
     context: &DecisionContext<'_, V>,
 ) -> bool {
-    let serves_instead = |owner| context.serves_instead(owner);
     message.header.secs >= context.settings().takeover_secs
-        || !owner(message, context).is_some_and(serves_instead)
+        || !owner(message, context).is_some_and(|owner| context.leaves_to(owner))
 }
 
 /// Does the same as [`answers`] for a message that its client repeats until it has a reply.

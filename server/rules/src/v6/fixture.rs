@@ -282,9 +282,19 @@ impl Fixture6 {
         let index = &NetworkIndex::new(&table.globals().settings)
             .with_reconfigure_secret(Some(vec![7; 32].into()));
         let serving = if isolated.is_some() { &[][..] } else { serving };
-        let (is_unconfirmed, findings) = Default::default();
+        let (is_unconfirmed, is_late, findings) = Default::default();
         body(
-            &DecisionContext { view, index, me, mode, is_unconfirmed, now, serving, findings },
+            &DecisionContext {
+                view,
+                index,
+                me,
+                mode,
+                is_unconfirmed,
+                is_late,
+                now,
+                serving,
+                findings,
+            },
             offers,
         )
     }

@@ -78,7 +78,7 @@ fn is_for_another<V: LedgerView>(
         // A member that has lost its direct links does not count as serving, but answers relay agents.
         Some(owner) if is_first_request && is_not_lost(owner) => true,
         Some(owner) if context.serves_instead(owner) => true,
-        _ => bucket_owner(request, context).is_some_and(|owner| context.serves_instead(owner)),
+        _ => bucket_owner(request, context).is_some_and(|owner| context.leaves_to(owner)),
     }
 }
 

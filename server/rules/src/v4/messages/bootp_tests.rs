@@ -96,6 +96,7 @@ fn an_isolated_member_answers_a_known_bootp_client_through_its_journal() {
     gate.limit(PromiseLimit::Open, BootTime(0));
     let context = DecisionContext {
         is_unconfirmed: false,
+        is_late: false,
         view: &gate.view(table),
         index: &NetworkIndex::new(&table.globals().settings),
         me,

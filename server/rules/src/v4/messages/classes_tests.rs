@@ -132,6 +132,7 @@ fn boot_fields_and_lease_times_come_from_the_nearest_place_too() {
         let index = NetworkIndex::new(&settings);
         let context = DecisionContext {
             is_unconfirmed: false,
+            is_late: false,
             view: &fixture.table,
             index: &index,
             me: &fixture.me,

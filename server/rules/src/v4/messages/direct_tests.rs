@@ -69,6 +69,7 @@ fn an_interface_with_several_addresses_is_on_the_link_of_the_address_that_the_cl
     let index = NetworkIndex::new(&fixture.table.globals().settings);
     let context = DecisionContext {
         is_unconfirmed: false,
+        is_late: false,
         view: &fixture.table,
         index: &index,
         me: &fixture.me,

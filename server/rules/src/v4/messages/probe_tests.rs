@@ -33,6 +33,7 @@ fn answered(fixture: &mut Fixture, address: Ipv4Addr) -> Vec<Outcome> {
     let index = NetworkIndex::new(&fixture.table.globals().settings);
     let context = DecisionContext {
         is_unconfirmed: false,
+        is_late: false,
         view: &fixture.table,
         index: &index,
         me: &fixture.me,
@@ -97,6 +98,7 @@ fn an_address_where_somebody_answers_is_not_offered_before_the_ledger_knows() {
     let index = NetworkIndex::new(&fixture.table.globals().settings);
     let context = DecisionContext {
         is_unconfirmed: false,
+        is_late: false,
         view: &fixture.table,
         index: &index,
         me: &fixture.me,
