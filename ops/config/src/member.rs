@@ -30,6 +30,8 @@ pub struct MemberConfig {
     pub data_dir: PathBuf,
     /// Server or witness.
     pub role: Role,
+    /// It notes the clients of each relay agent, for the redundancy check.
+    pub relay_coverage: bool,
     /// DHCPv4. A server has this, `dhcp6` or both; a witness has neither.
     pub dhcp: Option<DhcpConfig>,
     /// DHCPv6.
@@ -304,6 +306,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
         name: identity.name,
         data_dir: identity.data_dir,
         role: identity.role,
+        relay_coverage: identity.relay_coverage,
         dhcp,
         dhcp6,
         leasequery: leasequery.unwrap_or_default(),
@@ -329,6 +332,7 @@ struct Identity {
     name: String,
     data_dir: PathBuf,
     role: Role,
+    relay_coverage: bool,
 }
 
 fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
@@ -348,10 +352,11 @@ fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
         Some(item) => item.parse(role),
         None => Some(Role::Server),
     };
+    let relay_coverage = section.take("relay_coverage").and_then(|it| it.boolean()).unwrap_or(true);
     section.finish();
     let id = written_id.unwrap_or(MemberId(1));
     let name = name.unwrap_or_else(|| default_name(id));
-    Some(Identity { id, written_id, name, data_dir: data_dir?, role: role? })
+    Some(Identity { id, written_id, name, data_dir: data_dir?, role: role?, relay_coverage })
 }
 
 pub(crate) fn role(text: &str) -> Result<Role, String> {

@@ -66,7 +66,7 @@ pub(crate) fn serve(
     let log = dhcpd_log::start(&config.log).map_err(ServeError::DhcpdLog)?;
     let mut service = Service::new(running.member.clone(), me, offers)
         .with_dhcpd_log(log)
-        .with_path_log(Arc::clone(&paths.log));
+        .with_path_log(config.relay_coverage.then(|| Arc::clone(&paths.log)));
     paths.follow(running);
     let mut listen = Vec::new();
     if let Some(dhcp) = &config.dhcp {

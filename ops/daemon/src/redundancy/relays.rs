@@ -18,7 +18,7 @@ pub(crate) struct Relay {
     pub(crate) is_exempt: bool,
     /// It has had enough clients for a conclusion.
     pub(crate) is_known: bool,
-    /// The servers of its address family by id. `None` for one of an earlier release.
+    /// The servers of its address family by id. `None` for one that does not track paths.
     pub(crate) servers: BTreeMap<u64, Option<Reach>>,
     /// The time of its last client, in seconds since 1970.
     pub(crate) last_client: u64,

@@ -16,7 +16,7 @@ const PATHS_PER_ANSWER: usize = 128;
 pub(crate) struct Abilities {
     pub(crate) has_ipv4: bool,
     pub(crate) has_ipv6: bool,
-    /// False for earlier releases, whose relay coverage is unknown.
+    /// False if its relay coverage is unknown: it is turned off, or the release is an earlier one.
     pub(crate) tracks_paths: bool,
     pub(crate) is_stopping: bool,
 }
@@ -49,6 +49,8 @@ pub(super) struct ServerReport {
 #[derive(Clone, Default)]
 pub(crate) struct OwnPaths {
     pub(crate) log: SharedPathLog,
+    /// `member.relay_coverage` is false.
+    pub(super) is_off: bool,
     /// See [`ServerReport::connected_since`]; 0 for none.
     connected_since: Arc<AtomicU64>,
 }
@@ -73,10 +75,10 @@ impl OwnPaths {
         let process = member.process_of(member.member_id()).unwrap_or_default();
         let after = if cursor.process == process { cursor.change } else { 0 };
         let since = self.connected_since.load(Ordering::Relaxed);
-        let is_stopping = member.is_leaving();
+        let (is_stopping, tracks_paths) = (member.is_leaving(), !self.is_off);
         storage::encoding::encode(&ServerReport {
             process,
-            abilities: Abilities { has_ipv4, has_ipv6, tracks_paths: true, is_stopping },
+            abilities: Abilities { has_ipv4, has_ipv6, tracks_paths, is_stopping },
             connected_since: (since > 0).then_some(Timestamp(since)),
             changes: self.log.lock().changes_after(after, PATHS_PER_ANSWER),
         })

@@ -64,7 +64,8 @@ impl CoverageWatch {
         let stored =
             std::fs::read(&path).ok().and_then(|bytes| encoding::decode(&bytes, FILE).ok());
         let (stored_addresses, coverage): (String, Coverage) = stored.unwrap_or_default();
-        let watch = CoverageWatch::default();
+        let mut watch = CoverageWatch::default();
+        watch.own.is_off = !config.relay_coverage;
         if stored_addresses == addresses {
             *watch.own.log.lock() = PathLog::restore(coverage.paths_of(config.id));
         }
@@ -129,7 +130,8 @@ impl CoverageWatch {
         }
         let (mut state, mut has_doubts) = (lock(&self.state), false);
         for (server, ServerReport { abilities, connected_since, .. }, now) in reports {
-            let Some(since) = connected_since.filter(|_| !abilities.is_stopping) else { continue };
+            let is_listening = abilities.tracks_paths && !abilities.is_stopping;
+            let Some(since) = connected_since.filter(|_| is_listening) else { continue };
             let serves = |path: &ClientPath| abilities.serves(path.address.is_ipv6());
             let (has_news, doubts) = state.coverage.compare(server, serves, since, now);
             state.has_news |= has_news;

@@ -75,7 +75,7 @@ pub struct Service<P> {
     pub(crate) relay_targets: RelayTargets,
     pub(crate) health: Arc<SocketHealth>,
     pub(crate) dhcpd_log: Option<LineSink>,
-    paths: SharedPathLog,
+    paths: Option<SharedPathLog>,
 }
 
 /// The paths on which this server has received clients. No other lock is taken while it is held.
@@ -105,7 +105,7 @@ impl<P: LeaseBackend> Service<P> {
             relay_targets: RelayTargets::default(),
             health: Arc::default(),
             dhcpd_log: None,
-            paths: Arc::default(),
+            paths: None,
         }
     }
 
@@ -139,15 +139,19 @@ impl<P: LeaseBackend> Service<P> {
         Service { dhcpd_log, ..self }
     }
 
-    /// Sets the table for relay coverage.
-    pub fn with_path_log(self, paths: SharedPathLog) -> Service<P> {
+    /// Sets the table for relay coverage. Without one, paths are not tracked.
+    pub fn with_path_log(self, paths: Option<SharedPathLog>) -> Service<P> {
         Service { paths, ..self }
+    }
+
+    pub(crate) fn tracks_paths(&self) -> bool {
+        self.paths.is_some()
     }
 
     /// Moves the messages of a batch into the table for relay coverage.
     pub(crate) fn note_paths(&self, messages: &mut Vec<PathMessage>) {
-        if !messages.is_empty() {
-            let (now, mut paths) = (self.backend.now(), self.paths.lock());
+        if let Some(paths) = self.paths.as_ref().filter(|_| !messages.is_empty()) {
+            let (now, mut paths) = (self.backend.now(), paths.lock());
             messages.drain(..).for_each(|message| paths.take(&message, now));
         }
     }

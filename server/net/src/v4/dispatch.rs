@@ -92,7 +92,9 @@ pub(crate) fn dispatch<'b, P: LeaseBackend>(
                 report_drop(&parsed, source, reason);
                 counters.dropped(reason);
             }
-            if let Ok(Some(message_type)) = admitted {
+            if let Ok(Some(message_type)) = admitted
+                && service.tracks_paths()
+            {
                 let arrival = || arrival(&datagram, received_on, parsed.message, context);
                 // A message that waits for a probe is processed again.
                 let is_answered = result.is_ok_and(|it| !matches!(it, MessageResult::Unrecorded));

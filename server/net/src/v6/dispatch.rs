@@ -202,8 +202,10 @@ impl<P: LeaseBackend> Batch<'_, P> {
             output.observe(self.service, sign.map(Observation::Sign));
         }
         let decided = self.decide_within_rates(parsed, context);
-        let is_answered = decided.as_ref().is_ok_and(|it| !matches!(it, Intent::Drop(_)));
-        self.output.paths.extend(path_message(parsed, is_answered, context));
+        if self.service.tracks_paths() {
+            let is_answered = decided.as_ref().is_ok_and(|it| !matches!(it, Intent::Drop(_)));
+            self.output.paths.extend(path_message(parsed, is_answered, context));
+        }
         decided
     }
 
