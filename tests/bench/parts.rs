@@ -13,8 +13,8 @@ use crate::measure::{self, Measure};
 use crate::overview::{self, Overview};
 use crate::turns::{self, Compared};
 use crate::{
-    Options, attacks, baseline, bindings, console, history, ipv6, leasequery, new_member, overload,
-    relaying, report, routes, scale, slow_disk,
+    Options, attacks, baseline, bindings, console, coverage, history, ipv6, leasequery, new_member,
+    overload, relaying, report, restarts, routes, scale, slow_disk,
 };
 
 /// The part `growth` loads this many times `--bindings`.
@@ -56,6 +56,10 @@ pub(crate) enum Part {
     SubnetChange,
     /// The service that other clients get during an attack
     Attacks,
+    /// Retransmissions during 20 rolling restarts without `drain`
+    Restarts,
+    /// The CPU time that relay coverage adds with 10,000 relay agents
+    Coverage,
 }
 
 impl Part {
@@ -70,7 +74,8 @@ impl Part {
             Part::Growth | Part::History | Part::LargeConfig => &[SINGLE],
             Part::Console => &[SINGLE],
             Part::Join => &[WITNESS],
-            Part::SlowDisk | Part::Overload | Part::Routes => &[PAIR],
+            Part::SlowDisk | Part::Overload | Part::Routes | Part::Coverage => &[PAIR],
+            Part::Restarts => &[PAIR, WITNESS],
             Part::RelayAgents => &[NULL_SERVER],
             Part::SubnetChange => &[SINGLE],
             Part::Attacks => &[SINGLE, KEA, KEA_PAIR, ISC],
@@ -201,6 +206,10 @@ impl<'a> Bench<'a> {
                 let rows = self.each(&cases, |case| routes::measure(lab, case, state, rounds));
                 out.extend([routes::HEAD, &rows.concat(), "\n"]);
             }
+            Part::Restarts => {
+                out.extend([restarts::HEAD, &self.each(&cases, restarts::measure).concat(), "\n"]);
+            }
+            Part::Coverage => out.extend(self.each(&cases, |_| coverage::measure())),
             Part::Attacks => attacks::table(out, &self.attacks(&cases)),
         }
         for failure in &self.failures[earlier_failures..] {

@@ -8,10 +8,10 @@ use anyhow::{Context, Result, ensure};
 use tests::cluster::{Cluster, NETWORK, status};
 use tests::member::{MemberProcess, Role};
 use tests::random::Random;
+use tests::subscribers::Subscribers;
 use tests::wait;
 
 use crate::formation::refused;
-use crate::subscribers::Subscribers;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef\n";
 

@@ -60,7 +60,6 @@ mod secrets;
 mod single_sign_on;
 mod subnets;
 mod subnets6;
-mod subscribers;
 mod takeover;
 mod tokens;
 mod truth;

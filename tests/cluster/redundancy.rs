@@ -1,21 +1,12 @@
 //! `cluster can-stop`, relay coverage, and drains that end by themselves.
 
 use anyhow::{Result, ensure};
-use serde_json::Value;
-use tests::cluster::{Cluster, NETWORK, NETWORK6, has_its_share, seen};
+use tests::cluster::{Cluster, NETWORK, NETWORK6, has_its_share, seen, wait_until_redundant};
 use tests::member::MemberProcess;
+use tests::subscribers::Subscribers;
 use tests::wait;
 
 use crate::formation::refused;
-use crate::subscribers::Subscribers;
-
-pub(crate) fn wait_until_redundant(cluster: &Cluster) -> Result<()> {
-    wait::success(|| {
-        let (_, body) = cluster.members[0].get("/v1/cluster/redundancy")?;
-        ensure!(serde_json::from_str::<Value>(&body)?["redundant"] == true, "{body}");
-        Ok(())
-    })
-}
 
 fn cannot_stop(member: &MemberProcess, words: &[&str]) -> Result<()> {
     refused(&member.command(&["cluster", "can-stop"])?, words)

@@ -6,9 +6,8 @@ use std::time::Duration;
 use anyhow::{Context, Result, ensure};
 use tests::cluster::{Cluster, NETWORK, NETWORK6, has_its_share};
 use tests::random::Random;
+use tests::subscribers::Subscribers;
 use tests::wait;
-
-use crate::subscribers::Subscribers;
 
 /// A path counts if it has carried this many clients since the last slip.
 const CLIENTS: u32 = 20;

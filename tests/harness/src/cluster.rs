@@ -324,6 +324,18 @@ pub fn seen(at: &MemberProcess, id: u64) -> Result<Value> {
     found.with_context(|| format!("{} knows no member {id}", at.name))
 }
 
+/// Waits until any one member can be stopped.
+///
+/// # Errors
+/// This did not happen in time.
+pub fn wait_until_redundant(cluster: &Cluster) -> Result<()> {
+    wait::success(|| {
+        let (_, body) = cluster.members[0].get("/v1/cluster/redundancy")?;
+        ensure!(serde_json::from_str::<Value>(&body)?["redundant"] == true, "{body}");
+        Ok(())
+    })
+}
+
 /// Waits until a member votes, has clients, and owns addresses.
 ///
 /// # Errors

@@ -65,6 +65,7 @@ impl<'a> Engine<'a> {
             clients_per_relay: options.clients_per_relay,
             one_mac: options.one_mac,
             one_line: options.one_line,
+            source_port: options.giaddrs.is_some(),
         };
         let window = options.outstanding.unwrap_or(match options.rate {
             Some(_) => OPEN_LOOP_WINDOW,
@@ -89,7 +90,13 @@ impl<'a> Engine<'a> {
         let mut sockets: Vec<BatchSocket> = match &options.link {
             Some(link) => vec![BatchSocket::on_link(link, gateway.unwrap_or_default())?],
             None => {
-                options.relays.iter().map(|at| BatchSocket::bind(*at)).collect::<Result<_>>()?
+                let bind = |at: &SocketAddrV4| match options.giaddrs {
+                    Some(_) => {
+                        BatchSocket::bind(SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, at.port()))
+                    }
+                    None => BatchSocket::bind(*at),
+                };
+                options.relays.iter().map(bind).collect::<Result<_>>()?
             }
         };
         sockets.iter_mut().for_each(|socket| socket.joins = options.joined);
@@ -281,11 +288,13 @@ impl<'a> Engine<'a> {
             ExchangeStep::Free => return,
         };
         let relay = usize::from(exchange.relay);
+        let offset = self.options.giaddrs.map_or(0, |count| exchange.client % count);
+        let giaddr = |first: &SocketAddrV4| Ipv4Addr::from(first.ip().to_bits() + offset);
         let fields = Fields {
             xid: exchange.xid,
             secs: ((now - exchange.first_ns) / SECOND_NS).min(0xffff) as u16,
             client: exchange.client,
-            giaddr: self.options.relays.get(relay).map_or(Ipv4Addr::UNSPECIFIED, |at| *at.ip()),
+            giaddr: self.options.relays.get(relay).map_or(Ipv4Addr::UNSPECIFIED, giaddr),
             ciaddr: if by_address { exchange.address } else { Ipv4Addr::UNSPECIFIED },
             requested: exchange.address,
             server: exchange.server,

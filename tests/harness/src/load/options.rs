@@ -171,6 +171,11 @@ pub struct LoadOptions {
     #[arg(long = "relay", required_unless_present = "link", value_name = "ADDRESS:PORT")]
     pub relays: Vec<SocketAddrV4>,
 
+    /// Each relay agent stands for this many, whose giaddr is its address or one of the next. All must
+    /// be local addresses. It binds its port at all addresses, and asks for replies there (RFC 8357)
+    #[arg(long, value_name = "COUNT", conflicts_with_all = ["link", "no_option_82"])]
+    pub giaddrs: Option<NonZeroU32>,
+
     /// Instead of relay agents: the clients are on the link of this interface, each with its own
     /// Ethernet address, and a relay agent on the link serves them
     #[arg(long, value_name = "INTERFACE", conflicts_with_all = ["relays", "servers"])]
@@ -287,6 +292,7 @@ impl LoadOptions {
             work: Mix::only(ExchangeKind::Dora),
             servers,
             relays: vec![relay],
+            giaddrs: None,
             link: None,
             gateway: None,
             to: RelayTargets::All,

@@ -90,6 +90,8 @@ pub(super) struct Style {
     pub(super) one_mac: bool,
     /// All clients have the same circuit-id and remote-id.
     pub(super) one_line: bool,
+    /// Option 82 asks for replies to the source port (RFC 8357).
+    pub(super) source_port: bool,
 }
 
 impl Style {
@@ -223,7 +225,8 @@ impl Template {
     /// Appends option 82, which must be the last option before End (RFC 3046 §2.1).
     fn with_option_82(mut self) -> Self {
         let length = if self.style.clients_per_relay.is_some() { 20 } else { 14 };
-        self.bytes.extend([82, length, 1, 4]);
+        let source_port: &[u8] = if self.style.source_port { &[19, 0] } else { &[] };
+        self.bytes.extend([82, length + source_port.len() as u8, 1, 4]);
         self.circuit_id = Some(self.bytes.len());
         self.bytes.extend([0, 0, 0, 0, 2, 6]);
         self.remote_id = Some(self.bytes.len());
@@ -233,6 +236,7 @@ impl Template {
             self.relay_id = Some(self.bytes.len());
             self.bytes.extend([0; 4]);
         }
+        self.bytes.extend(source_port);
         self
     }
 
@@ -358,7 +362,8 @@ impl<'a> Reply<'a> {
             }
             None => 14,
         };
-        *echoed == sent[..length]
+        let source_port: &[u8] = if style.source_port { &[19, 0] } else { &[] };
+        echoed.strip_suffix(source_port) == Some(&sent[..length])
     }
 }
 
@@ -386,6 +391,7 @@ mod tests {
         clients_per_relay: None,
         one_mac: false,
         one_line: false,
+        source_port: false,
     };
     /// Client 0x0102_0304 is behind relay agent 0x0001_0203.
     const RELAYED: Style = Style { clients_per_relay: NonZeroU32::new(256), ..ALL };

@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use tests::client::{Client, Relay, fresh_xid};
-use tests::client6::{Client6, Relay6};
-use tests::cluster::Cluster;
-use tests::packet::{self, Packet};
-use tests::packet6::{self, Packet6};
+use crate::client::{Client, Relay, fresh_xid};
+use crate::client6::{Client6, Relay6};
+use crate::cluster::Cluster;
+use crate::packet::{self, Packet};
+use crate::packet6::{self, Packet6};
 
 static NEXT_CLIENT: AtomicU32 = AtomicU32::new(1_000_000);
 
@@ -36,30 +36,43 @@ struct Exchange {
     sent_at: Instant,
 }
 
+/// The results of exchanges.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Counts {
-    pub(crate) served: u32,
-    pub(crate) unserved: u32,
-    pub(crate) retransmissions: u32,
+pub struct Counts {
+    /// Clients that have a lease.
+    pub served: u32,
+    /// Clients that have given up.
+    pub unserved: u32,
+    /// Messages that were sent again.
+    pub retransmissions: u32,
 }
 
 /// A relay agent with its clients.
-pub(crate) struct Subscribers {
+pub struct Subscribers {
     agent: Agent,
     /// The DHCPv4 server whose replies do not arrive.
-    pub(crate) deaf_to: Option<Ipv4Addr>,
-    pub(crate) retransmit_after: Duration,
+    pub deaf_to: Option<Ipv4Addr>,
+    /// The time for which a client waits for a reply.
+    pub retransmit_after: Duration,
     open: BTreeMap<u32, Exchange>,
-    pub(crate) counts: Counts,
+    /// The results so far.
+    pub counts: Counts,
 }
 
 impl Subscribers {
     /// The DHCPv4 relay agent with this number, which forwards to all servers.
-    pub(crate) fn v4(cluster: &Cluster, number: u8) -> Result<Subscribers> {
+    ///
+    /// # Errors
+    /// Its address is in use.
+    pub fn v4(cluster: &Cluster, number: u8) -> Result<Subscribers> {
         Ok(Subscribers::of(Agent::V4(cluster.relay(number, 0)?, cluster.servers())))
     }
 
-    pub(crate) fn v6(cluster: &Cluster) -> Result<Subscribers> {
+    /// The same for DHCPv6.
+    ///
+    /// # Errors
+    /// The first member does not serve DHCPv6.
+    pub fn v6(cluster: &Cluster) -> Result<Subscribers> {
         Ok(Subscribers::of(Agent::V6(cluster.relay6(0)?, cluster.servers6())))
     }
 
@@ -69,7 +82,7 @@ impl Subscribers {
     }
 
     /// Forwards only to the servers at these positions from now on.
-    pub(crate) fn forward_to(&mut self, cluster: &Cluster, servers: &[usize]) {
+    pub fn forward_to(&mut self, cluster: &Cluster, servers: &[usize]) {
         let members = servers.iter().map(|position| &cluster.members[*position]);
         match &mut self.agent {
             Agent::V4(_, to) => *to = members.map(|member| member.addresses.dhcp).collect(),
@@ -78,14 +91,21 @@ impl Subscribers {
     }
 
     /// Lets this many new clients ask for a lease. Returns how many have got one.
-    pub(crate) fn serve(&mut self, clients: u32) -> Result<u32> {
+    ///
+    /// # Errors
+    /// The socket failed.
+    pub fn serve(&mut self, clients: u32) -> Result<u32> {
         let before = self.counts.served;
         (0..clients).try_for_each(|_| self.begin())?;
         self.finish()?;
         Ok(self.counts.served - before)
     }
 
-    pub(crate) fn begin(&mut self) -> Result<()> {
+    /// Sends the first message of a new client.
+    ///
+    /// # Errors
+    /// The socket failed.
+    pub fn begin(&mut self) -> Result<()> {
         let client = NEXT_CLIENT.fetch_add(1, Ordering::Relaxed);
         let message = match self.agent {
             Agent::V4(..) => Message::V4(Client::new(client).discover()),
@@ -94,7 +114,11 @@ impl Subscribers {
         self.start(client, message, false)
     }
 
-    pub(crate) fn finish(&mut self) -> Result<()> {
+    /// Waits until every client has a lease or has given up.
+    ///
+    /// # Errors
+    /// The socket failed.
+    pub fn finish(&mut self) -> Result<()> {
         while !self.open.is_empty() {
             self.step()?;
         }
@@ -131,7 +155,10 @@ impl Subscribers {
     }
 
     /// Takes the next reply. If there is none, it retransmits what is due.
-    pub(crate) fn step(&mut self) -> Result<()> {
+    ///
+    /// # Errors
+    /// The socket failed.
+    pub fn step(&mut self) -> Result<()> {
         let pause = Duration::from_millis(1);
         let reply = match &self.agent {
             Agent::V4(relay, _) => relay.receive(pause)?.map(|it| (it.xid, Message::V4(it))),
