@@ -17,6 +17,9 @@ pub trait DnsBackend: Send + Sync + 'static {
     /// Calls `look` with the ledger. No entry is applied meanwhile, so `look` must be quick.
     fn with_view<R>(&self, look: impl for<'a> FnOnce(&Self::View<'a>) -> R) -> R;
 
+    /// Returns the peer addresses of all members, as `HOST:PORT`. It reads the ledger.
+    fn peer_addresses(&self) -> Vec<String>;
+
     /// Decrypts the keys of DNS servers, which the ledger has encrypted.
     fn decrypt(&self, keys: &mut [DnsKey]);
 
@@ -36,6 +39,10 @@ impl<S: StateMachineStore> DnsBackend for MemberHandle<TokioRuntime, S> {
 
     fn with_view<R>(&self, look: impl for<'a> FnOnce(&S::Table) -> R) -> R {
         look(&self.view())
+    }
+
+    fn peer_addresses(&self) -> Vec<String> {
+        self.status().members.into_iter().map(|member| member.address).collect()
     }
 
     fn decrypt(&self, keys: &mut [DnsKey]) {

@@ -99,12 +99,13 @@ impl<R: DnsBackend> Executor<R> {
         let decrypt = |keys: &mut [DnsKey]| self.backend.decrypt(keys);
         let picked = self.backend.with_view(|view| leading.pick(view, room, decrypt));
         let Some((settings, entries)) = picked else { return };
+        let peers = if entries.is_empty() { Vec::new() } else { self.backend.peer_addresses() };
         for entry in entries {
             leading.busy.insert(entry.address);
             leading.under_way.insert(entry.address);
             let (settings, backend) = (Arc::clone(&settings), Arc::clone(&self.backend));
             let silent = leading.silent.clone();
-            let rivals = self.backend.with_view(|view| Rivals::of(&entry, view));
+            let rivals = self.backend.with_view(|view| Rivals::of(&entry, &peers, view));
             leading.working.spawn(async move {
                 let fence = Leads(backend);
                 let work_result = work(&entry, &rivals, &settings, &fence, &silent).await;

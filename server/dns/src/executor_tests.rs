@@ -133,6 +133,21 @@ async fn nothing_is_done_while_updates_are_switched_off() {
     assert_eq!(picked(&mut leading, &table, 9), []);
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_client_does_not_get_the_name_of_a_member() {
+    let peers = ["192.0.2.1:6747", "[2001:db8::1]:6747", "M.a.:6747"].map(String::from);
+    for (name, is_of_member) in [(&b"\x01m\x01a\0"[..], true), (b"\x01m\x01b\0", false)] {
+        let entry = NameEntry { maybe_in_dns: Vec::new(), ..entry(1, name, 1) };
+        let table = table(std::slice::from_ref(&entry));
+        let rivals = Rivals::of(&entry, &peers, &table);
+        let settings = table.globals().settings.dns.as_deref().expect("zones");
+        // The zones have no servers, so an attempt to update them has no conclusion.
+        let result = work(&entry, &rivals, settings, &|| true, &SilentServers::default()).await;
+        let is_refused = matches!(result, WorkResult::Concluded(DnsResult::Conflict, _));
+        assert_eq!(is_refused, is_of_member, "{result:?}");
+    }
+}
+
 #[test]
 fn pauses_grow_and_have_an_end() {
     let settings = DnsSettings {

@@ -17,6 +17,8 @@ use std::sync::Arc;
 pub(crate) struct Rivals {
     /// The client has the name at another address, which it has used since.
     pub(crate) has_roamed: bool,
+    /// The members reach one of them by this name, and the operator has not given it to the client.
+    pub(crate) is_of_member: bool,
     /// Other clients that may have the name, and must give it up.
     pub(crate) evicted: Vec<(LeaseKey, ClientDnsNames)>,
     /// For an IPv4 address, the keys under whose DHCID its machine may have the name by IPv6.
@@ -26,14 +28,16 @@ pub(crate) struct Rivals {
 }
 
 impl Rivals {
-    pub(crate) fn of(entry: &NameEntry, view: &impl LedgerView) -> Rivals {
+    /// `peers` are the peer addresses of the members.
+    pub(crate) fn of(entry: &NameEntry, peers: &[String], view: &impl LedgerView) -> Rivals {
         let Some(own) = entry.to_add().filter(|own| own.records.forward) else {
             return Rivals::default();
         };
         let own_rank = rank(entry, view);
         let has_roamed = of_same_client(entry, own, view)
             .any(|other| last_transaction(other, view) > last_transaction(entry, view));
-        let mut rivals = Rivals { has_roamed, ..Rivals::default() };
+        let is_of_member = !own_rank.0 && peers.iter().any(|it| has_host(it, &own.records.name));
+        let mut rivals = Rivals { has_roamed, is_of_member, ..Rivals::default() };
         for other in requesting(entry, own, false, view) {
             let Some(names) = other.requested.as_ref().filter(|_| other.address != entry.address)
             else {
@@ -51,6 +55,14 @@ impl Rivals {
         }
         rivals
     }
+}
+
+/// True if `HOST:PORT` has this name, which is in wire format.
+fn has_host(address: &str, name: &[u8]) -> bool {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_end_matches('.');
+    let labels = host.split('.').chain([""]);
+    let wire = labels.flat_map(|label| std::iter::once(label.len() as u8).chain(label.bytes()));
+    Vec::from_iter(wire).eq_ignore_ascii_case(name)
 }
 
 /// Returns some entries of each family that request this name in the VPN of `entry`.

@@ -131,6 +131,9 @@ impl<F: Fence> Doing<'_, F> {
     async fn add(&self, requested: &ClientDnsNames, rivals: &Rivals) -> Result<bool, Trouble> {
         let (mut complete, owners) = (true, owners(requested));
         let names = Subject { displaced: &rivals.displaced, ..self.subject(requested, &owners[0]) };
+        if rivals.is_of_member {
+            return Err(Trouble::Taken);
+        }
         if requested.records.forward && !rivals.has_roamed {
             match self.settings.forward_zone(self.vpn, &requested.records.name) {
                 Some(zone) => self.claim(zone, names, &owners[1..], rivals).await?,
