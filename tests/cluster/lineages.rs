@@ -23,7 +23,11 @@ fn back_up(cluster: &Cluster) -> Result<[String; 3]> {
 
 fn is_replaced(member: &MemberProcess) -> Result<()> {
     let is_replaced = || (status(member).ok()?["reason"] == "replaced").then_some(());
-    wait::until("the notice", TIMEOUT, is_replaced).with_context(|| member.last_words())
+    wait::until("the notice", TIMEOUT, is_replaced).with_context(|| member.last_words())?;
+    crate::formation::refused(
+        &member.command(&["cluster", "init", "--if-needed"])?,
+        &["cluster rejoin"],
+    )
 }
 
 /// Returns a pair whose second member has joined after the backup, and an unused third machine.

@@ -86,9 +86,11 @@ pub(super) fn init(arguments: &InitArguments) -> Result<()> {
     // The request also completes a creation that was interrupted, so it is always sent.
     let cluster = match retry(wait.deadline(), || create(&AdminClient::new(target)?, force)) {
         Err(error) if if_needed && error.is::<RequestRefused>() => {
-            let Ok(Cluster { cluster: Some(name), member, .. }) = status(target) else {
+            let Some(cluster) = status(target).ok().filter(|it| it.cluster.is_some()) else {
                 return Err(error);
             };
+            check_is_in(&cluster, "ADDRESS:PORT")?;
+            let (member, name) = (cluster.member, cluster.cluster.unwrap_or_default());
             println!("unchanged: member {member} already belongs to cluster {name}");
             return Ok(());
         }
@@ -121,14 +123,21 @@ pub(super) fn join(arguments: &JoinArguments) -> Result<()> {
     exit_code.conclude(true)
 }
 
-/// Checks that a member is a working part of the cluster that has `peer`.
-fn check_member_with(peer: &str, cluster: &Cluster) -> Result<()> {
+/// Checks that a member has not been replaced. `peer` is for the advice.
+fn check_is_in(cluster: &Cluster, peer: &str) -> Result<()> {
     let (member, name) = (cluster.member, cluster.cluster.as_deref().unwrap_or_default());
     if rejoin::is_out(cluster) {
         bail!(
             "member {member} has left cluster {name}; run `leasehold cluster rejoin --peer {peer}`"
         );
     }
+    Ok(())
+}
+
+/// Checks that a member is a working part of the cluster that has `peer`.
+fn check_member_with(peer: &str, cluster: &Cluster) -> Result<()> {
+    check_is_in(cluster, peer)?;
+    let (member, name) = (cluster.member, cluster.cluster.as_deref().unwrap_or_default());
     if cluster.members.iter().any(|it| it.address == peer) {
         return Ok(());
     }
