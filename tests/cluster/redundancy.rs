@@ -69,6 +69,20 @@ fn a_relay_agent_that_reaches_one_server_blocks_its_stop_until_it_is_corrected()
 }
 
 #[test]
+fn a_member_that_has_just_stopped_does_not_count_for_the_quorum() -> Result<()> {
+    let mut cluster = Cluster::start(2, true)?;
+    wait_until_redundant(&cluster)?;
+    cluster.members[1].stop()?;
+    refused(&cluster.members[0].command(&["cluster", "can-stop", "m3"])?, &["no quorum"])?;
+    cluster.members[1].start()?;
+    wait_until_redundant(&cluster)?;
+    cluster.members[2].stop()?;
+    cannot_stop(&cluster.members[0], &["no quorum"])?;
+    let drain = cluster.members[0].command(&["cluster", "drain", "m2", "--yes", "--wait", "2s"])?;
+    refused(&drain, &["cannot be stopped yet"])
+}
+
+#[test]
 fn the_last_server_of_a_family_is_not_drained_and_its_stop_is_an_outage() -> Result<()> {
     let mut cluster = Cluster::unformed(2, false)?;
     cluster.members[1].serve_ipv6()?;

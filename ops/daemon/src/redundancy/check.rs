@@ -14,7 +14,7 @@ pub(crate) struct Evidence {
     /// The configuration has subnets of this family.
     pub(crate) has_ipv4: bool,
     pub(crate) has_ipv6: bool,
-    /// The servers that have answered recently, by id.
+    /// The members that have answered recently, by id. Only the abilities of servers count.
     pub(crate) servers: BTreeMap<u64, Abilities>,
     /// The relay agents that are not known to reach all servers.
     pub(crate) gaps: Vec<Relay>,
@@ -68,7 +68,8 @@ fn has_quorum(member: &Member) -> bool {
 
 impl<'e> Stop<'e> {
     fn of(member: &'e Member, cluster: &'e Cluster, evidence: &'e Evidence) -> Stop<'e> {
-        let others = cluster.members.iter().filter(|it| it.id != member.id);
+        let others =
+            cluster.members.iter().filter(|it| it.id != member.id && it.role == MemberRole::Server);
         let ready = others.filter(|it| has_quorum(it) && it.voter && it.drain.is_none());
         let heirs = ready.filter_map(|it| Some((it, *evidence.servers.get(&it.id)?)));
         Stop { member, cluster, evidence, heirs: heirs.filter(|it| !it.1.is_stopping).collect() }
@@ -103,7 +104,7 @@ impl<'e> Stop<'e> {
     fn own_state(&self) -> Option<Obstacle> {
         let Member { id, name, role, contact, mode, reason, .. } = self.member;
         let is_server = *role == MemberRole::Server;
-        if !contact || is_server && !self.evidence.servers.contains_key(id) {
+        if !contact || !self.evidence.servers.contains_key(id) {
             let advice = "Start it, or repair its network. It may be serving clients by itself.";
             return Some(obstacle(
                 ObstacleKind::NoReport,
@@ -141,9 +142,9 @@ impl<'e> Stop<'e> {
     // [AV-I4] Only a plain pair does so without a time limit.
     fn quorum(&self) -> Result<Option<String>, Obstacle> {
         let voters = || self.cluster.members.iter().filter(|it| it.voter);
-        let is_stopping = |id| self.evidence.servers.get(&id).is_some_and(|it| it.is_stopping);
+        let stays = |id| self.evidence.servers.get(&id).is_some_and(|it| !it.is_stopping);
         let staying: Vec<&Member> = voters()
-            .filter(|it| it.id != self.member.id && has_quorum(it) && !is_stopping(it.id))
+            .filter(|it| it.id != self.member.id && has_quorum(it) && stays(it.id))
             .collect();
         let has_majority = |center: &&Member| {
             let is_connected = |it: &&&Member| {

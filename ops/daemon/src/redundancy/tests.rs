@@ -18,8 +18,7 @@ fn obstacles(roles: &str, change: impl FnOnce(&mut [Member], &mut Evidence)) -> 
     };
     let mut members: Vec<Member> = (1..).zip(roles.chars()).map(member).collect();
     let able = Abilities { has_ipv4: true, has_ipv6: true, tracks_paths: true, is_stopping: false };
-    let servers = members.iter().filter(|it| it.role == MemberRole::Server);
-    let servers = servers.map(|it| (it.id, able)).collect();
+    let servers = members.iter().map(|it| (it.id, able)).collect();
     let mut evidence = Evidence { has_ipv4: true, has_ipv6: true, servers, ..Evidence::default() };
     change(&mut members, &mut evidence);
     let result = judge(&Cluster { members, ..Cluster::default() }, &evidence);
@@ -38,6 +37,13 @@ fn a_member_can_stop_if_the_others_keep_a_server_and_a_quorum() {
     assert_eq!(obstacles("ss", |_, _| ()), ["", ""]);
     assert_eq!(obstacles("ssw", |_, _| ()), ["", "", ""]);
     assert_eq!(obstacles("ssw", |it, _| lose(&mut it[2])), ["quorum", "quorum", "no_report"]);
+    for (id, expected) in [
+        (2, ["no_other_server quorum", "no_report", "quorum"]),
+        (3, ["quorum", "quorum", "no_report"]),
+    ] {
+        let has_just_stopped = obstacles("ssw", |_, it| it.servers.retain(|other, _| *other != id));
+        assert_eq!(has_just_stopped, expected);
+    }
     assert_eq!(obstacles("ssw", |it, _| it[2].unreached_from = vec![2]), ["quorum", "", ""]);
     let alone = obstacles("ss", |it, _| {
         lose(&mut it[1]);

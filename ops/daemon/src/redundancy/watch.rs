@@ -10,7 +10,7 @@ use crate::running_member::RunningMember;
 use crate::verdict::findings::Findings;
 use ops_api::cluster::Cluster;
 use ops_config::MemberConfig;
-use replication_ledger::{LedgerView, MemberId, Role};
+use replication_ledger::{LedgerView, MemberId, Role, Version};
 use server_rules::coverage::{ClientPath, Coverage, PathLog};
 use server_rules::limits::PATH_CONFIRMATION_MILLIS;
 use std::collections::BTreeMap;
@@ -75,7 +75,7 @@ impl CoverageWatch {
         watch
     }
 
-    /// The abilities of the servers that have answered recently, by id.
+    /// The abilities of the members that have answered recently, by id.
     pub(super) fn servers(&self) -> BTreeMap<u64, Abilities> {
         let state = lock(&self.state);
         let recent = state.abilities.iter().filter(|(_, (_, at))| at.elapsed() < REPORT_LIFETIME);
@@ -113,9 +113,14 @@ impl CoverageWatch {
         cursors: &mut BTreeMap<MemberId, Cursor>,
     ) -> bool {
         let mut reports = Vec::new();
-        for server in running.status().members.into_iter().filter(|it| it.role == Role::Server) {
+        // A member stays in contact for a second after it has stopped, so witnesses are asked too.
+        for server in running.status().members {
             let cursor = cursors.entry(server.id).or_default();
             let read = match server.in_contact {
+                // A witness of the first release answers no question.
+                true if server.role == Role::Witness && server.newest == Some(Version::FIRST) => {
+                    Some((Abilities::default(), None))
+                }
                 true => self.read(running, server.id, cursor).await,
                 false => None,
             };

@@ -131,7 +131,10 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
         }
         let now = response.and_then(|cluster| progress_of(&cluster, id));
         let text = match now {
-            Ok(text) if text == DONE => return Ok(()),
+            Ok(text) if text == DONE => match super::redundancy::is_needed_for_quorum(api, id) {
+                true => VOTE_NEEDED.to_owned(),
+                false => return Ok(()),
+            },
             Ok(text) => text,
             Err(error) if Instant::now() >= until || error.is::<GivenUp>() => return Err(error),
             Err(error) => format!("{error:#}"),
@@ -152,6 +155,7 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
 }
 
 const DONE: &str = "done";
+const VOTE_NEEDED: &str = "no quorum without it yet";
 
 /// The drain has ended before it was complete.
 #[derive(Debug, thiserror::Error)]
@@ -182,7 +186,7 @@ pub(crate) fn text(drain: &Drain) -> String {
         (drain.owned_addresses > 0, format!("{} addresses to let go", drain.owned_addresses)),
         (drain.moving_addresses > 0, format!("{} addresses on their way", drain.moving_addresses)),
         (drain.unsettled_members > 0, format!("{} members to settle", drain.unsettled_members)),
-        (drain.vote_needed, "no quorum without it yet".to_owned()),
+        (drain.vote_needed, VOTE_NEEDED.to_owned()),
     ];
     let first = waits.into_iter().find(|(waits, _)| *waits).map(|(_, text)| text);
     first.unwrap_or_else(|| DONE.to_owned())

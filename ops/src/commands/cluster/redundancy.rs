@@ -73,6 +73,13 @@ fn check_of(api: &AdminClient, id: u64) -> Result<StopCheck> {
     check.with_context(|| format!("there is no member {id}; `leasehold cluster status` lists them"))
 }
 
+/// True if the other members would have no quorum without this one. The progress of a drain still
+/// counts a member that has stopped within the last second.
+pub(super) fn is_needed_for_quorum(api: &AdminClient, id: u64) -> bool {
+    // Earlier releases have no such check.
+    check_of(api, id).is_ok_and(|it| it.obstacles.iter().any(|it| it.kind == ObstacleKind::Quorum))
+}
+
 /// Warns of relay agents that are not known to reach another server.
 pub(super) fn warn_of_unconfirmed_relays(api: &AdminClient, id: u64) {
     // Earlier releases have no such check.
