@@ -83,6 +83,13 @@ fn a_member_that_has_just_stopped_does_not_count_for_the_quorum() -> Result<()> 
 }
 
 #[test]
+fn a_witness_refuses_a_change_and_names_the_remedy() -> Result<()> {
+    let cluster = Cluster::start(2, true)?;
+    let add_name = ["cluster", "certificates", "--add-name", "w.example.net"];
+    refused(&cluster.members[2].command(&add_name)?, &["is a witness"])
+}
+
+#[test]
 fn the_last_server_of_a_family_is_not_drained_and_its_stop_is_an_outage() -> Result<()> {
     let mut cluster = Cluster::unformed(2, false)?;
     cluster.members[1].serve_ipv6()?;

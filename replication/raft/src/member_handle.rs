@@ -71,6 +71,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// In isolated mode, this member decides about promises by itself. `on_outcome` is then called
     /// when its journal has them on the disk.
     pub fn propose_many(&self, commands: Vec<Command>, on_outcome: OnOutcome) {
+        // The leader would drop the proposal, and the later ones of this member would wait for it.
+        let is_for_servers = |command| who_proposes(command) == Proposes::Servers;
+        if self.role() == Role::Witness && commands.iter().any(is_for_servers) {
+            return on_outcome(vec![Err(ProposeError::Witness); commands.len()]);
+        }
         let (number, mode) = self.standing();
         match mode {
             Mode::Isolated => {
@@ -135,9 +140,6 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// # Errors
     /// If no outcome came in time. The command may still take effect.
     pub async fn propose(&self, command: Command) -> Result<Outcome, ProposeError> {
-        if self.role() == Role::Witness && who_proposes(&command) == Proposes::Servers {
-            return Err(ProposeError::Witness);
-        }
         let (sender, outcomes) = tokio::sync::oneshot::channel();
         self.propose_many(vec![command], Box::new(move |outcomes| drop(sender.send(outcomes))));
         let outcome = outcomes.await.ok().and_then(|mut outcomes| outcomes.pop());
