@@ -7,6 +7,14 @@ const PREFIX: &str = "LEASEHOLD_";
 /// Other variables of this program, and those that Kubernetes derives from a service, lack it.
 const SEPARATOR: &str = "__";
 
+/// True for a key of `[bootstrap]` with one underscore. It is then reported as an unknown key, because
+/// an ignored `create = false` may cause duplicate addresses. Similar names for other sections may
+/// belong to scripts that were written for earlier releases.
+fn is_mistyped(name: &str) -> bool {
+    let keys = ["CREATE", "MEMBERS", "NETWORK", "SECRET_FILE"];
+    name.strip_prefix("LEASEHOLD_BOOTSTRAP_").is_some_and(|key| keys.contains(&key))
+}
+
 /// The variables that override keys, by name.
 #[derive(Clone, Debug, Default)]
 pub struct MemberOverrides(BTreeMap<String, String>);
@@ -14,7 +22,8 @@ pub struct MemberOverrides(BTreeMap<String, String>);
 impl MemberOverrides {
     /// Selects the overrides among all variables of an environment.
     pub fn of(variables: impl IntoIterator<Item = (String, String)>) -> MemberOverrides {
-        let is_override = |name: &str| name.starts_with(PREFIX) && name.contains(SEPARATOR);
+        let is_override =
+            |name: &str| name.starts_with(PREFIX) && name.contains(SEPARATOR) || is_mistyped(name);
         MemberOverrides(variables.into_iter().filter(|(name, _)| is_override(name)).collect())
     }
 
@@ -77,6 +86,7 @@ mod tests {
             ("DHCP__LISTEN", "192.0.2.2:67", "a list in square brackets"),
             ("DHCP__LISTEN", "[\"192.0.2.2:67\"", "not valid TOML"),
             ("DHPC__LISTEN", "x", "dhpc"),
+            ("BOOTSTRAP_CREATE", "false", "bootstrap_create"),
             ("MEMBER__NAME", "\"b\"\nrole = \"witness\"", "role"),
         ] {
             let said = read(FILE, &[(name, value)]).unwrap_err();
