@@ -194,6 +194,7 @@ impl Bootstrap {
         if !api.backend.mode().commits() {
             return Ok(false);
         }
+        let name = path.display().to_string();
         let text = blocking(move || pem::read("bootstrap.network", &path)).await;
         let first = config::NewConfig {
             text: text.map_err(|error| chain(&error))?,
@@ -208,7 +209,10 @@ impl Bootstrap {
         match config::change(api, first).await {
             // Another server was faster.
             Ok(_) | Err(ApiError::NoBase { .. } | ApiError::OtherBase { .. }) => Ok(true),
-            Err(error) => Err(format!("cannot apply `bootstrap.network`: {}", chain(&error))),
+            Err(error) => Err(format!(
+                "cannot apply {name} (`bootstrap.network`), which `leasehold config check` checks: {}",
+                chain(&error).replace('\n', "; ")
+            )),
         }
     }
 

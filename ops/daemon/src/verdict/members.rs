@@ -46,8 +46,8 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             Critical,
             "The bootstrap of this member is waiting".to_owned(),
             format!("It serves no clients: {reason}."),
-            "Start all members of `[bootstrap]` with the same list and secret, or remove the \
-             obstacle. It then continues by itself.",
+            "Fix this cause. All members of `[bootstrap]` must run with the same list and secret. \
+             The bootstrap then continues automatically.",
         )];
     }
     if cluster.cluster.is_none() {

@@ -225,6 +225,11 @@ fn check_named_files(config: &ops_config::MemberConfig) -> Result<()> {
             problems.push(format!("cannot read {} (`admin.token_file`): {error}", path.display()));
         }
     }
+    if let Some(path) = config.bootstrap.as_ref().and_then(|it| it.network.clone())
+        && let Err(error) = checked(&[path])
+    {
+        problems.push(format!("`bootstrap.network`: {error:#}"));
+    }
     match problems.is_empty() {
         true => Ok(()),
         false => bail!("{}", problems.join("\n")),
