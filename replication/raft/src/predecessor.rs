@@ -62,7 +62,8 @@ fn needs_replace(old: MemberId, newcomer: &JoinRequest, obstacle: &str) -> Repli
     let name = &newcomer.address.name;
     let reason = format!(
         "{name} is still listed as member {old}, and {obstacle}. If that member is gone for good, \
-         run `leasehold cluster replace {old}` on another server, and join again"
+         run `leasehold cluster replace {old}` on another server, and join with the token \
+         that it prints"
     );
     ReplicationError::JoinRefused { reason }
 }
