@@ -22,6 +22,15 @@ connect witness 192.168.5.3/24
 connect client ""
 
 main_process() { on "$1" systemctl show --property MainPID --value leasehold; }
+# Prints the IPv6 address that the client gets.
+lease6() {
+  : >"$work/leases6"
+  ip netns exec "$lab-client" dhclient -6 -d -cf /dev/null -sf /bin/true -lf "$work/leases6" --no-pid eth1 \
+    >"$work/dhclient.out" 2>&1 &
+  until_true grep -q iaaddr "$work/leases6"
+  kill $!
+  awk '$1 == "iaaddr" { address = $2 } END { print address }' "$work/leases6"
+}
 
 check "the container image has all that it needs"
 skopeo copy --quiet "oci-archive:$packages/leasehold-image.tar" "dir:$work/oci-archive"
@@ -113,14 +122,17 @@ until_true has_mode a isolated
 sleep 15
 [ "$(main_process a)" = "$old" ]
 
-check "a lost server is replaced"
+check "a lost server is replaced, and the new one serves both families of the cluster"
 on a leasehold cluster replace 2 --yes >"$work/replace.out"
+on a leasehold subnet add fd00:5::/64 --pool fd00:5::1:0/112 --yes >"$work/subnet6.out"
+ip -n "$lab-b" address add fd00:5::2/64 dev eth1 nodad
 grep -q "free addresses of member 2 stay locked until" "$work/replace.out"
 grep -q "leasehold setup INTERFACE --join 192.168.5.1:6747" "$work/replace.out"
 on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 tail -n 1 "$work/replace.out" >"$work/token"
 on b leasehold setup eth1 --join 192.168.5.1 --id 3 --yes <"$work/token" >"$work/setup-c.out" 2>&1
 [ "$(lease)" = "$address" ]
+[[ $(lease6) == fd00:5::* ]]
 
 check "a witness joins"
 boot witness
@@ -182,6 +194,7 @@ on b sh -c 'rm -r /var/lib/leasehold/* /etc/leasehold/member.toml'
 on b leasehold setup eth1 --id 5 --restore /exchange/backup --password-file /exchange/password --renew-known-leases \
   --yes >"$work/restore.out"
 [ "$(lease)" = "$address" ]
+[[ $(lease6) == fd00:5::* ]]
 
 check "removal leaves the leases and no service"
 on a apt-get purge --yes leasehold >"$work/remove.out" 2>&1
