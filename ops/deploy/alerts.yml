@@ -49,8 +49,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
-          action: "Look at its log. The others serve its clients if a majority of the members is up."
+          summary: "{{ $labels.instance }} is not responding"
+          action: "Check its log. The other servers serve its clients if the cluster has a quorum."
           description: "The member is down or cannot be scraped. Redundancy is reduced."
           page: docs/operate/monitoring.md#leaseholdmemberdown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
@@ -88,7 +88,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Some clients would lose service if one member stopped"
-          action: "`leasehold status` names the member, and `leasehold cluster can-stop NAME` what to do."
+          action: "`leasehold status` names the member, and `leasehold cluster can-stop NAME` says what to do."
           description: "All members are running, but a relay agent, an address family or a pool depends on one of them."
           page: docs/operate/monitoring.md#leaseholdnotredundant
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnotredundant
@@ -97,8 +97,8 @@ groups:
         for: 15s
         labels: { severity: warning }
         annotations:
-          summary: "No majority of the members is in contact"
-          action: "Bring members or their network back. Until then, leases last for at most `cluster.mclt`."
+          summary: "The cluster has no quorum"
+          action: "Restore the missing members or their network. Until then, leases last for at most `cluster.mclt`."
           description: "Clients get short leases, and configuration changes are refused. Only a pair without a witness can continue like this indefinitely."
           page: docs/operate/monitoring.md#leaseholdnoquorum
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoquorum
@@ -107,8 +107,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} serves without a majority of the members"
-          action: "Check the network between the members. Its leases are short, and the others do not know them yet."
+          summary: "{{ $labels.instance }} is serving without a quorum"
+          action: "Check the network between the members. Its leases are short, and not replicated yet."
           description: "The server grants short leases that are stored only on its own disk."
           page: docs/operate/monitoring.md#leaseholdisolated
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolated
@@ -118,8 +118,8 @@ groups:
             and on (instance) leasehold_mode{mode="isolated"} == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} will serve nobody in {{ $value | humanizeDuration }}"
-          action: "Bring it into contact with a majority before that."
+          summary: "{{ $labels.instance }} will stop serving clients in {{ $value | humanizeDuration }}"
+          action: "Restore its quorum before then."
           description: "Clients that reach only this server are about to lose service."
           page: docs/operate/monitoring.md#leaseholdisolatedserviceends
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolatedserviceends
@@ -138,8 +138,8 @@ groups:
         expr: leasehold_second_cluster == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has met a separate copy of its cluster that keeps running"
-          action: "Run `leasehold status` on it, and switch off the side that should not serve."
+          summary: "{{ $labels.instance }} has detected a separate running copy of its cluster"
+          action: "Run `leasehold status` on it, and shut down the side that should not serve."
           description: "Both clusters allocate from the same pools, so two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdsecondcluster
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
@@ -148,8 +148,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has given {{ $value }} leases that no other member knows"
-          action: "Bring it into contact with the others, and do not delete its data directory."
+          summary: "{{ $labels.instance }} has granted {{ $value }} leases that are not replicated"
+          action: "Reconnect it to the other members, and do not delete its data directory."
           description: "These leases are lost if the disk of this server fails."
           page: docs/operate/monitoring.md#leaseholdjournalgrows
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdjournalgrows
@@ -158,7 +158,7 @@ groups:
         for: 30s
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} serves nobody: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} is not serving clients: {{ $labels.reason }}"
           action: "`leasehold cluster status` on it says what to do."
           description: "The member answers no DHCP requests. Any other servers take over its clients."
           page: docs/operate/monitoring.md#leaseholdsilent
@@ -167,7 +167,7 @@ groups:
         expr: leasehold_silent{reason="disk failed"} == 1
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} refuses writes, so it serves nobody"
+          summary: "The disk of {{ $labels.instance }} is failing writes, so it is not serving clients"
           action: "Check the disk and its free space. Then restart the member."
           description: "The member cannot store leases. Any other servers take over its clients."
           page: docs/operate/monitoring.md#leaseholddiskfailed
@@ -176,8 +176,8 @@ groups:
         expr: leasehold_damaged_folders > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has set damaged files aside"
-          action: "Read the errors in its log, and check the disk. Then empty the folder `damaged` of its data directory."
+          summary: "{{ $labels.instance }} has quarantined damaged files"
+          action: "Read the errors in its log, and check the disk. Then empty `damaged` in its data directory."
           description: "The member has quarantined corrupt files. Its disk or memory may be failing."
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
@@ -209,7 +209,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left"
-          action: "Make room. A member whose disk is full serves nobody."
+          action: "Free some disk space. A member with a full disk stops serving."
           description: "The member stops serving when its disk is full."
           page: docs/operate/monitoring.md#leaseholddisknearlyfull
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddisknearlyfull
@@ -224,7 +224,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} and member {{ $labels.peer }} both run, but do not reach each other"
+          summary: "{{ $labels.instance }} and member {{ $labels.peer }} are both running, but cannot reach each other"
           action: "Check the network and the firewall between the two: TCP port 6747."
           description: "The cluster is partitioned, and may not survive another failure."
           page: docs/operate/monitoring.md#leaseholdnocontact
@@ -244,8 +244,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "The round trip between two members takes {{ $value | humanizeDuration }}"
-          action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
+          summary: "The round-trip time between two members is {{ $value | humanizeDuration }}"
+          action: "`leasehold cluster status` shows which. A cluster supports at most 200 ms."
           description: "Replies to clients are slow, and a failover may not succeed."
           page: docs/operate/monitoring.md#leaseholdmemberfaraway
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
@@ -254,8 +254,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "Large messages of member {{ $labels.peer }} reach {{ $labels.instance }} too slowly"
-          action: "`leasehold cluster status` there shows the pace. A cluster is made for at least 1 Mbit/s."
+          summary: "Large messages from member {{ $labels.peer }} reach {{ $labels.instance }} too slowly"
+          action: "`leasehold cluster status` there shows the rate. A cluster needs at least 1 Mbit/s."
           description: "Snapshots and large configuration changes delay replication."
           page: docs/operate/monitoring.md#leaseholdlinkslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
@@ -265,7 +265,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clocks of two members are {{ $value | humanizeDuration }} apart"
-          action: "`leasehold cluster status` says which. Check time synchronisation there."
+          action: "`leasehold cluster status` says which. Check time synchronization there."
           description: "Leases are not affected, but timestamps in logs and in the lease history are unreliable."
           page: docs/operate/monitoring.md#leaseholdclockskew
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclockskew
@@ -273,7 +273,7 @@ groups:
         expr: leasehold_certificate_end_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           action: "Replace the file that `leasehold cluster status` names, and run `systemctl reload leasehold`."
           description: "API clients or leasequery requestors will reject the certificate once it expires."
           page: docs/operate/monitoring.md#leaseholdcertificateends
@@ -320,7 +320,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The default of {{ $labels.key }} leaves clients without an address"
-          action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+          action: "The event `default_limit_reached` names the line. Set the key if its clients are legitimate."
           description: "A line or MAC address has reached a default lease limit, and gets no further leases."
           page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
@@ -338,7 +338,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not serve the clients on {{ $labels.interface }}"
+          summary: "{{ $labels.instance }} is not serving clients on {{ $labels.interface }}"
           action: "The event `interface_not_serving` in its log says why."
           description: "Directly attached clients on this interface depend on the other servers."
           page: docs/operate/monitoring.md#leaseholdlinknotserved
@@ -348,8 +348,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The webhook at {{ $labels.host }} takes no events"
-          action: "The event `hook_failed` in the log of the leader says why. Nothing is lost; the events wait."
+          summary: "The webhook at {{ $labels.host }} is not accepting events"
+          action: "The event `hook_failed` in the log of the leader says why. Nothing is lost; the events are queued."
           description: "The receiver is missing lease events. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholdwebhookfails
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdwebhookfails
@@ -365,7 +365,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Names of clients do not get into DNS: {{ $labels.result }}"
+          summary: "Dynamic DNS updates are failing: {{ $labels.result }}"
           action: "`leasehold dns list` shows the names, and the log of the leader says why."
           description: "DNS records of clients are missing or outdated. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholddnsupdatesfail
@@ -374,7 +374,7 @@ groups:
         expr: increase(leasehold_admin_refused_calls_total[5m]) > 10
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} refuses calls of its admin port"
+          summary: "{{ $labels.instance }} is rejecting admin API requests"
           action: "The event `admin_refused` names the sender. Give it a token, or close the port to it."
           description: "A caller has no valid token. It may be misconfigured, or guessing tokens."
           page: docs/operate/monitoring.md#leaseholdadmincallsrefused
@@ -439,7 +439,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "IPv6 leases often pass from one DUID to another"
+          summary: "IPv6 leases are often moving between DUIDs"
           action: "Check that one device is behind each identity of `identify_by`."
           description: "Several devices may share one identity, and so one address or prefix."
           page: docs/operate/monitoring.md#leaseholdduidschange
@@ -475,8 +475,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The access concentrator {{ $labels.instance }} does not answer"
-          action: "Look at its log. Its subscribers stay on line, but nobody new gets an address."
+          summary: "The access concentrator {{ $labels.instance }} is not responding"
+          action: "Check its log. Its subscribers stay online, but new clients get no address."
           description: "New subscribers behind this concentrator get no address, and leases may not be renewed."
           page: docs/operate/monitoring.md#leaseholdrelaydown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelaydown
@@ -485,7 +485,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} lets the packets of everybody pass"
+          summary: "{{ $labels.instance }} is not filtering: all packets pass"
           action: "The events `guard_opened` and `guard_refused` in its log say why."
           description: "Source address validation is off, so subscribers can spoof addresses."
           page: docs/operate/monitoring.md#leaseholdrelayopen
@@ -495,8 +495,8 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "DHCP server {{ $labels.server }} does not answer {{ $labels.instance }}"
-          action: "Check that server and the way to it."
+          summary: "DHCP server {{ $labels.server }} is not responding to {{ $labels.instance }}"
+          action: "Check that server and the route to it."
           description: "Subscribers behind this concentrator depend on the other DHCP servers."
           page: docs/operate/monitoring.md#leaseholdrelayserversilent
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelayserversilent

@@ -63,15 +63,15 @@ pub enum StorageError {
         source: Cause,
     },
     /// Stored data is damaged, or does not agree with other data.
-    #[error("{what} on disk cannot be understood")]
+    #[error("cannot decode {what} on disk")]
     Corrupt {
         /// Name of the data.
         what: &'static str,
     },
     /// `ledger-current` names no ledger, and several directories have one.
     #[error(
-        "{} is damaged, and there are several ledgers: {}. Nothing was deleted. Write the number of \
-         the one that was changed last into that file, and start again",
+        "{} is damaged, and there are several lease databases: {}. Nothing was deleted. Write the \
+         number of the most recently modified one into that file, and restart",
         path.display(),
         generations.iter().map(|number| format!("ledger-{number}")).collect::<Vec<_>>().join(", ")
     )]

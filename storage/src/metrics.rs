@@ -5,11 +5,12 @@ use std::time::Duration;
 /// Names and help texts of every metric that this crate emits, for the exporter's registry.
 pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_log_fsync_total", "Times the log was synced to disk"),
-    ("leasehold_log_fsync_seconds", "How long one sync of the log took"),
+    ("leasehold_log_fsync_seconds", "Duration of one sync of the log"),
     ("leasehold_log_fsync_group_size", "Operations that became durable with one sync of the log"),
     (
         "leasehold_log_unreadable_entries_total",
-        "Committed entries that no member can read and that changed nothing. A member sent garbage",
+        "Committed entries that no member can decode, and that were skipped. A member sent \
+         invalid data",
     ),
 ];
 

@@ -139,7 +139,7 @@ fn a_reinstalled_member_replaces_its_old_entry_with_a_token_from_before_a_restar
     };
     let joined = reinstall_and_join()?;
     ensure!(joined.status.success(), "{joined:?}");
-    refused(&reinstall_and_join()?, &["token is not valid"])?;
+    refused(&reinstall_and_join()?, &["token is invalid"])?;
     let members = status(&cluster.members[0])?["members"].as_array().cloned().unwrap_or_default();
     assert_eq!(Vec::from_iter(members.iter().map(|it| it["id"].to_string())), ["1", "2", "4"]);
     cluster.members[0].succeed(&["cluster", "remove", "3", "--yes"]).map(drop)

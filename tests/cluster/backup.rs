@@ -61,7 +61,7 @@ fn a_cluster_that_is_gone_comes_back_from_a_backup_and_gives_nothing_away() -> R
     let backup = [&backup[..], &["--password-file", &password]].concat();
     let said = cluster.members[1].succeed(&backup)?;
     ensure!(said.contains("by member 2") && said.contains("encrypted"), "{said}");
-    refused(&cluster.members[0].command(&backup)?, &["there already"])?;
+    refused(&cluster.members[0].command(&backup)?, &["already exists"])?;
     let readable = format!("{file}.readable");
     cluster.members[0].succeed(&["cluster", "backup", &readable, "--no-password"])?;
     let config = |place: usize| cluster.members[place].config_path().display().to_string();
@@ -157,7 +157,7 @@ fn members_that_start_after_a_restore_are_told_and_hand_over() -> Result<()> {
     let restore = ["cluster", "restore", &file, "--config", &config, "--yes"];
     let restore = [&restore[..], &protected].concat();
     cluster.members[0].kill()?;
-    refused(&cluster.members[2].command(&restore)?, &["member 2 still answers"])?;
+    refused(&cluster.members[2].command(&restore)?, &["member 2 is still reachable"])?;
     cluster.members[1].kill()?;
     cluster.members[2].succeed(&restore)?;
     cluster.members[2].start()?;

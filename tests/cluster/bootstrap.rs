@@ -92,7 +92,7 @@ fn empty_members_form_one_cluster_and_a_wiped_founder_joins_it_again() -> Result
     let secret = cluster.members[1].config_path().with_file_name("secret");
     fs::write(&secret, SECRET.to_uppercase())?;
     cluster.members[1].start()?;
-    waits_because(&cluster.members[0], &["another name or secret"])?;
+    waits_because(&cluster.members[0], &["a different name or secret"])?;
     fs::write(&secret, SECRET)?;
     wipe(&mut cluster.members[1])?;
     let id = formed(&cluster)?;

@@ -145,7 +145,7 @@ fn a_member_that_starts_with_a_clock_a_year_ahead_serves_and_ends_no_lease() -> 
     Client::new(2).obtain(&cluster.relay(1, 0)?)?;
     active_everywhere(&cluster)?;
 
-    ensure!(problem(&cluster.members[0], "clock_skew")?.starts_with("Mend the time service"));
+    ensure!(problem(&cluster.members[0], "clock_skew")?.starts_with("Fix time synchronization on"));
     cluster.members[1].stop()?;
     cluster.members[1].set_environment("LD_PRELOAD", "");
     cluster.members[1].start()?;

@@ -36,9 +36,9 @@ impl Help {
                 section = line;
             } else if section.is_empty() {
                 help.about += line;
-            } else {
-                let rows =
-                    if section == "Commands:" { &mut help.commands } else { &mut help.options };
+            } else if section != "Examples:" {
+                let is_command = section.to_lowercase().ends_with("commands:");
+                let rows = if is_command { &mut help.commands } else { &mut help.options };
                 let is_row = line.len() - line.trim_start().len() < 8;
                 match rows.last_mut() {
                     // If a name is long, its meaning is in the next line.

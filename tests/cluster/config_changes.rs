@@ -34,7 +34,7 @@ fn errors(output: &Output) -> String {
 fn apply_until_decided(member: &MemberProcess, file: &str) -> Result<Output> {
     wait::until("decision about a change", wait::TIMEOUT, || {
         let output = member.command(&["config", "apply", "--message", file, file]).ok()?;
-        let is_told = errors(&output).contains("changed by others since")
+        let is_told = errors(&output).contains("which others have changed since")
             || errors(&output).contains("another administrator has changed the configuration");
         (output.status.success() || is_told).then_some(output)
     })
@@ -92,10 +92,10 @@ fn a_change_is_shown_confirmed_and_taken_back() -> Result<()> {
     let without = (without.0, without.1.replace("ADDRESS", &address.to_string()));
     let file = edit(&cluster, member, "network.toml", (without.0, &without.1))?;
     let effect = member.succeed(&["config", "apply", "--check", &file])?;
-    ensure!(effect.contains("1 ACTIVE LEASES END"), "{effect}");
+    ensure!(effect.contains("1 ACTIVE LEASES WILL BE LOST"), "{effect}");
     let refused = member.command(&["config", "apply", &file])?;
     ensure!(!refused.status.success(), "nobody confirmed it");
-    ensure!(errors(&refused).contains("1 ACTIVE LEASES END"), "{}", errors(&refused));
+    ensure!(errors(&refused).contains("1 ACTIVE LEASES WILL BE LOST"), "{}", errors(&refused));
     member.succeed(&["config", "apply", "--yes", "-m", "one client less", &file])?;
 
     let difference = member.succeed(&["config", "history", "2"])?;

@@ -32,7 +32,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
         "not for measuring performance",
         "of a pair and a witness",
         "200 served",
-        "(SIGKILL), which led",
+        "(SIGKILL), the leader",
         "every client kept its address",
         "and its IPv6 address and prefix",
         "leasehold lease list",
@@ -45,7 +45,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
 #[test]
 fn the_demo_serves_both_families_on_loopback() -> Result<()> {
     let expected = [
-        "left out    the access concentrator",
+        "skipped     the access concentrator",
         "by dhcp-a: LeaseActive",
         "by dhcp-b: LeaseActive",
         "200 got an address and a prefix",

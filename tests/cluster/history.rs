@@ -74,6 +74,6 @@ fn every_member_knows_who_had_an_address() -> Result<()> {
     };
     let (known, unknown) = (in_zone("Europe/Berlin")?, in_zone("Europe/Atlantis")?);
     ensure!(known.contains("Leases at 2020-07-01T10:00:00Z"), "{known}");
-    ensure!(unknown.contains("TZ=Europe/Atlantis is no zone"), "{unknown}");
+    ensure!(unknown.contains("TZ=Europe/Atlantis is not a time zone"), "{unknown}");
     Ok(())
 }

@@ -33,7 +33,10 @@ fn a_host_has_its_boot_file_at_every_member_and_after_a_failure() -> Result<()> 
     );
     let rival = cluster.members[1].command(&["host", "add", "modem-2", "--mac", &mac(&modem)])?;
     let reason = String::from_utf8_lossy(&rival.stderr).into_owned();
-    ensure!(reason.contains("host modem-2: host modem-1 has one of its keys"), "{reason}");
+    ensure!(
+        reason.contains("host modem-2: host modem-1 has one of the same identifiers"),
+        "{reason}"
+    );
     for member in &mut cluster.members {
         member.kill()?;
     }

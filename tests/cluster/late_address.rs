@@ -50,7 +50,9 @@ fn members_that_start_without_their_addresses_serve_when_they_come() -> Result<(
     let warnings = || second.log().matches("listen_address_absent").count();
     wait::until("warning for each port", wait::TIMEOUT, || (warnings() == 4).then_some(()))
         .with_context(|| second.last_words())?;
-    ensure!(problem(&cluster.members[0], "link")?.starts_with("Give an interface this address"));
+    ensure!(
+        problem(&cluster.members[0], "link")?.starts_with("Assign this address to an interface")
+    );
 
     addresses("add")?;
     for (number, member) in (1..).zip(&cluster.members) {

@@ -59,7 +59,7 @@ fn an_import_waits_for_every_server_and_names_the_absent_one() -> Result<()> {
         absent.pause()?;
         let refusal = here.succeed(&["lease", "import", &file]).err();
         let refusal = refusal.map(|error| format!("{error:#}")).unwrap_or_default();
-        let named = format!("there is no contact with {} ", absent.name);
+        let named = format!("cannot reach {}", absent.name);
         ensure!(refusal.contains(&named), "witness {witness}, version {version}: {refusal}");
         ensure!(here.leases()?.leases.is_empty(), "a lease was imported");
         absent.resume()?;

@@ -158,7 +158,7 @@ fn what_must_not_be_drained_is_refused_with_the_reason() -> Result<()> {
     refused(&first.command(&["cluster", "undrain", "9"])?, &["no member 9"])?;
     refused(&first.command(&["cluster", "transfer", "--to", "0"])?, &["no member 0"])?;
     cluster.members[0].succeed(&["cluster", "drain", "2"])?;
-    refused(&first.command(&["cluster", "drain"])?, &["last server that serves"])?;
+    refused(&first.command(&["cluster", "drain"])?, &["last active server"])?;
     refused(&first.command(&["cluster", "transfer", "--to", "2"])?, &["drained", "undrain"])?;
     cluster.members[0].succeed(&["cluster", "undrain", "2"])?;
     cluster.members[1].kill()?;
@@ -179,7 +179,7 @@ fn commands_take_the_name_of_a_member() -> Result<()> {
     first.succeed(&["cluster", "undrain", &second.name])?;
     let address = seen(first, 2)?["address"].as_str().context("an address")?.to_owned();
     let moved = first.succeed(&["cluster", "address", &second.name, &address])?;
-    ensure!(moved.contains("reaches member 2 at"), "{moved}");
+    ensure!(moved.contains("connects to member 2 at"), "{moved}");
     refused(&first.command(&["cluster", "replace", &second.name, "--check"])?, &["member 2"])?;
     first.succeed(&["cluster", "remove", &witness.name, "--yes"])?;
     ensure!(voters(first)? == [1, 2]);
@@ -250,7 +250,7 @@ fn a_dead_member_is_replaced_by_an_empty_one_under_load() -> Result<()> {
     cluster.members[1].kill()?;
     load.goes_on("the death")?;
     let asks = cluster.members[0].command(&["cluster", "remove", "2"])?;
-    refused(&asks, &["--yes", "for good", "never used again"])?;
+    refused(&asks, &["--yes", "permanently", "cannot be reused"])?;
     // A witness does not forward the requests of operators to the leader.
     let asks = cluster.members[3].command(&["cluster", "remove", "2", "--yes"])?;
     refused(&asks, &["witness", "server"])?;

@@ -49,7 +49,7 @@ fn start_line(format: &str, is_journald: bool) -> Result<String> {
 
 #[test]
 fn log_lines_have_a_message_and_get_a_priority_only_for_journald() -> Result<()> {
-    let message = "The member has opened its data directory and listens on all its addresses";
+    let message = "Member started";
     let line = start_line("text", true)?;
     ensure!(line.starts_with("<6> INFO event=\"member_started\""), "{line}");
     ensure!(line.ends_with(&format!(" message=\"{message}\"")), "{line}");

@@ -207,7 +207,7 @@ fn a_new_certificate_and_a_reload_end_the_problem_of_an_expired_one() -> Result<
     cluster.apply(NETWORK)?;
     let at = &cluster.members[0];
     let advice = problem(at, "certificate")?;
-    let file = advice.strip_prefix("Put a new one into ").context(advice.clone())?;
+    let file = advice.strip_prefix("Install a new certificate in ").context(advice.clone())?;
     let file =
         file.strip_suffix(", and run `systemctl reload leasehold`.").context(advice.clone())?;
     let (certificate, key) = authority.issue(1)?;

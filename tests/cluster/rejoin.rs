@@ -107,12 +107,12 @@ fn a_member_that_was_declared_down_rejoins_with_its_leases() -> Result<()> {
     let written = fs::read(&config)?;
 
     let wrong = format!("{:032}{}", 0, &token[32..]);
-    refused(&rejoin(&cluster, &wrong, &[])?, &["token is not valid"])?;
+    refused(&rejoin(&cluster, &wrong, &[])?, &["token is invalid"])?;
     refused(&rejoin(&cluster, &token, &["--id", "2"])?, &["id 2 is or was in use"])?;
     ensure!(!data.join("former-member-2").exists());
     done(
         &rejoin(&cluster, &token, &[])?,
-        &["handed over", "former-member-2", "member 3 has joined"],
+        &["transferred", "former-member-2", "member 3 has joined"],
     )?;
     is_back(&cluster, 3, address)?;
     done(&rejoin(&cluster, &token, &[])?, &["nothing to do"])?;
@@ -143,7 +143,7 @@ fn a_removed_member_rejoins_although_it_is_killed_half_way() -> Result<()> {
     let token = replace_second(&cluster)?;
     cluster.members[1].start()?;
     in_mode(&cluster.members[1], "silent (replaced)")?;
-    done(&cluster.members[1].join(cluster.members[0].addresses.peer, &token)?, &["handed over 1"])?;
+    done(&cluster.members[1].join(cluster.members[0].addresses.peer, &token)?, &["transferred 1"])?;
 
     // This is the state after a crash while the files are moved.
     cluster.members[1].kill()?;

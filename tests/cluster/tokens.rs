@@ -45,7 +45,7 @@ fn a_token_is_valid_at_all_members_until_one_removes_it() -> Result<()> {
     wait::success(|| {
         cluster.members[0].succeed(&["token", "remove", "ben"]).map(|text| said = text)
     })?;
-    ensure!(said.contains("m2 is away") && said.contains("at its return"), "{said}");
+    ensure!(said.contains("m2 is unreachable") && said.contains("when it reconnects"), "{said}");
     cluster.members[1].start()?;
     wait::until("removal at the return", TIMEOUT, || {
         (accepted(&cluster, &ben).ok()? == [false; 3]).then_some(())
@@ -60,7 +60,7 @@ fn one_server_of_a_pair_reads_and_removes_without_a_quorum() -> Result<()> {
     cluster.members[1].kill()?;
     let alone = &mut cluster.members[0];
     let said = alone.succeed(&["token", "remove", "anna"])?;
-    ensure!(said.contains("m2 is away"), "{said}");
+    ensure!(said.contains("m2 is unreachable"), "{said}");
     alone.kill()?;
     alone.start()?;
     ensure!(!alone.accepts(&anna)? && alone.accepts(&ben)?);
@@ -69,7 +69,7 @@ fn one_server_of_a_pair_reads_and_removes_without_a_quorum() -> Result<()> {
     refused(&expiring, &["quorum"])?;
     let made = alone.command(&["token", "new", "dora", "--role", "read"])?;
     let warning = String::from_utf8_lossy(&made.stderr);
-    ensure!(made.status.success() && warning.contains("at this member only"), "{warning}");
+    ensure!(made.status.success() && warning.contains("only on this member"), "{warning}");
     ensure!(alone.accepts(String::from_utf8(made.stdout)?.trim())?);
 
     cluster.members[1].start()?;
@@ -103,7 +103,7 @@ fn tokens_in_files_are_valid_at_their_member_until_they_are_adopted() -> Result<
         })
     };
     reload()?;
-    refused(&first.command(&["token", "adopt", "--check"])?, &["`eve` of m3", "only readers"])?;
+    refused(&first.command(&["token", "adopt", "--check"])?, &["`eve` of m3", "only read tokens"])?;
     ensure!(accepted(&cluster, &annas[1])? == [false, true, false]);
 
     refused(&first.command(&["token", "adopt"])?, &["`eve` of m3"])?;

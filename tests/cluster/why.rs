@@ -88,7 +88,7 @@ fn the_reasons_for_silence_are_told_apart() -> Result<()> {
     check(3, 2, "not_known")?;
     check(4, 3, "no_subnet")?;
     let unknown = member.succeed(&["why", "--mac", "02:ff:ff:ff:ff:ff"])?;
-    ensure!(unknown.starts_with("No message of this client is known"), "{unknown}");
+    ensure!(unknown.starts_with("No message from this client is known"), "{unknown}");
     Ok(())
 }
 
@@ -104,7 +104,7 @@ fn a_server_that_does_not_answer_is_named() -> Result<()> {
     let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{errors}");
     let name = &cluster.members[1].name;
-    ensure!(errors.contains(&format!("{name} did not answer")), "{errors}");
+    ensure!(errors.contains(&format!("{name} did not respond")), "{errors}");
     Ok(())
 }
 

@@ -314,7 +314,7 @@ def clients_without_an_address(browser, campus):
     browser.see(STRAY)
     browser.check("why")
     browser.open("now")
-    browser.see("Kiosks has no free address")
+    browser.see("Kiosks has no free addresses")
     browser.check("now-full")
     browser.press("Add addresses")
     browser.heading("Kiosks")

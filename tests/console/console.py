@@ -321,7 +321,7 @@ def lose_the_leader(browser, cluster):
     try:
         browser.press("Now")
         browser.heading("All clients are served, by dhcp-a alone")
-        browser.see("dhcp-b has not answered")
+        browser.see("dhcp-b has been unreachable")
         browser.check("now-lost")
         browser.press("It will not come back: replace it")
         browser.heading("Replace dhcp-b")
@@ -363,7 +363,7 @@ def use_another_console(browser):
     browser.driver.switch_to.window(browser.until("another tab", lambda: [one for one in browser.driver.window_handles if one != page])[0])
     browser.look()
     browser.heading("All clients are served, by dhcp-b alone")
-    browser.see("dhcp-a has not answered")
+    browser.see("dhcp-a has been unreachable")
     browser.driver.close()
     browser.driver.switch_to.window(page)
 

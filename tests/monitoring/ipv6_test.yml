@@ -87,7 +87,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shared }
             exp_annotations:
-              summary: IPv6 leases often pass from one DUID to another
+              summary: IPv6 leases are often moving between DUIDs
               action: "Check that one device is behind each identity of `identify_by`."
               description: "Several devices may share one identity, and so one address or prefix."
               page: docs/operate/monitoring.md#leaseholdduidschange
@@ -106,7 +106,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, interface: eth1 }
             exp_annotations:
-              summary: a does not serve the clients on eth1
+              summary: a is not serving clients on eth1
               action: "The event `interface_not_serving` in its log says why."
               description: "Directly attached clients on this interface depend on the other servers."
               page: docs/operate/monitoring.md#leaseholdlinknotserved
@@ -126,7 +126,7 @@ tests:
           - exp_labels: { severity: warning, key: prefixes_per_line }
             exp_annotations:
               summary: The default of prefixes_per_line leaves clients without an address
-              action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+              action: "The event `default_limit_reached` names the line. Set the key if its clients are legitimate."
               description: "A line or MAC address has reached a default lease limit, and gets no further leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

@@ -66,8 +66,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations:
-              summary: a has met a separate copy of its cluster that keeps running
-              action: Run `leasehold status` on it, and switch off the side that should not serve.
+              summary: a has detected a separate running copy of its cluster
+              action: Run `leasehold status` on it, and shut down the side that should not serve.
               description: "Both clusters allocate from the same pools, so two clients may get the same address."
               page: docs/operate/monitoring.md#leaseholdsecondcluster
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster

@@ -23,8 +23,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: far }
             exp_annotations:
-              summary: The round trip between two members takes 300ms
-              action: "`leasehold cluster status` says which. A cluster is made for at most 200 ms."
+              summary: The round-trip time between two members is 300ms
+              action: "`leasehold cluster status` shows which. A cluster supports at most 200 ms."
               description: "Replies to clients are slow, and a failover may not succeed."
               page: docs/operate/monitoring.md#leaseholdmemberfaraway
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
@@ -42,8 +42,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, peer: "2" }
             exp_annotations:
-              summary: Large messages of member 2 reach a too slowly
-              action: "`leasehold cluster status` there shows the pace. A cluster is made for at least 1 Mbit/s."
+              summary: Large messages from member 2 reach a too slowly
+              action: "`leasehold cluster status` there shows the rate. A cluster needs at least 1 Mbit/s."
               description: "Snapshots and large configuration changes delay replication."
               page: docs/operate/monitoring.md#leaseholdlinkslow
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
@@ -69,7 +69,7 @@ tests:
           - exp_labels: { severity: warning, job: leasehold, instance: a }
             exp_annotations:
               summary: a does not answer
-              action: Look at its log. The others serve its clients if a majority of the members is up.
+              action: Check its log. The other servers serve its clients if the cluster has a quorum.
               description: "The member is down or cannot be scraped. Redundancy is reduced."
               page: docs/operate/monitoring.md#leaseholdmemberdown
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
@@ -96,7 +96,7 @@ tests:
         exp_alerts: &no_zone
           - exp_labels: { severity: warning, result: no_zone }
             exp_annotations:
-              summary: "Names of clients do not get into DNS: no_zone"
+              summary: "Dynamic DNS updates are failing: no_zone"
               action: "`leasehold dns list` shows the names, and the log of the leader says why."
               description: "DNS records of clients are missing or outdated. DHCP service is not affected."
               page: docs/operate/monitoring.md#leaseholddnsupdatesfail
@@ -136,7 +136,7 @@ tests:
           - exp_labels: { severity: warning, cluster: c, key: addresses_per_circuit_id }
             exp_annotations:
               summary: The default of addresses_per_circuit_id leaves clients without an address
-              action: "The event `default_limit_reached` names the line. Set the key if its clients are honest."
+              action: "The event `default_limit_reached` names the line. Set the key if its clients are legitimate."
               description: "A line or MAC address has reached a default lease limit, and gets no further leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

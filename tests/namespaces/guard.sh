@@ -237,7 +237,7 @@ ip link del sub1
 cable host2 sub1 $MAC2
 becomes host2 $MAC2 10.9.0.20
 # Some kernels guard a new interface without that.
-load_for() { if at_most 1 changed "$1 exists now"; then guard load 20000; fi; }
+load_for() { if at_most 1 changed "$1 has appeared"; then guard load 20000; fi; }
 load_for sub1
 check "an interface that was made again is guarded" not passes_ip host2
 ip link set sub1 down name sub2

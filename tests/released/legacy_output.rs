@@ -56,7 +56,7 @@ fn legacy_output_lasts_until_the_operator_ends_it() -> Result<()> {
 
     let file = text(&store.path("network.toml"));
     fs::write(&file, member.succeed(&["config", "show"])?.replace("192.0.2.53", "192.0.2.54"))?;
-    ensure!(member.succeed(&["config", "apply", &file])?.contains("in force as revision 3"));
+    ensure!(member.succeed(&["config", "apply", &file])?.contains("applied as revision 3"));
     let (backup, password) = (text(&store.path("later")), text(&store.path("password")));
     let password = ["--password-file", &password];
     member.succeed(&[&["cluster", "backup", &backup][..], &password].concat())?;
@@ -94,7 +94,7 @@ fn legacy_output_shows_no_secret_to_others_and_leaves_todays_callers_alone() -> 
         fs::write(&file, member.succeed(&["token", "new", role, "--role", role])?)?;
         ensure!(hides(&member.succeed(&["config", "show", "--token-file", &file])?), "{role}");
         let switched = member.command(&["cluster", "legacy-output", "off", "--token-file", &file]);
-        says(switched?, 1, &["needs admin"])?;
+        says(switched?, 1, &["requires admin"])?;
     }
 
     let file = text(&store.path("network.toml"));

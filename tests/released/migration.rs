@@ -90,7 +90,7 @@ fn with_all_directories_old_and_new_clients_are_served_at_once() -> Result<()> {
     says(restore(&store, &members[0], &both, &["--check"])?, 0, &["250 active", "30 unmerged"])?;
     says(restore(&store, &members[0], &both, &[])?, 1, &["--yes", "never start again"])?;
     ensure!(is_empty(&members[0]));
-    says(restore(&store, &members[0], &both, &["--yes"])?, 0, &["serves all clients at once"])?;
+    says(restore(&store, &members[0], &both, &["--yes"])?, 0, &["serves all clients immediately"])?;
     ensure!(old_files(&store)? == before, "the old directories have changed");
     let has_secret = |bytes: &[u8]| bytes.windows(SECRET.len()).any(|p| p == SECRET.as_bytes());
     ensure!(!files(&members[0].data_dir())?.values().any(|(bytes, ..)| has_secret(bytes)));
@@ -162,24 +162,24 @@ fn wrong_paths_and_running_members_are_refused() -> Result<()> {
         Ok(())
     };
     let both = ["1/data", "2/data"];
-    refused(&["1/data", "2/data", "1/../1/data"], &["both have the data of member 1"])?;
+    refused(&["1/data", "2/data", "1/../1/data"], &["both contain the data of member 1"])?;
     refused(&["1/data", "backup"], &["backup is not a data directory"])?;
     refused(&["1", "2"], &["1 is not a data directory"])?;
     refused(&["1/data", "5/data"], &["cannot read", "5/data"])?;
 
     let lock = File::open(store.path("2/data/lock"))?;
     lock.lock()?;
-    refused(&both, &["2/data still runs"])?;
+    refused(&both, &["2/data is still running"])?;
     drop(lock);
     // The directory may be a copy, and its member may run on another machine.
     let peer_port = TcpListener::bind(("127.0.1.2", store.peer_port))?;
-    refused(&both, &["member 2 still answers"])?;
+    refused(&both, &["member 2 is still reachable"])?;
     drop(peer_port);
 
     let mut today = store.member(4)?;
     today.start()?;
     today.stop()?;
-    refused(&["1/data", "4/data"], &["4/data does not have format 5"])
+    refused(&["1/data", "4/data"], &["4/data is not in format 5"])
 }
 
 #[test]

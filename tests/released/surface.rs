@@ -168,8 +168,9 @@ fn add_commands(names: &mut Names, program: &Path, words: &[&str]) -> Result<()>
         let long = long.and_then(|flag| flag.split(['.', '[', '=']).next());
         names.extend(long.map(|flag| format!("flag {command} {flag}")));
     }
-    let listed = help.lines().skip_while(|line| *line != "Commands:").skip(1);
-    for line in listed.take_while(|line| !line.is_empty()).filter(|line| !line.starts_with("   ")) {
+    let sections = help.split("\n\n").filter_map(|section| section.split_once('\n'));
+    let lists = sections.filter(|(title, _)| title.to_lowercase().ends_with("commands:"));
+    for line in lists.flat_map(|(_, list)| list.lines()).filter(|line| !line.starts_with("   ")) {
         match line.split_whitespace().next() {
             None | Some("help") => {}
             Some(word) => add_commands(names, program, &[words, &[word]].concat())?,

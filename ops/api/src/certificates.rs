@@ -13,9 +13,9 @@ pub struct Certificate {
     pub member: u64,
     /// peer (towards other members), admin or leasequery.
     pub port: String,
-    /// The common name of the authority that has signed it.
+    /// The common name of the CA that signed it.
     pub issuer: String,
-    /// The end of its validity, in seconds since 1970; null if it never ends.
+    /// Its expiry time, as a Unix timestamp; null if it never expires.
     pub end: Option<i64>,
     /// The file with the certificate; null if the cluster issues and renews it.
     pub file: Option<String>,
@@ -35,7 +35,7 @@ pub struct NewAuthorityNames {
     pub names: Vec<String>,
 }
 
-/// The DNS names that the cluster's CA permits beyond those of its founding.
+/// The DNS names that were added to the cluster's CA after it was created.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuthorityNames {
     /// The added names.

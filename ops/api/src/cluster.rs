@@ -38,11 +38,11 @@ pub const JOIN_TOKEN_PATH: &str = "/v1/cluster/token";
 pub struct Cluster {
     /// The cluster's name; null before `cluster init` or `cluster join`.
     pub cluster: Option<String>,
-    /// The member that answers.
+    /// The member that served this request.
     pub member: u64,
     /// quorum, isolated, silent or sole.
     pub mode: MemberMode,
-    /// The reason why it is silent; null if it is not.
+    /// Why it is not serving (mode `silent`); null otherwise.
     pub reason: Option<String>,
     /// The seconds for which it may still serve clients without a quorum; null if it is not
     /// isolated, or if there is no limit.
@@ -50,8 +50,8 @@ pub struct Cluster {
     /// True while the member rebuilds damaged files from the other members.
     #[serde(default)]
     pub rebuilding: bool,
-    /// The member has lost leases with a damaged file. Their addresses are kept back until this
-    /// time, in seconds since 1970; null if none are.
+    /// The member lost leases with a damaged file. Their addresses are held until this Unix
+    /// timestamp; null if none are held.
     #[serde(default)]
     pub keeps_back_until: Option<u64>,
     /// The leader; null if there is none.
@@ -66,30 +66,30 @@ pub struct Cluster {
     pub applied_index: u64,
     /// The newest log entry that is durable on this member and the same at the leader.
     pub settled_index: u64,
-    /// The revision of the configuration in force.
+    /// The revision of the active configuration.
     pub config_revision: u64,
-    /// The version of the format in which members write. It rises when all of them can read a
-    /// higher one.
+    /// The data format version that members write. It is raised when all of them can read a higher
+    /// one.
     pub version: u8,
-    /// True if leases, subnets and the configuration are shown as programs for commit 9961a72
-    /// expect. Calls with `Prefer: return=minimal` are always answered as described here.
+    /// True if leases, subnets and the configuration are returned in the legacy format of commit
+    /// 9961a72. Calls with `Prefer: return=minimal` always get the format described here.
     #[serde(default)]
     pub legacy_output: bool,
-    /// Addresses that new clients can get, over all pools.
+    /// Addresses available to new clients, across all pools.
     pub free_addresses: u64,
-    /// The number of addresses that were promised to two clients since the cluster exists. `GET
-    /// /v1/conflicts` lists the newest.
+    /// The number of addresses that were assigned to two clients since the cluster was created.
+    /// `GET /v1/conflicts` lists the newest.
     pub conflicts: u64,
     /// Every member.
     pub members: Vec<Member>,
     /// Removed servers whose addresses are not free yet.
     pub removed: Vec<Removed>,
-    /// The waits that concern many addresses, with those of the member that answers.
+    /// The hold-downs that affect many addresses, including those of the responding member.
     #[serde(default)]
     pub waits: Vec<Wait>,
     /// If a server were removed now, its addresses would become free after this time.
     pub removal_wait_seconds: u64,
-    /// An id for a new member, which no member has or had.
+    /// An id that has never been used, for a new member.
     pub next_id: u64,
     /// True if the member has no cluster, and its member.toml has no id. It joins by `POST
     /// /v1/cluster/rejoin`.
@@ -102,13 +102,13 @@ pub struct Cluster {
 /// A removed server whose addresses are not free yet, because clients may still use its leases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Removed {
-    /// Its id, which no other member ever gets.
+    /// Its id, which is never reused.
     pub id: u64,
     /// Its name.
     pub name: String,
-    /// When it was removed, in seconds since 1970.
+    /// When it was removed, as a Unix timestamp.
     pub removed: u64,
-    /// When its addresses become free, in seconds since 1970.
+    /// When its addresses become free, as a Unix timestamp.
     pub waits_until: u64,
 }
 
@@ -126,44 +126,44 @@ pub struct Member {
     /// Its server identifier; null for a witness.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub server_id: Option<std::net::Ipv4Addr>,
-    /// True if it leads.
+    /// True if it is the leader.
     pub leader: bool,
-    /// True if it votes.
+    /// True if it is a voter.
     pub voter: bool,
-    /// True if it answers the member that was asked.
+    /// True if it is reachable from the responding member.
     pub contact: bool,
-    /// True if the member that was asked can connect to it.
+    /// True if the responding member can connect to it.
     pub hears: bool,
-    /// True if it can connect to the member that was asked.
+    /// True if it can connect to the responding member.
     pub heard: bool,
-    /// Seconds since its last message; null for the member that was asked, and if none came since
-    /// the start.
+    /// Seconds since its last message; null for the responding member, and if none has arrived
+    /// since startup.
     pub heard_seconds_ago: Option<u64>,
-    /// The ids of members in contact that cannot connect to its address. If one of them votes, it
-    /// gets no vote.
+    /// The ids of reachable members that cannot connect to its address. If one of them is a voter,
+    /// this member cannot become one.
     pub unreached_from: Vec<u64>,
     /// The newest log entry that is durable on it and the same at the leader.
     pub settled_index: u64,
-    /// The number of log entries that it lacks; null if the member that was asked does not lead.
+    /// Its replication lag in log entries; null if the responding member is not the leader.
     pub lag_entries: Option<u64>,
-    /// The difference between its clock and that of the member that was asked, in seconds.
+    /// The clock skew between it and the responding member, in seconds.
     pub clock_skew_seconds: Option<f64>,
-    /// The time of a message to it and back, in seconds.
+    /// The round-trip time to it, in seconds.
     pub round_trip_seconds: Option<f64>,
-    /// The pace of its last large message to the member that was asked; null unless that was too
-    /// slow, and within the last hour.
+    /// The transfer rate of its last large message to the responding member; null unless that was
+    /// too slow, and within the last hour.
     pub slow_link_bits_per_second: Option<u64>,
-    /// Number of addresses that it can give to new clients.
+    /// The number of free addresses that it can assign.
     pub free_addresses: u64,
-    /// Its mode: quorum, isolated, silent or sole; null without contact.
+    /// Its mode: quorum, isolated, silent or sole; null if it is unreachable.
     pub mode: Option<MemberMode>,
-    /// The reason why it is silent; null if it is not.
+    /// Why it is not serving (mode `silent`); null otherwise.
     pub reason: Option<String>,
     /// The number of its client buckets, of 256.
     pub buckets: u64,
-    /// The newest version that its program can read; null without contact.
+    /// The newest data format that its program can read; null if it is unreachable.
     pub reads_version: Option<u8>,
-    /// The release of its program, such as 0.2.0; null without contact.
+    /// The release of its program, such as 0.2.0; null if it is unreachable.
     pub release: Option<String>,
     /// The progress of its drain; null if it is not drained.
     pub drain: Option<Drain>,
@@ -222,19 +222,19 @@ impl From<Role> for MemberRole {
 /// The progress of a drain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Drain {
-    /// True if the member can be stopped without effect on clients.
+    /// True if the member can be stopped without affecting clients.
     pub done: bool,
-    /// True if it still leads.
+    /// True if it is still the leader.
     pub leads: bool,
     /// The number of client buckets that it still has.
     pub buckets: u64,
     /// Number of free addresses that it still owns.
     pub owned_addresses: u64,
-    /// The number of disowned addresses that have no new owner yet.
+    /// The number of addresses that it has released and that have no new owner yet.
     pub moving_addresses: u64,
-    /// Number of other servers that have not settled.
+    /// The number of other servers that have not confirmed the transfer.
     pub unsettled_members: u64,
-    /// True if the other members in contact are no quorum without its vote.
+    /// True if the other reachable members have no quorum without its vote.
     pub vote_needed: bool,
 }
 
@@ -248,22 +248,22 @@ pub struct Join {
     pub token: String,
 }
 
-/// Answer of `POST /v1/cluster/join`.
+/// Response of `POST /v1/cluster/join`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Joined {
     /// The cluster as the member sees it now.
     pub cluster: Cluster,
-    /// Set if a newer epoch has replaced the member. Then it has not joined, but handed over its
-    /// promises.
+    /// Set if a newer epoch has replaced the member. In that case it has not joined, but has
+    /// transferred its leases.
     pub handed_over: Option<HandedOver>,
 }
 
-/// The result of handing over the promises of a replaced member.
+/// The result of transferring the leases of a replaced member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HandedOver {
     /// The number of records that the newer epoch has accepted.
     pub records: u64,
-    /// The number of records whose address the newer epoch has promised to another client.
+    /// The number of records whose address the newer epoch has assigned to another client.
     pub conflicts: u64,
 }
 
@@ -307,14 +307,14 @@ pub struct LegacyOutput {
     pub enabled: bool,
 }
 
-/// Answer of `POST /v1/cluster/token`.
+/// Response of `POST /v1/cluster/token`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JoinToken {
-    /// The token. One member can use it once.
+    /// The one-time token.
     pub token: String,
 }
 
-/// Answer of `POST /v1/cluster/transfer`.
+/// Response of `POST /v1/cluster/transfer`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Transferred {
     /// The id of the new leader.

@@ -17,7 +17,7 @@ pub struct Config {
     /// Its number and origin.
     #[serde(flatten)]
     pub entry: ConfigRevisionEntry,
-    /// The tag of this revision, which no other has. It is also the `ETag` of the response.
+    /// The unique tag of this revision. It is also the `ETag` of the response.
     pub tag: String,
     /// network.toml as the operator wrote it.
     pub source: String,
@@ -36,7 +36,7 @@ pub struct ConfigSource {
 pub struct ConfigRevisionEntry {
     /// The number of changes up to this one.
     pub revision: u64,
-    /// The time of the change, in seconds since 1970.
+    /// The time of the change, as a Unix timestamp.
     pub changed: u64,
     /// The name of the token and the address of the caller that made it.
     pub caller: String,
@@ -44,7 +44,7 @@ pub struct ConfigRevisionEntry {
     pub message: String,
 }
 
-/// One page of revisions, the newest first.
+/// One page of revisions, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigHistory {
     /// The revisions.
@@ -53,27 +53,27 @@ pub struct ConfigHistory {
     pub next: Option<String>,
 }
 
-/// Answer of `PUT /v1/config` and of `POST /v1/config/rollback`.
+/// Response of `PUT /v1/config` and of `POST /v1/config/rollback`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigOutcome {
-    /// The revision in force after the call.
+    /// The active revision after the call.
     pub revision: u64,
-    /// False if it was only checked.
+    /// False for a dry run.
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
 }
 
-/// The effect of a configuration on the clients with present leases.
+/// The effect of a configuration on clients with active leases.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigEffect {
-    /// The number of leases that end, because their addresses are no longer in the pools, or no
-    /// longer reserved for their clients.
+    /// The number of leases that are lost, because their addresses are no longer in the pools, or
+    /// no longer reserved for their clients.
     pub leases_ended: u64,
     /// The number of leases that are not renewed, because their addresses are reserved for other
     /// clients now.
     pub leases_not_renewed: u64,
-    /// The number of IPv4 addresses that new clients can get now, and could not get before.
+    /// The number of IPv4 addresses that become available to new clients.
     pub addresses_freed: u64,
     /// The effect on each pool with such leases.
     pub pools: Vec<PoolEffect>,
@@ -81,8 +81,8 @@ pub struct ConfigEffect {
     /// `subnet` its prefix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools6: Vec<PoolEffect>,
-    /// The seconds until the last lease of another length expires that overlaps a new IPv6 pool or
-    /// reservation. Absent if there is none.
+    /// Seconds until the last overlapping lease of a different prefix length expires, for new IPv6
+    /// pools and reservations. Absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefixes_wait_seconds: Option<u32>,
 }
@@ -96,7 +96,7 @@ pub struct PoolEffect {
     pub subnet: String,
     /// First and last address; null for reserved addresses outside pools.
     pub pool: Option<String>,
-    /// The number of leases that end.
+    /// The number of leases that are lost.
     pub leases_ended: u64,
     /// The number of leases that are not renewed.
     pub leases_not_renewed: u64,
@@ -106,7 +106,7 @@ pub struct PoolEffect {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfigRollback {
-    /// The revision whose text is put in force again.
+    /// The revision to roll back to.
     pub revision: u64,
     /// The message of the new revision. The default names the old one.
     #[serde(default)]

@@ -11,10 +11,10 @@ use utoipa::ToSchema;
 /// The newest conflicts.
 pub const CONFLICTS_PATH: &str = "/v1/conflicts";
 
-/// Answer of `GET /v1/conflicts`.
+/// Response of `GET /v1/conflicts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflicts {
-    /// The newest conflicts, the latest first.
+    /// The newest conflicts, latest first.
     pub items: Vec<Conflict>,
     /// Always null: older ones are not kept.
     pub next: Option<String>,
@@ -22,8 +22,8 @@ pub struct Conflicts {
     pub total: u64,
 }
 
-/// An address that was promised to two clients. The committed binding counts, and the other promise
-/// is void.
+/// An address that was assigned to two clients. The committed lease is valid, and the other one is
+/// void.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflict {
     /// The address.
@@ -31,23 +31,23 @@ pub struct Conflict {
     pub ip: Ipv4Addr,
     /// Its VPN, as in a lease; null for the global one.
     pub vpn: Option<String>,
-    /// The time at which it was found, in seconds since 1970.
+    /// The time at which it was found, as a Unix timestamp.
     pub found: u64,
     /// The log entry in which it was found.
     pub log_index: u64,
-    /// The member that made the void promise.
+    /// The member that granted the void lease.
     pub member: u64,
-    /// The session of that member in which it made the promise.
+    /// The session in which that member granted it.
     pub session: u64,
     /// The number of the record in that member's journal.
     pub sequence: u64,
-    /// The client identifier of the void promise in hexadecimal; null if the client sent none.
+    /// The client identifier of the void lease in hexadecimal; null if the client sent none.
     pub client_id: Option<String>,
     /// The hardware address of that client.
     pub mac: String,
-    /// The end of that promise, in seconds since 1970; null if it never ends.
+    /// The expiry time of that lease, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// client-last-transaction-time of that promise, in seconds since 1970.
+    /// The client-last-transaction-time of that lease, as a Unix timestamp.
     pub cltt: u64,
     /// The committed binding; null if there was none.
     pub standing: Option<CommittedBinding>,
@@ -62,9 +62,9 @@ pub struct CommittedBinding {
     pub mac: String,
     /// active, expired, released, declined, reset or free.
     pub state: LeaseState,
-    /// The end of the promise, in seconds since 1970; null if it never ends.
+    /// The expiry time of the lease, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// The member that made it.
+    /// The member that granted it.
     pub member: u64,
 }
 

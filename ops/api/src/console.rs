@@ -17,7 +17,7 @@ pub const POOLS_PATH: &str = "/v1/pools";
 /// The replies of the last day.
 pub const SERIES_PATH: &str = "/v1/series";
 
-/// Answer of `GET /v1/series`.
+/// Response of `GET /v1/series`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReplySeriesPage {
     /// One entry for each server.
@@ -31,17 +31,16 @@ pub struct ReplySeriesPage {
 pub struct ReplySeries {
     /// The server.
     pub member: u64,
-    /// The last day in intervals of five minutes, the oldest first; null if the server did not
-    /// answer.
+    /// The last day in intervals of five minutes, oldest first; null if the server did not answer.
     pub intervals: Option<Vec<ReplyInterval>>,
 }
 
 /// The replies of one server in five minutes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReplyInterval {
-    /// The start, in seconds since 1970.
+    /// The start, as a Unix timestamp.
     pub at: u64,
-    /// The length in seconds. The last interval has not ended.
+    /// The length in seconds. The last interval is incomplete.
     pub seconds: u64,
     /// Clients that got an address or renewed it.
     pub served: u64,
@@ -51,18 +50,18 @@ pub struct ReplyInterval {
     pub refused: u64,
     /// Messages without a reply, because there is no address for the client.
     pub unserved: u64,
-    /// The time within which 99 of 100 replies were sent, rounded up; null if there were none.
+    /// The 99th percentile of the reply latency, rounded up; null if there were no replies.
     pub reply_seconds: Option<f64>,
 }
 
-/// Answer of `GET /v1/pools`.
+/// Response of `GET /v1/pools`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolTrendPage {
-    /// The pools. Those that will be full soonest come first.
+    /// The pools, ordered by time to exhaustion.
     pub items: Vec<PoolTrend>,
     /// Always null: `limit` sets the number of pools.
     pub next: Option<String>,
-    /// The number of all pools with the text of `search`.
+    /// The total number of pools that match `search`.
     pub total: u64,
 }
 
@@ -75,7 +74,7 @@ pub struct PoolTrend {
     pub subnet: String,
     /// The name of its subnet; null if it has none.
     pub name: Option<String>,
-    /// The link that the subnet shares with others; null if it has one of its own.
+    /// The shared network of the subnet; null if it is alone on its link.
     pub network: Option<String>,
     /// First and last address.
     pub range: String,
@@ -83,26 +82,26 @@ pub struct PoolTrend {
     pub size: u64,
     /// The number of addresses that new clients can get.
     pub free: u64,
-    /// The number of addresses by which the use has grown in a day; null if the member has not run
-    /// for a day yet.
+    /// The growth in used addresses over the last day; null if the member has not been running for
+    /// a day.
     pub growth: Option<i64>,
-    /// The time at which no address will be left if the growth continues, in seconds since 1970;
-    /// null if that is too far away.
+    /// The projected time of exhaustion, as a Unix timestamp; null if that is too far in the
+    /// future.
     pub full_at: Option<u64>,
-    /// The free addresses for each hour of a day, the oldest first.
+    /// The free addresses for each hour of a day, oldest first.
     pub day: Vec<u32>,
 }
 
-/// Answer of `GET /v1/cluster/events`.
+/// Response of `GET /v1/cluster/events`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterEventPage {
-    /// The events, the newest first.
+    /// The events, newest first.
     pub items: Vec<ClusterEvent>,
     /// Always null: there is one page.
     pub next: Option<String>,
 }
 
-/// Answer of `GET /v1/cluster/consoles`.
+/// Response of `GET /v1/cluster/consoles`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConsolePage {
     /// One entry for each server.
@@ -117,7 +116,7 @@ pub struct Console {
     /// The server.
     pub member: u64,
     /// The URL of its admin port, such as `https://192.0.2.2:6780`; null if the server did not
-    /// answer. A loopback address is reached only from its machine.
+    /// respond. A loopback address is reachable only from its own machine.
     pub url: Option<String>,
 }
 
@@ -127,12 +126,13 @@ pub struct ClusterEvent {
     /// The event.
     #[serde(flatten)]
     pub event: EventEntry,
-    /// For `member_lost`: the time of its return, in seconds since 1970; null if it has not
-    /// returned.
+    /// For `member_lost`: the time of its return, as a Unix timestamp; null if it has not returned.
     pub until: Option<u64>,
-    /// For `member_lost`: the number of new leases that it made meanwhile, and that were merged.
+    /// For `member_lost`: the number of new leases that it granted while it was lost, and that were
+    /// merged.
     pub merged: u64,
-    /// For `member_lost`: the number of addresses that were given to two clients meanwhile.
+    /// For `member_lost`: the number of addresses that were assigned to two clients while it was
+    /// lost.
     pub conflicts: u64,
     /// For `host_changed` and `host_removed`: the number of hosts in this change. `host` names the
     /// first one.

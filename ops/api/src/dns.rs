@@ -15,7 +15,7 @@ pub const DNS6_PATH: &str = "/v1/dns6";
 /// Writes all names of IPv6 addresses again.
 pub const DNS6_SYNC_PATH: &str = "/v1/dns6/sync";
 
-/// Answer of `POST /v1/dns/sync`.
+/// Response of `POST /v1/dns/sync`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NameSync {
     /// The number of addresses whose updates are pending now.

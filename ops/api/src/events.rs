@@ -13,7 +13,7 @@ pub const EVENTS_PATH: &str = "/v1/events";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct EventEntry {
-    /// The id, with which a listener can continue later and at any member.
+    /// The id, from which a client can resume later, on any member.
     pub id: String,
     /// The kind: lease_began, lease_ended, conflict, host_changed, host_removed, config_changed,
     /// member_lost, member_back, partner_down or gap. A gap means that events before the next one
@@ -21,9 +21,10 @@ pub struct EventEntry {
     /// lease6_ended, conflict6, address_registered, member_started, member_stopped, member_joined,
     /// member_removed, drain_started, drain_ended, drain_suspended, leader_elected, quorum_restored.
     pub kind: String,
-    /// The time, in seconds since 1970.
+    /// The time, as a Unix timestamp.
     pub at: u64,
-    /// The lease. Its end is that of the first promise, or the real one if the lease has ended.
+    /// The lease. Its end time is that of the initial grant, or the actual one if the lease has
+    /// ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<HeldLease>,
     /// The same for an IPv6 address or prefix.
@@ -43,7 +44,7 @@ pub struct EventEntry {
     /// The author of the change of the configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<String>,
-    /// The number of the member.
+    /// The id of the member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
     /// For how many seconds the member had no quorum.

@@ -10,18 +10,18 @@ use utoipa::ToSchema;
 /// The lease history.
 pub const HISTORY_PATH: &str = "/v1/history";
 
-/// The clients that had an address or several, and the times.
+/// The lease history of one or more addresses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct History {
-    /// The leases. Those that ended first come first, and present ones last.
+    /// The leases, ordered by end time, with active leases last.
     pub items: Vec<HeldLease>,
     /// The value of `after` for the next page; null on the last page.
     pub next: Option<String>,
-    /// Leases that ended before this time may be missing. In seconds since 1970.
+    /// Leases that ended before this time may be missing. A Unix timestamp.
     pub complete_since: u64,
 }
 
-/// The time for which one client had one address.
+/// A period during which one client had one address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HeldLease {
     /// The address.
@@ -29,9 +29,9 @@ pub struct HeldLease {
     pub ip: Ipv4Addr,
     /// The name of its VPN in network.toml; null for the global one.
     pub vpn: Option<String>,
-    /// The time of the first promise, in seconds since 1970.
+    /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client could use it, in seconds since 1970; null if it still may.
+    /// The time until which the client could use it, as a Unix timestamp; null if it still may.
     pub end: Option<u64>,
     /// The hardware address.
     pub mac: String,
@@ -39,7 +39,7 @@ pub struct HeldLease {
     pub client_id: Option<String>,
     /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
     pub hostname: Option<String>,
-    /// The same name for people: as it is if it is UTF-8, except for control characters.
+    /// The same name for display: unchanged if it is valid UTF-8, except for control characters.
     #[serde(default)]
     pub hostname_text: Option<String>,
     /// The relay agent; null if the client was on a link of a member.
@@ -49,7 +49,7 @@ pub struct HeldLease {
     pub circuit_id: Option<String>,
     /// The remote-id, in the same form.
     pub remote_id: Option<String>,
-    /// The member that made the newest promise.
+    /// The member that last granted or renewed the lease.
     pub member: u64,
 }
 

@@ -44,7 +44,7 @@ pub struct HostFile {
 /// The result of a change of hosts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostOutcome {
-    /// The number of hosts that differ now. Those that were as requested do not count.
+    /// The number of hosts that were changed. Those that already matched are not counted.
     pub changed: u64,
     /// Reserved addresses that their hosts cannot get yet; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -66,7 +66,7 @@ pub struct OccupiedLease6 {
     pub prefix: String,
     /// The DUID of its client.
     pub duid: String,
-    /// The end of the lease, in seconds since 1970.
+    /// The end of the lease, as a Unix timestamp.
     pub until: u64,
     /// The consequence and the next step, as text.
     pub detail: String,
@@ -82,13 +82,13 @@ pub struct OccupiedAddress {
     pub address: Ipv4Addr,
     /// The hardware address of the other client.
     pub mac: String,
-    /// The end of its lease, in seconds since 1970; null if never.
+    /// The end of its lease, as a Unix timestamp; null if never.
     pub until: Option<u64>,
     /// The consequence and the next step, as text.
     pub detail: String,
 }
 
-/// One page of changes of a host, the newest first.
+/// One page of changes of a host, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostHistory {
     /// The changes.
@@ -100,12 +100,11 @@ pub struct HostHistory {
 /// A change of a host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostRevisionEntry {
-    /// The number of the revision that the change made. The revisions of one host ascend, with
-    /// gaps.
+    /// The revision that the change created. A host's revision numbers increase, with gaps.
     pub revision: u64,
     /// The revision before the change; null if there was no host with this name.
     pub replaced: Option<u64>,
-    /// The time of the change, in seconds since 1970.
+    /// The time of the change, as a Unix timestamp.
     pub changed: u64,
     /// The name of the token and the address of the caller that made it.
     pub caller: String,

@@ -32,13 +32,13 @@ pub struct LeaseRecord6 {
     /// The name that the client sent.
     #[serde(default)]
     pub hostname: Option<String>,
-    /// The end of the valid lifetime, in seconds since 1970; null if it never ends.
+    /// The end of the valid lifetime, as a Unix timestamp; null if it never expires.
     #[serde(default)]
     pub expires: Option<u64>,
-    /// The end of the preferred lifetime, in seconds since 1970. The default is `expires`.
+    /// The end of the preferred lifetime, as a Unix timestamp. The default is `expires`.
     #[serde(default)]
     pub preferred_until: Option<u64>,
-    /// The client's last transaction, in seconds since 1970.
+    /// The client's last transaction, as a Unix timestamp.
     #[serde(default)]
     pub cltt: Option<u64>,
     /// In hexadecimal: the address and port of the sender, then its Relay-forward message without
@@ -74,14 +74,15 @@ impl LeaseRecord6 {
         let is_declined = match given(&self.state) {
             None | Some("active") => Ok(false),
             Some("declined") if prefix.as_ref().is_ok_and(|prefix| !prefix.is_address()) => {
-                Err("only addresses can be declined; put the prefix into `exclude`".to_owned())
+                Err("only addresses can be declined; add the prefix to `exclude` instead"
+                    .to_owned())
             }
             Some("declined") => Ok(true),
             Some(other) => Err(format!("`{other}` is not `active` or `declined`")),
         };
         // Kea forgets the client that declined an address.
         let absent = || match is_declined {
-            Ok(false) => Err("is missing; an active lease needs it".to_owned()),
+            Ok(false) => Err("is required for an active lease".to_owned()),
             _ => Ok(()),
         };
         let duid = given(&self.duid).map_or_else(|| absent().map(|()| Vec::new()), duid);
@@ -112,7 +113,7 @@ impl LeaseRecord6 {
 /// Parses an address or a prefix.
 fn leased(text: &str) -> Result<Prefix6, String> {
     text.parse().map_err(|_| {
-        format!("`{text}` is no IPv6 address, and no prefix such as 2001:db8:100::/56")
+        format!("`{text}` is not an IPv6 address or a prefix such as 2001:db8:100::/56")
     })
 }
 
@@ -121,14 +122,16 @@ fn duid(text: &str) -> Result<Vec<u8>, String> {
     match DUID_LEN.contains(&octets.len()) {
         true => Ok(octets.to_vec()),
         false => {
-            Err(format!("`{text}` does not have {} to {} octets", DUID_LEN.start(), DUID_LEN.end()))
+            Err(format!("`{text}` must have {} to {} octets", DUID_LEN.start(), DUID_LEN.end()))
         }
     }
 }
 
 fn relay_path(text: &str) -> Result<RelayPath, String> {
     RelayPath::from_octets(&value::hex(text)?).ok_or_else(|| {
-        "this is no address and port with a Relay-forward message; leave it empty".to_owned()
+        "expected an address and port followed by a Relay-forward message; leave it empty if \
+         unknown"
+            .to_owned()
     })
 }
 

@@ -32,16 +32,16 @@ pub struct Lease {
     pub mac: String,
     /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
     pub hostname: Option<String>,
-    /// The same name for people: as it is if it is UTF-8, except for control characters.
+    /// The same name for display: unchanged if it is valid UTF-8, except for control characters.
     #[serde(default)]
     pub hostname_text: Option<String>,
-    /// When the lease ends, in seconds since 1970; null if never.
+    /// When the lease ends, as a Unix timestamp; null if never.
     pub expires: Option<u64>,
-    /// The start of the state, in seconds since 1970.
+    /// The start of the state, as a Unix timestamp.
     pub starts: u64,
-    /// client-last-transaction-time (RFC 4388), in seconds since 1970.
+    /// client-last-transaction-time (RFC 4388), as a Unix timestamp.
     pub cltt: u64,
-    /// Seconds until the lease ends, 0 if it has ended; null if it never ends.
+    /// Seconds until the lease ends, 0 if it has ended; null if it never expires.
     pub remaining: Option<u64>,
     /// The relay agent; null if the client was on a link of a member.
     #[schema(value_type = Option<String>, format = Ipv4)]
@@ -56,11 +56,11 @@ pub struct Lease {
     pub subscriber_id: Option<String>,
     /// Its relay-id, in the same form.
     pub relay_id: Option<String>,
-    /// The member that made the last promise.
+    /// The member that last granted or renewed the lease.
     pub member: u64,
-    /// The subnet with the address; null if there is none any more.
+    /// The subnet that contains the address; null if there is none.
     pub subnet: Option<String>,
-    /// The wait that keeps the address back; absent if there is none.
+    /// The hold-down of the address; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -173,10 +173,10 @@ pub struct LeaseRecord {
     /// The name that the client sent.
     #[serde(default)]
     pub hostname: Option<String>,
-    /// The end of the lease, in seconds since 1970; null if it never ends.
+    /// The end of the lease, as a Unix timestamp; null if it never expires.
     #[serde(default)]
     pub expires: Option<u64>,
-    /// client-last-transaction-time, in seconds since 1970.
+    /// client-last-transaction-time, as a Unix timestamp.
     #[serde(default)]
     pub cltt: Option<u64>,
     /// The relay agent; null if the client was on a link of the server.
@@ -194,7 +194,7 @@ pub struct LeaseRecord {
 /// The result of an import.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaseImport {
-    /// The number of leases that are in the ledger now.
+    /// The number of leases that are now in the database.
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut>,

@@ -54,7 +54,7 @@ pub struct Assignment6 {
     pub mac: Option<String>,
     /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
     pub hostname: Option<String>,
-    /// The same name for people: as it is if it is UTF-8, except for control characters.
+    /// The same name for display: unchanged if it is valid UTF-8, except for control characters.
     pub hostname_text: Option<String>,
     /// The link-address of the relay agent; null if there was none.
     #[schema(value_type = Option<String>, format = Ipv6)]
@@ -128,14 +128,14 @@ pub struct Lease6 {
     pub assignment: Assignment6,
     /// active, expired, released, declined, reset or free.
     pub state: LeaseState,
-    /// The end of the valid lifetime, in seconds since 1970. After an end, the time before which no
-    /// other client gets it.
+    /// The end of the valid lifetime, as a Unix timestamp. For a lease that has ended, the time
+    /// until which it is held.
     pub expires: u64,
-    /// The end of the preferred lifetime, in seconds since 1970.
+    /// The end of the preferred lifetime, as a Unix timestamp.
     pub preferred_until: u64,
-    /// The start of the state, in seconds since 1970.
+    /// The start of the state, as a Unix timestamp.
     pub starts: u64,
-    /// The client's last transaction, in seconds since 1970.
+    /// The client's last transaction, as a Unix timestamp.
     pub cltt: u64,
     /// Seconds until the lease ends, 0 if it has ended.
     pub remaining: u64,
@@ -144,13 +144,13 @@ pub struct Lease6 {
     pub relay_path: Option<String>,
     /// True if the client accepts Reconfigure messages.
     pub accepts_reconfigure: bool,
-    /// The member that made the last promise.
+    /// The member that last granted or renewed the lease.
     pub member: u64,
     /// The client's subnet; null if it is unknown, or if there is none any more.
     pub subnet: Option<String>,
     /// The name of the pool of a delegated prefix; null if it is in none.
     pub prefix_pool: Option<String>,
-    /// The wait that keeps it back; absent if there is none.
+    /// Its hold-down; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -214,30 +214,31 @@ pub struct Vacate6 {
     pub cltt: u64,
 }
 
-/// The clients that had IPv6 addresses or prefixes, and the times.
+/// The lease history of IPv6 addresses or prefixes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct History6 {
-    /// The leases. Those that ended first come first, and present ones last.
+    /// The leases, ordered by end time, with active leases last.
     pub items: Vec<HeldLease6>,
     /// The value of `after` for the next page; null on the last page.
     pub next: Option<String>,
-    /// Leases that ended before this time may be missing. In seconds since 1970.
+    /// Leases that ended before this time may be missing. A Unix timestamp.
     pub complete_since: u64,
 }
 
-/// The time for which one client had one IPv6 address or prefix.
+/// A period during which one client had one IPv6 address or prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HeldLease6 {
     /// The address or prefix, and its client.
     #[serde(flatten)]
     pub assignment: Assignment6,
-    /// The time of the first promise, in seconds since 1970.
+    /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client could use it, in seconds since 1970; null if it still may.
+    /// The time until which the client could use it, as a Unix timestamp; null if it still may.
     pub end: Option<u64>,
-    /// The member that made the newest promise.
+    /// The member that last granted or renewed the lease.
     pub member: u64,
-    /// True if it is no lease: the client has chosen the address itself, and reported it (RFC 9686).
+    /// True if this is not a lease: the client generated the address itself and registered it (RFC
+    /// 9686).
     pub registered: bool,
 }
 
@@ -254,10 +255,10 @@ impl HeldLease6 {
     }
 }
 
-/// Answer of `GET /v1/conflicts6`.
+/// Response of `GET /v1/conflicts6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflicts6 {
-    /// The newest conflicts, the latest first.
+    /// The newest conflicts, latest first.
     pub items: Vec<Conflict6>,
     /// Always null: older ones are not kept.
     pub next: Option<String>,
@@ -265,36 +266,36 @@ pub struct Conflicts6 {
     pub total: u64,
 }
 
-/// An IPv6 promise that is void, because another client has the same or an overlapping lease.
+/// An IPv6 lease that is void, because another client has the same or an overlapping lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflict6 {
-    /// The address or prefix of the void promise, and its client.
+    /// The address or prefix of the void lease, and its client.
     #[serde(flatten)]
     pub assignment: Assignment6,
-    /// The time at which it was found, in seconds since 1970.
+    /// The time at which it was found, as a Unix timestamp.
     pub found: u64,
     /// The log entry in which it was found.
     pub log_index: u64,
-    /// The member that made the void promise.
+    /// The member that granted the void lease.
     pub member: u64,
-    /// The end of that promise, in seconds since 1970.
+    /// The expiry time of that lease, as a Unix timestamp.
     pub expires: u64,
-    /// The client's last transaction, in seconds since 1970.
+    /// The client's last transaction, as a Unix timestamp.
     pub cltt: u64,
     /// The committed binding; null if there was none. `/v1/history6` has its DUID and line.
     pub standing: Option<CommittedBinding6>,
 }
 
-/// The committed binding that an IPv6 promise is in conflict with.
+/// The committed lease with which a void IPv6 lease conflicts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CommittedBinding6 {
     /// The hardware address; null if it is unknown.
     pub mac: Option<String>,
     /// active, expired, released, declined, reset or free.
     pub state: LeaseState,
-    /// The end of the promise, in seconds since 1970.
+    /// The expiry time of the lease, as a Unix timestamp.
     pub expires: u64,
-    /// The member that made it.
+    /// The member that granted it.
     pub member: u64,
 }
 

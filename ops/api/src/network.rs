@@ -28,36 +28,36 @@ pub const LABELLED_HOSTS_PATH: &str = "/v1/labels/{label}/hosts";
 /// The result of a change of subnets, pools, classes or options.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NetworkOutcome {
-    /// The revision in force after the call. It stays the same if nothing differs.
+    /// The active revision after the call. It is unchanged if nothing differs.
     pub revision: u64,
-    /// False if it was only checked.
+    /// False for a dry run.
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
     /// The prefixes or names of the new objects.
     pub added: Vec<String>,
-    /// Those of the objects that differ now.
+    /// Those of the changed objects.
     pub changed: Vec<String>,
-    /// Those of the objects that are gone.
+    /// Those of the removed objects.
     pub removed: Vec<String>,
-    /// What is valid, but may be a mistake.
+    /// Warnings about settings that are valid, but may be mistakes.
     pub warnings: Vec<String>,
 }
 
-/// The result of a synchronisation of hosts.
+/// The result of a synchronization of hosts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostSyncOutcome {
-    /// False if it was only checked.
+    /// False for a dry run.
     pub applied: bool,
-    /// The number of leases that end or are not renewed.
+    /// The number of leases that are lost or not renewed.
     pub leases_ended: u64,
     /// The names of the new hosts.
     pub added: Vec<String>,
-    /// Those of the hosts that differ now.
+    /// The names of the changed hosts.
     pub changed: Vec<String>,
-    /// Those of the hosts that are gone.
+    /// The names of the removed hosts.
     pub removed: Vec<String>,
-    /// Why the call would be refused, if it was only checked.
+    /// For a dry run, why the call would be refused.
     pub warnings: Vec<String>,
 }
 
@@ -70,7 +70,7 @@ pub struct PoolPage {
     pub next: Option<String>,
 }
 
-/// The classes, in the order in which they count.
+/// The classes, in order of precedence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClassPage {
     /// The classes.
@@ -88,7 +88,7 @@ pub struct OptionPage {
     pub next: Option<String>,
 }
 
-/// An option for all subnets.
+/// A global option.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GlobalOption {

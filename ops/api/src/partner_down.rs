@@ -6,28 +6,29 @@ use utoipa::ToSchema;
 /// Shows the consequences of a partner-down, or asserts it.
 pub const PARTNER_DOWN_PATH: &str = "/v1/cluster/partner-down";
 
-/// Answer of `GET` and `POST /v1/cluster/partner-down`: the consequences of a partner-down.
+/// Response of `GET` and `POST /v1/cluster/partner-down`: the consequences of a partner-down.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PartnerDownCase {
     /// The number of the epoch that begins.
     pub epoch: u64,
     /// The members that are declared down.
     pub others: Vec<UnreachableMember>,
-    /// True if the member may lack promises of the others, because the cluster is more than a pair.
+    /// True if the member may be missing leases that the others granted, because the cluster has
+    /// more than two members.
     pub lossy: bool,
-    /// True if the member's own authority has ended.
+    /// True if the member has exceeded its time limit for serving without a quorum.
     pub authority_over: bool,
     /// The number of log entries that the others have and the member lacks, as far as it knows.
     pub entries_behind: u64,
-    /// The seconds for which the addresses of the others, and the leases that they may have
-    /// extended, stay unused.
+    /// For how many seconds the addresses of the other members, and the leases that they may have
+    /// renewed, are held.
     pub wait_seconds: u64,
     /// The same for IPv6 addresses and prefixes. Missing unless it is longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ipv6_wait_seconds: Option<u64>,
 }
 
-/// A member that does not answer.
+/// An unreachable member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnreachableMember {
     /// Its id.
@@ -55,17 +56,18 @@ impl PartnerDownCase {
     }
 }
 
-/// Body of `POST /v1/cluster/partner-down`: the case that the operator has confirmed.
+/// Body of `POST /v1/cluster/partner-down`: the consequences that the operator has confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PartnerDown {
     /// The number of the epoch that begins.
     pub epoch: u64,
-    /// The value in the case.
+    /// The value from `GET /v1/cluster/partner-down`.
     pub lossy: bool,
-    /// The value in the case.
+    /// The value from `GET /v1/cluster/partner-down`.
     pub entries_behind: u64,
-    /// True to renew known leases although the member's authority has ended; false if absent.
+    /// True to renew known leases even though the member has exceeded its time limit. The default
+    /// is false.
     #[serde(default)]
     pub renew_known_leases: bool,
 }

@@ -43,7 +43,7 @@ pub struct StopCheck {
 /// A reason not to stop a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Obstacle {
-    /// What it is.
+    /// The kind of obstacle.
     pub kind: ObstacleKind,
     /// The reason in one line.
     pub title: String,
@@ -100,7 +100,7 @@ pub struct RelayAgent {
     pub misses: Vec<String>,
     /// The servers that receive its messages, but whose offers are not taken.
     pub replies_lost: Vec<String>,
-    /// The time of its last client, in seconds since 1970.
+    /// The time of its last client, as a Unix timestamp.
     pub last_client: u64,
 }
 

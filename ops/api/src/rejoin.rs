@@ -22,16 +22,16 @@ pub struct Rejoin {
     pub id: Option<NonZeroU32>,
 }
 
-/// Answer of `POST /v1/cluster/rejoin`.
+/// Response of `POST /v1/cluster/rejoin`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RejoinStep {
-    /// True if the member has joined. Otherwise it starts again: repeat the call when it answers
+    /// True if the member has joined. Otherwise it is restarting: repeat the call when it responds
     /// with its new id.
     pub joined: bool,
     /// The id of the member from now on.
     pub member: u64,
-    /// The folder with the data of the former id; null if this call changed no id.
+    /// The directory with the data of the former id; null if this call changed no id.
     pub old_data: Option<String>,
-    /// Set if this call has handed over the promises of the former id.
+    /// Set if this call has transferred the leases of the former id.
     pub handed_over: Option<HandedOver>,
 }

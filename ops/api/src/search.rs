@@ -17,7 +17,7 @@ pub const ADDRESS_MAP_PATH: &str = "/v1/address-map";
 /// The options that can be set by name.
 pub const OPTION_NAMES_PATH: &str = "/v1/option-names";
 
-/// Answer of `GET /v1/search/leases`.
+/// Response of `GET /v1/search/leases`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundLeasePage {
     /// The leases.
@@ -34,7 +34,8 @@ pub struct FoundLease {
     /// The lease.
     #[serde(flatten)]
     pub lease: Lease,
-    /// The maker of the network card; null if it is unknown, or if `ieee-data` is not installed.
+    /// The vendor (OUI) of the network card; null if it is unknown, or if `ieee-data` is not
+    /// installed.
     pub maker: Option<String>,
     /// The vendor class (option 60); null if the client sent none.
     pub vendor_class: Option<String>,
@@ -44,7 +45,7 @@ pub struct FoundLease {
     pub host: Option<String>,
 }
 
-/// Answer of `GET /v1/search/hosts`.
+/// Response of `GET /v1/search/hosts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundHostPage {
     /// The hosts.
@@ -55,7 +56,7 @@ pub struct FoundHostPage {
     pub total: u64,
 }
 
-/// Answer of `GET /v1/search/subnets`.
+/// Response of `GET /v1/search/subnets`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundSubnetPage {
     /// The subnets, by VPN and address.
@@ -73,13 +74,13 @@ pub struct FoundSubnet {
     pub vpn: Option<String>,
     /// Its name; null if it has none.
     pub name: Option<String>,
-    /// A text for people; null if it has none.
+    /// A free-form note; null if it has none.
     pub note: Option<String>,
     /// The number of its VLAN; null if it has none.
     pub vlan: Option<u16>,
     /// Its labels.
     pub labels: Vec<String>,
-    /// The link that it shares with other subnets; null if it has one of its own.
+    /// Its shared network; null if it is alone on its link.
     pub network: Option<String>,
     /// Its active default lease time, such as `12h`.
     pub lease: String,
@@ -87,13 +88,13 @@ pub struct FoundSubnet {
     pub size: u64,
     /// The number of addresses that new clients can get.
     pub free: u64,
-    /// The number of addresses by which the use has grown in a day; null if that is not known yet.
+    /// The growth in used addresses over the last day; null if that is not known yet.
     pub growth: Option<i64>,
-    /// The free addresses for each hour of a day, the oldest first. Empty unless `prefix` was given.
+    /// The free addresses for each hour of a day, oldest first. Empty unless `prefix` was given.
     pub day: Vec<u64>,
 }
 
-/// Answer of `GET /v1/address-map`.
+/// Response of `GET /v1/address-map`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCellPage {
     /// The cells, by address.
@@ -104,7 +105,7 @@ pub struct AddressCellPage {
     pub cell_size: u64,
 }
 
-/// The number of addresses of a cell in each use. Each address counts once.
+/// The number of addresses of a cell in each state. Each address is counted once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCell {
     /// Its first address.
@@ -126,7 +127,7 @@ pub struct AddressCell {
     pub outside: u64,
 }
 
-/// Answer of `GET /v1/option-names`.
+/// Response of `GET /v1/option-names`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OptionNamePage {
     /// The options, by name.

@@ -25,14 +25,14 @@ pub struct SignedInUser {
     /// The label of the subnets to which the user's changes are limited; null if there is no limit.
     #[serde(default)]
     pub label: Option<String>,
-    /// The end of the session, in seconds since 1970.
+    /// The end of the session, as a Unix timestamp.
     pub until: Option<u64>,
     /// The URL of this console for single sign-on, if the member has a provider.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub single_sign_on: Option<String>,
 }
 
-/// A link that signs a browser in once: `/#link?secret=…` at the same port.
+/// A one-time sign-in link: `/#link?secret=…` on the same port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignInLink {
     /// The secret: 64 hexadecimal digits.

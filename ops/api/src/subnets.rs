@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 /// The subnets with the use of their pools.
 pub const SUBNETS_PATH: &str = "/v1/subnets";
 
-/// Answer of `GET /v1/subnets` and `GET /v1/subnets6`.
+/// Response of `GET /v1/subnets` and `GET /v1/subnets6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubnetPage {
     /// The subnets.
@@ -16,7 +16,7 @@ pub struct SubnetPage {
     pub next: Option<String>,
 }
 
-/// The use of all pools of a subnet.
+/// The utilization of all pools of a subnet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subnet {
     /// The VPN in network.toml; null for the global one.
@@ -25,14 +25,14 @@ pub struct Subnet {
     pub prefix: String,
     /// Its name.
     pub name: Option<String>,
-    /// A text for people.
+    /// A free-form note.
     pub note: Option<String>,
     /// The number of its VLAN.
     pub vlan: Option<u16>,
     /// Its labels.
     #[serde(default)]
     pub labels: Vec<String>,
-    /// The link that it shares with other subnets; null if it has one of its own.
+    /// Its shared network; null if it is alone on its link.
     pub network: Option<String>,
     /// The number of addresses that are reserved for known clients.
     pub reservations: u64,

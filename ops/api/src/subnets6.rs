@@ -24,7 +24,7 @@ pub const OPTIONS6_PATH: &str = "/v1/options6";
 /// One of them.
 pub const OPTION6_PATH: &str = "/v1/options6/{name}";
 
-/// Answer of `GET /v1/pools6`.
+/// Response of `GET /v1/pools6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PrefixPoolPage {
     /// The prefix pools, in the order of network.toml.
@@ -33,15 +33,15 @@ pub struct PrefixPoolPage {
     pub next: Option<String>,
 }
 
-/// A prefix pool and its use.
+/// A prefix pool and its utilization.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PrefixPool {
     /// Its table in network.toml.
     pub settings: PrefixPoolEntry,
     /// The prefixes of the subnets that delegate from it.
     pub subnets: Vec<String>,
-    /// Its use, counted in delegated prefixes.
+    /// Its utilization, in delegated prefixes.
     pub usage: Pool,
-    /// The number of prefixes that no client gets while one of another length overlaps them.
+    /// The number of prefixes that are blocked by an overlapping lease of a different length.
     pub waiting: u64,
 }

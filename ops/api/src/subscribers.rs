@@ -19,11 +19,11 @@ pub struct Subscriber {
     pub leases: Vec<Lease>,
     /// Its IPv6 addresses and prefixes that are not free, the active ones first.
     pub leases6: Vec<Lease6>,
-    /// Its ended IPv4 leases, the newest first.
+    /// Its ended IPv4 leases, newest first.
     pub history: Vec<HeldLease>,
-    /// Its ended IPv6 leases, the newest first.
+    /// Its ended IPv6 leases, newest first.
     pub history6: Vec<HeldLease6>,
-    /// Leases that ended before this time may be missing. In seconds since 1970.
+    /// Leases that ended before this time may be missing. A Unix timestamp.
     pub complete_since: u64,
     /// True if records were left out, because there are more than 100 of a kind. The calls for
     /// leases and history list all.

@@ -34,7 +34,7 @@ pub const AWAY_HEADER: &str = "Leasehold-Away";
 pub enum Permission {
     /// Read everything but secrets.
     Read,
-    /// Also change hosts, release leases, drain servers and choose the leader.
+    /// Also change hosts, release leases, drain servers and transfer the leadership.
     Operate,
     /// Also change subnets, pools, classes and options.
     Network,
@@ -105,8 +105,7 @@ pub struct NewToken {
     pub name: String,
     /// The permission of its holder.
     pub role: Permission,
-    /// The time after which it is refused, in seconds from now. Without it, the token never
-    /// expires.
+    /// Its lifetime in seconds. Without it, the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_seconds: Option<u32>,
     /// Limits its changes to the subnets with this label, with their hosts and leases. Only for the
@@ -127,14 +126,14 @@ pub struct TokenSecret {
     /// True if the token already existed with the secret of the request; absent otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub existed: bool,
-    /// cluster, or member if the cluster could not take it.
+    /// `cluster`, or `member` if it could not be stored in the cluster.
     #[serde(default)]
     pub scope: TokenScope,
-    /// Anything else that the caller should know, as a text for people.
+    /// Additional information for the caller, as text.
     pub warning: Option<String>,
 }
 
-/// Answer of `GET /v1/tokens`.
+/// Response of `GET /v1/tokens`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenPage {
     /// The tokens.
@@ -158,10 +157,10 @@ pub struct TokenEntry {
     pub state: TokenState,
     /// The id of the member at which it was made.
     pub member: Option<u64>,
-    /// When it expires, in seconds since 1970; null if never.
+    /// When it expires, as a Unix timestamp; null if never.
     pub expires: Option<u64>,
-    /// When it was last used, in seconds since 1970. A use at another member may show a minute
-    /// later. For a token in a file, only uses since the member's start count.
+    /// When it was last used, as a Unix timestamp. A use at another member may show a minute later.
+    /// For a token in a file, only uses since the member's start count.
     pub last_used: Option<u64>,
     /// The label of the subnets to which its changes are limited; null if there is no limit.
     #[serde(default)]
@@ -173,6 +172,6 @@ pub struct TokenEntry {
 pub struct Adoption {
     /// The tokens that the cluster has taken, or would take.
     pub adopted: Vec<TokenEntry>,
-    /// The tokens that stay in a file, and the members that did not answer, as texts for people.
+    /// The tokens that remain in a file, and the members that did not respond, as text.
     pub left: Vec<String>,
 }

@@ -7,10 +7,10 @@ use utoipa::ToSchema;
 /// The state of the service.
 pub const PROBLEMS_PATH: &str = "/v1/problems";
 
-/// Whether all clients are served, and what needs an operator.
+/// Whether all clients are served, and the current problems.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Verdict {
-    /// True if a server serves, and no problem keeps a client from an address.
+    /// True if a server is serving, and no problem prevents a client from getting an address.
     pub all_served: bool,
     /// The same in a sentence.
     pub headline: String,
@@ -26,12 +26,12 @@ pub struct Verdict {
     pub next: Option<String>,
 }
 
-/// Something that needs an operator. In its texts, commands and keys stand between backticks.
+/// A problem that needs attention. In its texts, commands and keys are enclosed in backticks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ServiceProblem {
-    /// What it is.
+    /// The kind of problem.
     pub kind: ProblemKind,
-    /// How soon somebody must act.
+    /// Its severity.
     pub severity: Severity,
     /// The member that it concerns, if there is one.
     pub member: Option<u64>,
@@ -44,17 +44,18 @@ pub struct ServiceProblem {
     /// The VPN of that subnet; absent for the global one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// The label of `leasehold why`, or the reason why the member is silent, if there is one.
+    /// The reason code of `leasehold why`, or the reason why the member is not serving, if there is
+    /// one.
     pub reason: Option<String>,
     /// The problem in one line.
     pub title: String,
-    /// Whom it affects.
+    /// Its impact.
     pub detail: String,
     /// What to do.
     pub advice: String,
-    /// When it gets worse, in seconds since 1970.
+    /// When it gets worse, as a Unix timestamp.
     pub deadline: Option<u64>,
-    /// When it ends by itself, in seconds since 1970.
+    /// When it ends automatically, as a Unix timestamp.
     pub until: Option<u64>,
 }
 

@@ -23,12 +23,12 @@ pub const VACATE_PATH: &str = "/v1/leases/{ip}/vacate";
 /// The command that ends a wait for all pools.
 pub const RESUME_COMMAND: &str = "leasehold cluster resume";
 
-/// A time in which addresses are kept back, so that no two clients get one.
+/// A hold-down: a period during which addresses are not assigned, to prevent duplicates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Wait {
     /// Its cause.
     pub kind: WaitKind,
-    /// What is kept back, as text.
+    /// What is held, as text.
     pub scope: String,
     /// The address; null if the wait concerns many.
     #[schema(value_type = Option<String>, format = Ipv4)]
@@ -40,11 +40,11 @@ pub struct Wait {
     pub vpn: Option<String>,
     /// The server that it concerns, if there is one.
     pub member: Option<u64>,
-    /// Its end, in seconds since 1970; null if it does not end by itself.
+    /// Its end, as a Unix timestamp; null if it does not end automatically.
     pub until: Option<u64>,
     /// The command that ends it earlier.
     pub command: String,
-    /// What the operator states by that command.
+    /// What the operator confirms by running that command.
     pub statement: String,
 }
 
@@ -78,12 +78,13 @@ impl Wait {
         let (kind, member, scope, statement) = match wait.kind {
             ledger::WaitKind::LostServer(id) => {
                 let name = globals.members.get(&id).map_or("a server", |member| &member.name);
-                let scope = format!("the free addresses of {name}, and all whose leases end");
-                (WaitKind::LostServer, Some(id.0), scope, format!("{name} is switched off"))
+                let scope =
+                    format!("the free addresses of {name}, and addresses whose leases expire");
+                (WaitKind::LostServer, Some(id.0), scope, format!("{name} is powered off"))
             }
             _ => {
-                let scope = "addresses whose leases this cluster may lack".to_owned();
-                (WaitKind::UnseenLeases, None, scope, "the former members are switched off".into())
+                let scope = "addresses that may have leases unknown to this cluster".to_owned();
+                (WaitKind::UnseenLeases, None, scope, "the former members are powered off".into())
             }
         };
         Wait {
@@ -95,7 +96,7 @@ impl Wait {
             member,
             until: wall_seconds(wait.until, globals),
             command: RESUME_COMMAND.to_owned(),
-            statement: format!("{statement}, and a rare conflict is better than no service"),
+            statement: format!("{statement}, and you accept a small risk of duplicate addresses"),
         }
     }
 
@@ -105,7 +106,8 @@ impl Wait {
             kind: ledger::WaitKind::UnseenLeases,
             until: unseen_until(globals, true)?,
         };
-        let scope = "IPv6 addresses and prefixes whose leases this cluster may lack".to_owned();
+        let scope =
+            "IPv6 addresses and prefixes that may have leases unknown to this cluster".to_owned();
         Some(Wait { kind: WaitKind::UnseenLeases6, scope, ..Wait::of_cluster(wait, globals) })
     }
 
@@ -142,14 +144,16 @@ impl Wait {
                 };
             }
             ledger::WaitKind::EndedLease if ipv6.is_some() && is_hold => {
-                (WaitKind::Hold, " --now", "its line need not get it back")
+                (WaitKind::Hold, " --now", "its subscriber line does not need it back")
             }
             ledger::WaitKind::EndedLease => {
                 (WaitKind::EndedLease, " --now", "the device no longer uses the address")
             }
-            ledger::WaitKind::Quarantine => {
-                (WaitKind::Quarantine, "", "no host without a lease uses the address any more")
-            }
+            ledger::WaitKind::Quarantine => (
+                WaitKind::Quarantine,
+                "",
+                "the address is no longer used by a host without a lease",
+            ),
             _ => return Some(Wait::of_cluster(wait, globals)),
         };
         let quoted = |vpn: &String| format!(" --vpn '{}'", vpn.replace('\'', "'\\''"));
@@ -186,7 +190,8 @@ pub struct WaitPage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Resume {
-    /// `applied_index` of the `GET /v1/cluster` that has shown the waits. Later ones do not end.
+    /// `applied_index` of the `GET /v1/cluster` response that showed the waits. Later waits are not
+    /// ended.
     pub applied_index: u64,
 }
 

@@ -11,7 +11,7 @@ pub const WHY_PATH: &str = "/v1/why";
 /// The recent messages of a client, and the replies of the servers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Why {
-    /// The exchanges, the newest first.
+    /// The exchanges, newest first.
     pub items: Vec<ClientExchange>,
     /// Always null: there is one page.
     pub next: Option<String>,
@@ -19,7 +19,8 @@ pub struct Why {
     pub servers: Vec<AskedServer>,
 }
 
-/// Messages of one client through one relay agent that one server answered alike.
+/// A group of messages from one client through one relay agent, which one server handled in the
+/// same way.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange {
     /// Seconds since the newest of the messages.
@@ -59,7 +60,7 @@ pub struct ClientExchange {
     pub reason: Option<String>,
     /// The meaning of the reason, and the next step.
     pub advice: Option<String>,
-    /// The wait that keeps an address from this client now; absent if there is none.
+    /// The hold-down that currently withholds an address from this client; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -71,7 +72,7 @@ pub struct AskedServer {
     pub member: u64,
     /// Its name.
     pub name: String,
-    /// The seconds since its start, before which it has no data. Null if it did not answer.
+    /// Its uptime in seconds; it has no earlier data. Null if it did not respond.
     pub started_seconds_ago: Option<u64>,
     /// The reason why it did not answer; null if it did.
     pub problem: Option<String>,

@@ -12,7 +12,7 @@ pub const WHY6_PATH: &str = "/v1/why6";
 /// The recent messages of a DHCPv6 client, and the replies of the servers.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Why6 {
-    /// The exchanges, the newest first.
+    /// The exchanges, newest first.
     pub items: Vec<ClientExchange6>,
     /// Always null: there is one page.
     pub next: Option<String>,
@@ -20,7 +20,8 @@ pub struct Why6 {
     pub servers: Vec<AskedServer>,
 }
 
-/// DHCPv6 messages of one client through one relay agent that one server answered alike.
+/// A group of DHCPv6 messages from one client through one relay agent, which one server handled in
+/// the same way.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange6 {
     /// Seconds since the newest of the messages.
@@ -62,7 +63,7 @@ pub struct ClientExchange6 {
     pub reason: Option<String>,
     /// The meaning of the reason, and the next step.
     pub advice: Option<String>,
-    /// The wait that keeps a lease from this client now; absent if there is none.
+    /// The hold-down that currently withholds a lease from this client; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }

@@ -135,8 +135,8 @@ pub(crate) fn merge<'a>(
                 more.into_iter().for_each(|item| known.push(item));
             }
             _ => {
-                let file = part_of(parts, known_offset).name.unwrap_or("the file before");
-                problems.add(offset, &key, format!("is in {file}, too; keep one of them"));
+                let file = part_of(parts, known_offset).name.unwrap_or("an earlier file");
+                problems.add(offset, &key, format!("is also set in {file}; remove one of them"));
             }
         }
     }
@@ -184,15 +184,15 @@ mod tests {
         check(&[("a", one), ("b", "[lease]\nmax = 4\n"), ("c", "")], Ok(&["2", "1", "4"]));
         check(
             &[("a", one), ("b", "\n[lease]\nmin = 5")],
-            Err("b:3: lease.min: is in a, too; keep one of them"),
+            Err("b:3: lease.min: is also set in a; remove one of them"),
         );
         // The key does not belong to the subnet of the file before.
         check(
             &[("a", one), ("b", "vpn = 7\n"), ("c", "[[subnet]]\n\nx = 1")],
-            Err("b:1: vpn: unknown key; known here: lease, subnet\n\
-                 c:3: subnet[1].x: unknown key; known here: prefix"),
+            Err("b:1: vpn: unknown key; valid keys: lease, subnet\n\
+                 c:3: subnet[1].x: unknown key; valid keys: prefix"),
         );
-        check(&[("a", "\nx = 1")], Err("all:2: x: unknown key; known here: lease, subnet"));
+        check(&[("a", "\nx = 1")], Err("all:2: x: unknown key; valid keys: lease, subnet"));
         let refused = read(&[("a", one), ("b", "\n=")]).expect_err("a key is missing");
         assert!(refused.starts_with("b:2: not valid TOML: "), "{refused}");
     }

@@ -190,9 +190,8 @@ fn with_lines(text: &str, noted: Noted, kind: &str) -> Vec<Problem> {
     let mut noted = noted.0.into_inner();
     if let Some((_, last)) = noted.get_mut(PROBLEMS_LEN_MAX) {
         last.key.clear();
-        last.reason = format!(
-            "more {kind} follow from here on; only the first {PROBLEMS_LEN_MAX} are listed"
-        );
+        last.reason =
+            format!("further {kind} are omitted; only the first {PROBLEMS_LEN_MAX} are listed");
     }
     let mut noted: Vec<_> = noted.into_iter().enumerate().collect();
     noted.sort_by_key(|(_, (offset, _))| *offset);

@@ -137,7 +137,7 @@ impl<'a> Section<'a> {
                     let mut known = self.asked.clone();
                     known.sort_unstable();
                     let suggestion = self.problems.suggestion(offset, key, known.iter().copied());
-                    format!("unknown key; {suggestion}known here: {}", known.join(", "))
+                    format!("unknown key; {suggestion}valid keys: {}", known.join(", "))
                 });
             }
         }
@@ -193,7 +193,7 @@ impl<'a> ConfigValue<'a> {
 
     /// Returns a string. Any other type is reported.
     pub fn text(&self) -> Option<&'a str> {
-        self.expect(self.value.as_str(), "a string in quotes")
+        self.expect(self.value.as_str(), "a quoted string")
     }
 
     /// Returns the result of `parse` for a string. Its error is reported.
@@ -218,7 +218,7 @@ impl<'a> ConfigValue<'a> {
             let sign_and_digits = integer.as_str();
             u64::from_str_radix(sign_and_digits, integer.radix()).ok()
         });
-        let wanted = format!("a whole number from {} to {}", bounds.start(), bounds.end());
+        let wanted = format!("an integer from {} to {}", bounds.start(), bounds.end());
         self.expect(number.filter(|number| bounds.contains(number)), &wanted)
     }
 

@@ -48,11 +48,10 @@ pub(crate) fn read(
     base: &Path,
     own: Option<(&str, Role)>,
 ) -> Option<BootstrapConfig> {
-    let example =
-        "write for example members = [{ name = \"dhcp-a\", address = \"192.0.2.1:6747\" }, …]";
+    let example = "for example, members = [{ name = \"dhcp-a\", address = \"192.0.2.1:6747\" }, …]";
     let members = section.need("members", example).and_then(|item| read_members(&item, own));
     let secret_file = section
-        .need("secret_file", "write a file with at least 32 random characters")
+        .need("secret_file", "specify a file with at least 32 random characters")
         .and_then(|item| path(&item, base));
     let network = section.take("network").and_then(|item| path(&item, base));
     let create = section.take("create").and_then(|item| item.boolean()).unwrap_or(true);
@@ -88,9 +87,9 @@ fn read_members(list: &ConfigValue<'_>, own: Option<(&str, Role)>) -> Option<Vec
 
 fn read_member(item: &ConfigValue<'_>) -> Option<ListedMember> {
     let mut section = item.section()?;
-    let name = section.need("name", "write its `member.name`").and_then(|item| item.text());
+    let name = section.need("name", "specify its `member.name`").and_then(|item| item.text());
     let address = section
-        .need("address", "write for example address = \"dhcp-a.example.net:6747\"")
+        .need("address", "for example, address = \"dhcp-a.example.net:6747\"")
         .and_then(|item| item.parse(PeerAddress::parse));
     let role =
         section.take("role").map_or(Some(Role::Server), |item| item.parse(crate::member::role));

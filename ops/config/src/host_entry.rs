@@ -4,16 +4,16 @@ use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
-/// A client that the operator knows.
+/// A host reservation.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub struct HostEntry {
-    /// Its name, which no other host has.
+    /// Its unique name.
     pub name: String,
     /// The name of its VPN in network.toml; absent for the global one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// The subnet on whose link it counts; absent if it counts everywhere in its VPN.
+    /// The subnet on whose link it applies; absent if it applies everywhere in its VPN.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
     /// Hardware addresses.
@@ -55,24 +55,24 @@ pub struct HostEntry {
     #[serde(skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub options: Map<String, Value>,
-    /// Classes that it is in, whatever their expressions say.
+    /// Classes that it belongs to, regardless of their expressions.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub classes: Vec<String>,
     /// It gets no address.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub blocked: bool,
-    /// A text for people.
+    /// A free-form note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// The groups that it belongs to, for synchronisations.
+    /// The groups that it belongs to, for synchronizations.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub labels: Vec<String>,
-    /// Its DUIDs, reservations and options for DHCPv6. A change without this member keeps them, and
-    /// null removes them.
+    /// Its DUIDs, reservations and options for DHCPv6. A change that omits this field keeps them,
+    /// and null removes them.
     #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<HostEntry6>)]
     pub ipv6: Option<Option<Box<HostEntry6>>>,
-    /// The version that was read. If a change has one, it replaces that version only.
+    /// The version that was read. If a change includes it, only that version is replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -81,13 +81,14 @@ pub struct HostEntry {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct HostEntry6 {
-    /// The IPv6 subnet on whose link it counts. DHCPv4 then knows the host only in its `subnet`.
+    /// The IPv6 subnet on whose link it applies. For DHCPv4, the host then applies only in its
+    /// `subnet`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
     /// Its valid lifetime, such as `7d`. The preferred lifetime is half of it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<String>,
-    /// DUIDs in hexadecimal. The host is also known by its `mac` and the keys of its line.
+    /// DUIDs in hexadecimal. The host is also matched by its `mac` and its line identifiers.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "one_or_several")]
     pub duid: Vec<String>,
     /// IPv6 addresses that are reserved for it, at most one in each subnet.
@@ -131,10 +132,10 @@ pub struct HostBoot {
     /// The boot file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// The boot file for iPXE, which the firmware has loaded as `file`.
+    /// The boot file for iPXE, when the firmware has chain-loaded it as `file`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub script: Option<String>,
-    /// The fields that stay empty, whatever its classes and its subnet set.
+    /// The fields that stay empty, regardless of its classes and its subnet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<String>,
 }

@@ -44,8 +44,8 @@ pub fn changed_host(
     keys.extend(kept_keys.filter(|key| matches!(key, ReservationKey::Duid(_))).cloned());
     if keys.is_empty() || keys.len() > KEYS_LEN_MAX {
         return Err(format!(
-            "has {} keys; give 1 to {KEYS_LEN_MAX} of mac, client-id, circuit-id, remote-id, \
-             subscriber-id, relay-id, ipv6.duid",
+            "has {} identifiers; specify 1 to {KEYS_LEN_MAX} of mac, client-id, circuit-id, \
+             remote-id, subscriber-id, relay-id, ipv6.duid",
             keys.len()
         ));
     }
@@ -57,7 +57,7 @@ pub fn changed_host(
     let vpn = entry.vpn.as_deref().unwrap_or_default();
     let vpn = vpns::number_of_vpn(globals, vpn).map_err(|error| format!("vpn: {error}"))?;
     if let Some(text) = entry.subnet.as_deref().filter(|text| value::prefix6(text).is_ok()) {
-        return Err(format!("subnet: `{text}` is not an IPv4 subnet; write it in ipv6.subnet"));
+        return Err(format!("subnet: `{text}` is not an IPv4 subnet; use ipv6.subnet"));
     }
     let subnet = entry.subnet.as_deref().map(value::prefix).transpose();
     let subnet = subnet.map_err(|reason| format!("subnet: {reason}"))?;
@@ -65,13 +65,15 @@ pub fn changed_host(
         || kept.as_ref().is_some_and(|kept| kept.subnet6().is_some());
     if subnet.is_none() && has_subnet6 && !(entry.address.is_empty() && entry.client_id.is_empty())
     {
-        return Err("subnet: with ipv6.subnet alone, DHCPv4 does not know the host; add it".into());
+        return Err(
+            "subnet: is missing; with only ipv6.subnet, the host does not apply to DHCPv4".into()
+        );
     }
     if subnet.is_none()
         && !has_subnet6
         && keys.iter().any(|key| matches!(key, ReservationKey::CircuitId(_)))
     {
-        return Err("circuit-id: two relay agents may use the same one; add the subnet".into());
+        return Err("circuit-id: is not unique across relay agents; add the subnet".into());
     }
     if let Some(subnet) = subnet
         && !globals.settings.subnets.iter().any(|s| s.prefix == subnet && s.vpn.number() == vpn)
@@ -81,18 +83,19 @@ pub fn changed_host(
     let mut places = Vec::new();
     let addresses = entry.address.iter().map(|text| {
         if value::address6(text).is_ok() {
-            return Err(format!(
-                "address: `{text}` is not an IPv4 address; write it in ipv6.address"
-            ));
+            return Err(format!("address: `{text}` is not an IPv4 address; use ipv6.address"));
         }
         let address = value::address(text).map_err(|reason| format!("address: {reason}"))?;
         let place = globals.settings.subnet_of(VpnAddress { vpn, ip: address });
         let place = place.filter(|place| subnet.is_none_or(|subnet| subnet == place.prefix));
         let Some(place) = place else {
-            return Err(format!("address: {address} is in no subnet of this host"));
+            return Err(format!("address: {address} is not in any subnet of this host"));
         };
         if places.contains(&place.prefix) {
-            return Err(format!("address: {address} is the second one in {}", place.prefix));
+            return Err(format!(
+                "address: {address} is a second address in {}; only one is allowed",
+                place.prefix
+            ));
         }
         places.push(place.prefix);
         Ok(address)
@@ -100,7 +103,9 @@ pub fn changed_host(
     let addresses = addresses.collect::<Result<Vec<Ipv4Addr>, String>>()?;
     let has_only_duids = keys.iter().all(|key| matches!(key, ReservationKey::Duid(_)));
     if has_only_duids && !addresses.is_empty() {
-        return Err("address: no DHCPv4 client sends a DUID; add a mac or a client-id".into());
+        return Err(
+            "address: DHCPv4 clients are not identified by DUID; add a mac or a client-id".into()
+        );
     }
     let is_ipv6_only = subnet.is_none() && has_subnet6 || has_only_duids;
     for class in &entry.classes {
@@ -109,7 +114,7 @@ pub fn changed_host(
         };
         if is_ipv6_only && !known.family.has_ipv6() {
             return Err(format!(
-                "classes: `{class}` has only DHCPv4 clients; set its family to all"
+                "classes: `{class}` applies only to DHCPv4 clients; set its family to all"
             ));
         }
     }

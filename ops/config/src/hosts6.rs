@@ -22,8 +22,8 @@ pub(crate) fn read(
         && !settings.ipv6.subnets.iter().any(counts)
     {
         return Err(format!(
-            "ipv6: the host counts only on the link of {subnet}, which has no IPv6 subnet; give \
-             both subnets the same network, or set ipv6.subnet"
+            "ipv6: the host applies only on the link of {subnet}, which has no IPv6 subnet; put \
+             both subnets in the same network, or set ipv6.subnet"
         ));
     }
     let options =
@@ -45,7 +45,9 @@ pub(crate) fn read(
     leases.extend(&part.prefixes);
     let is_of_ipv4 = |key: &ReservationKey| matches!(key, ReservationKey::ClientIdentifier(_));
     if !leases.is_empty() && host.keys.iter().all(is_of_ipv4) {
-        return Err("ipv6: no DHCPv6 client sends a client-id; add a mac or a duid".into());
+        return Err(
+            "ipv6: DHCPv6 clients are not identified by client-id; add a mac or a duid".into()
+        );
     }
     leases.sort_unstable();
     if let Some([one, other]) = leases.windows(2).find(|pair| pair[0].overlaps(&pair[1])) {
@@ -84,10 +86,13 @@ fn addresses(
         let address = reservations::address(text)?;
         let subnet = settings.ipv6.subnet_of(host.vpn, address);
         let Some(subnet) = subnet.filter(|subnet| counts(subnet)) else {
-            return Err(format!("{address} is in no subnet of this host"));
+            return Err(format!("{address} is not in any subnet of this host"));
         };
         if addresses.iter().any(|other| subnet.prefix.contains(*other)) {
-            return Err(format!("{address} is the second one in {}", subnet.prefix));
+            return Err(format!(
+                "{address} is a second address in {}; only one is allowed",
+                subnet.prefix
+            ));
         }
         addresses.push(address);
     }
@@ -96,7 +101,10 @@ fn addresses(
 
 fn prefixes(texts: &[String]) -> Result<Box<[Prefix6]>, String> {
     if texts.len() > HOST_PREFIXES_MAX {
-        return Err(format!("{} are too many; a host may have {HOST_PREFIXES_MAX}", texts.len()));
+        return Err(format!(
+            "has {} prefixes; the limit per host is {HOST_PREFIXES_MAX}",
+            texts.len()
+        ));
     }
     texts.iter().map(|text| reservations::prefix(text)).collect()
 }

@@ -14,20 +14,20 @@ pub fn check(label: &str) -> Result<(), String> {
     }
     let shown: String = label.chars().take(LABEL_LEN_MAX).flat_map(char::escape_debug).collect();
     Err(format!(
-        "`{shown}` is no label; write 1 to {LABEL_LEN_MAX} letters, digits or -_.: and begin with \
-         a letter or a digit"
+        "`{shown}` is not a valid label; use 1 to {LABEL_LEN_MAX} letters, digits or -_.: and \
+         begin with a letter or a digit"
     ))
 }
 
 /// Checks the labels of one subnet or host.
 pub(crate) fn check_all(labels: &[String]) -> Result<(), String> {
     if labels.len() > LABELS_MAX {
-        return Err(format!("{} are too many; {LABELS_MAX} are allowed", labels.len()));
+        return Err(format!("has {} labels; the limit is {LABELS_MAX}", labels.len()));
     }
     labels.iter().enumerate().try_for_each(|(position, label)| {
         check(label)?;
         match labels[..position].contains(label) {
-            true => Err(format!("`{label}` stands twice; remove one")),
+            true => Err(format!("`{label}` is listed twice; remove one")),
             false => Ok(()),
         }
     })

@@ -20,7 +20,7 @@ fn the_first_hundred_problems_are_listed_in_whatever_order_they_are_found() {
         let found = problems(&format!("{heading}\n{keys}"));
         assert!(found.iter().map(|problem| problem.line).eq(2..=102), "{found:?}");
         assert!(found[99].reason.starts_with("unknown "), "{found:?}");
-        let more = "102: more problems follow from here on; only the first 100 are listed";
+        let more = "102: further problems are omitted; only the first 100 are listed";
         assert_eq!(found[100].to_string(), more);
     }
     let all = problems(&lines(100, |number| format!("k{number} = 1")));
@@ -36,14 +36,14 @@ fn warnings_are_limited_too() {
     };
     let (_, warnings) = network_with_warnings("", &lines(250, subnet)).expect("it is valid");
     assert_eq!(warnings.len(), 101);
-    assert!(warnings[100].reason.starts_with("more warnings follow"), "{warnings:?}");
+    assert!(warnings[100].reason.starts_with("further warnings are omitted"), "{warnings:?}");
 }
 
 #[test]
 fn long_keys_and_values_lose_their_middle_and_keep_the_advice() {
     let long = "é".repeat(200_000);
     for (text, advice) in [
-        (format!("\"{long}\" = 1"), "known here: "),
+        (format!("\"{long}\" = 1"), "valid keys: "),
         (format!("[options]\n\"{long}\" = 1"), "if you know its code"),
         (format!("[lease]\ndefault = \"{long}\""), "is not a duration"),
     ] {

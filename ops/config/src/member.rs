@@ -231,7 +231,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     let identity = match root.section("member") {
         Some(section) => read_identity(section, base),
         None => {
-            root.fail("member", "missing section; write [member] with id, name and data_dir");
+            root.fail("member", "missing section; add [member] with id, name and data_dir");
             None
         }
     };
@@ -246,7 +246,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     }
     let [dhcp, dhcp6] = sections.map(|item| match (item, role) {
         (Some(item), Some(Role::Witness)) => {
-            item.fail("a witness serves no DHCP; remove the section or write role = \"server\"");
+            item.fail("a witness does not serve DHCP; remove the section or set role = \"server\"");
             None
         }
         (item, _) => item,
@@ -255,7 +255,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     let dhcp6 = dhcp6.as_ref().and_then(read_dhcp6);
     let leasequery = match (root.take("leasequery"), role) {
         (Some(item), Some(Role::Witness)) => {
-            item.fail("a witness serves no leasequery; remove the section");
+            item.fail("a witness does not answer leasequeries; remove the section");
             None
         }
         (Some(item), _) => item.section().map(|section| read_leasequery(section, base)),
@@ -267,7 +267,7 @@ fn read(mut root: Section<'_>, base: &Path) -> Option<MemberConfig> {
     let peer = match root.section("peer") {
         Some(section) => read_peer(section, base, listed),
         None => {
-            root.fail("peer", "missing section; write [peer] with listen");
+            root.fail("peer", "missing section; add [peer] with listen");
             None
         }
     };
@@ -346,7 +346,7 @@ fn read_identity(mut section: Section<'_>, base: &Path) -> Option<Identity> {
         Some(name.to_owned())
     });
     let data_dir = section
-        .need("data_dir", "write for example data_dir = \"/var/lib/leasehold\"")
+        .need("data_dir", "for example, data_dir = \"/var/lib/leasehold\"")
         .and_then(|item| path(&item, base));
     let role = match section.take("role") {
         Some(item) => item.parse(role),
@@ -363,13 +363,13 @@ pub(crate) fn role(text: &str) -> Result<Role, String> {
     match text {
         "server" => Ok(Role::Server),
         "witness" => Ok(Role::Witness),
-        _ => Err(format!("`{text}` is not a role; write \"server\" or \"witness\"")),
+        _ => Err(format!("`{text}` is not a role; use \"server\" or \"witness\"")),
     }
 }
 
 fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
     let listen = section
-        .need("listen", "write for example listen = [\"192.0.2.1:67\"]")
+        .need("listen", "for example, listen = [\"192.0.2.1:67\"]")
         .map(|item| sockets(&item, dhcp_socket));
     let vrf = section.take("vrf").and_then(|item| item.parse(interface_name));
     let interfaces = interfaces(&mut section);
@@ -383,12 +383,11 @@ fn read_dhcp(mut section: Section<'_>) -> Option<DhcpConfig> {
         names
     });
     let trust_option_82 = trust_option_82.unwrap_or_default();
-    let server_id = section
-        .need("server_id", "write the address that clients use for option 54")
-        .and_then(|item| {
+    let server_id =
+        section.need("server_id", "specify the server identifier (option 54)").and_then(|item| {
             let address = item.parse(value::address)?;
             if address.is_unspecified() || address.is_multicast() || address.is_broadcast() {
-                item.fail(format!("{address} is not an address of one server"));
+                item.fail(format!("{address} is not a unicast address"));
             }
             Some(address)
         });
@@ -412,7 +411,7 @@ fn read_dhcp6(item: &ConfigValue<'_>) -> Option<Dhcp6Config> {
         .any(|(key, list)| ["listen", "interfaces"].contains(key) && !list.items().is_empty());
     if !has_source {
         item.fail(
-            "receives no messages; write listen = [\"[2001:db8::1]:547\"] for relay agents, or \
+            "has nothing to listen on; set listen = [\"[2001:db8::1]:547\"] for relay agents, or \
              interfaces = [\"eth1\"] for direct clients",
         );
     }
@@ -444,7 +443,9 @@ fn sockets<S: Copy + Into<SocketAddr>>(
     for (at, socket) in all.iter().enumerate() {
         if socket.ip() == Ipv4Addr::BROADCAST || socket.ip().is_multicast() {
             let any = if socket.is_ipv4() { "0.0.0.0" } else { "[::]" };
-            item.fail(format!("{socket} is not an address of one server; write its own, or {any}"));
+            item.fail(format!(
+                "{socket} is not a unicast address; use an address of this server, or {any}"
+            ));
         }
         if let Some(other) = all[..at].iter().find(|it| overlap(**it, *socket)) {
             item.fail(format!("{other} and {socket} cannot both be bound; remove one"));
@@ -465,9 +466,7 @@ fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
 fn interface_name(text: &str) -> Result<String, String> {
     let is_foreign = |c: char| c == '/' || c == ':' || c.is_whitespace();
     match text.is_empty() || text.len() > INTERFACE_NAME_LEN_MAX || text.contains(is_foreign) {
-        true => {
-            Err(format!("`{text}` is not the name of an interface; write for example \"eth1\""))
-        }
+        true => Err(format!("`{text}` is not an interface name; for example, \"eth1\"")),
         false => Ok(text.to_owned()),
     }
 }
@@ -477,19 +476,19 @@ fn interface_name(text: &str) -> Result<String, String> {
 fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
     let socket = value::socket_v4(text)?;
     match socket.port() {
-        BOOTP_PORT_CLIENT => Err(format!("`{text}` is the port of clients; a server has port 67")),
+        BOOTP_PORT_CLIENT => {
+            Err(format!("`{text}` has the client port; servers listen on port 67"))
+        }
         _ => Ok(socket),
     }
 }
 
 fn dhcp6_socket(text: &str) -> Result<SocketAddrV6, String> {
     let socket: SocketAddrV6 = text.parse().map_err(|_| {
-        format!(
-            "`{text}` is not an IPv6 address with a port; write for example \"[2001:db8::1]:547\""
-        )
+        format!("`{text}` is not an IPv6 address with a port; for example, \"[2001:db8::1]:547\"")
     })?;
     match socket.port() {
-        546 => Err(format!("`{text}` is the port of clients; a server has port 547")),
+        546 => Err(format!("`{text}` has the client port; servers listen on port 547")),
         _ if socket.ip().is_unicast_link_local() && socket.scope_id() == 0 => {
             Err(format!("`{text}` is link-local; name its interface in `interfaces`"))
         }
@@ -528,7 +527,7 @@ fn read_peer(
     listed: Option<Option<&PeerAddress>>,
 ) -> Option<PeerConfig> {
     let listen = section
-        .need("listen", "write for example listen = \"198.51.100.1:6747\"")
+        .need("listen", "for example, listen = \"198.51.100.1:6747\"")
         .and_then(|item| item.parse(value::socket));
     let advertise = section.take("advertise").map(|item| item.parse(PeerAddress::parse));
     let tls = section.section("tls").and_then(|tls| read_tls(tls, base, "ca", true));
@@ -543,7 +542,7 @@ fn read_peer(
         (None, Some(listed)) => listed.cloned(),
         (None, None) => {
             if listen.is_some_and(|listen| listen.ip().is_unspecified()) {
-                section.fail("advertise", "missing; write the address that other members use");
+                section.fail("advertise", "missing; specify the address that other members use");
             }
             listen.map(PeerAddress::Ip)
         }
@@ -574,8 +573,8 @@ fn read_admin(
         && has_own_authority
     {
         let problem = format!(
-            "missing; {listen} is not loopback, and with `peer.tls` the cluster has no authority \
-             of its own; write the certificate and key"
+            "missing; {listen} is not a loopback address, and with `peer.tls` the cluster has no \
+             built-in CA; specify the certificate and key"
         );
         section.fail("tls", problem);
     }
@@ -595,10 +594,10 @@ fn read_tls(
         return None;
     }
     let mut file = |key, what| section.need(key, what).and_then(|item| path(&item, base));
-    let certificate = file("certificate", "write the PEM file of the certificate chain");
-    let key = file("key", "write the PEM file of the private key");
+    let certificate = file("certificate", "specify the PEM file of the certificate chain");
+    let key = file("key", "specify the PEM file of the private key");
     let authority = match authority_needed {
-        true => Some(file(authority, "write the PEM file of the authority")?),
+        true => Some(file(authority, "specify the PEM file of the CA certificate")?),
         false => None,
     };
     section.finish();
@@ -611,14 +610,14 @@ fn read_log(mut section: Section<'_>) -> LogConfig {
         item.parse(|text| match text {
             "text" => Ok(LogFormat::Text),
             "json" => Ok(LogFormat::Json),
-            _ => Err(format!("`{text}` is not a form; write \"text\" or \"json\"")),
+            _ => Err(format!("`{text}` is not a log format; use \"text\" or \"json\"")),
         })
     });
     let level = section.take("level").and_then(|item| {
         item.parse(|text| {
             let filter: Result<tracing_subscriber::EnvFilter, _> = text.parse();
             filter.map(|_| text.to_owned()).map_err(|_| {
-                format!("`{text}` is not a level; write error, warn, info, debug or trace")
+                format!("`{text}` is not a log level; use error, warn, info, debug or trace")
             })
         })
     });

@@ -63,9 +63,9 @@ pub fn is_protected_url(text: &str) -> bool {
 }
 
 pub(crate) fn read(mut section: Section<'_>, base: &Path) -> Option<OidcConfig> {
-    let issuer = section.need("issuer", "write for example issuer = \"https://id.example.net\"");
+    let issuer = section.need("issuer", "for example, issuer = \"https://id.example.net\"");
     let issuer = issuer.and_then(|item| item.parse(issuer_url));
-    let client_id = section.need("client_id", "write the client ID that the provider has given");
+    let client_id = section.need("client_id", "specify the client ID issued by the provider");
     let client_id = client_id.and_then(|item| item.parse(filled));
     let client_secret_file = section.take("client_secret_file").and_then(|item| path(&item, base));
     let authority = section.take("ca").and_then(|item| path(&item, base));
@@ -74,7 +74,7 @@ pub(crate) fn read(mut section: Section<'_>, base: &Path) -> Option<OidcConfig> 
     let name_claim = section.take("name_claim").and_then(|item| item.parse(filled));
     let groups_claim = section.take("groups_claim").and_then(|item| item.parse(filled));
     let session = section.take("session").and_then(|item| item.parse(session));
-    let groups = section.need("group", "write [[admin.oidc.group]] with name and role");
+    let groups = section.need("group", "add [[admin.oidc.group]] with name and role");
     let groups = groups.map(|list| read_groups(&list));
     section.finish();
     Some(OidcConfig {
@@ -96,7 +96,7 @@ fn read_groups(list: &ConfigValue<'_>) -> Vec<OidcGroup> {
     for item in list.items() {
         let Some(group) = item.section().and_then(read_group) else { continue };
         if groups.iter().any(|known| known.name == group.name) {
-            item.fail(format!("the group `{}` is here twice; give it one role", group.name));
+            item.fail(format!("group `{}` is listed twice; assign it one role", group.name));
         }
         groups.push(group);
     }
@@ -104,12 +104,12 @@ fn read_groups(list: &ConfigValue<'_>) -> Vec<OidcGroup> {
 }
 
 fn read_group(mut section: Section<'_>) -> Option<OidcGroup> {
-    let name = section.need("name", "write the name of the group as the provider sends it");
+    let name = section.need("name", "specify the name of the group as the provider sends it");
     let name = name.and_then(|item| item.parse(filled));
     if name.as_ref().is_some_and(|name| name.len() > GROUP_LEN_MAX) {
         section.fail("name", format!("has more than {GROUP_LEN_MAX} bytes"));
     }
-    let role = section.need("role", "write for example role = \"operate\"");
+    let role = section.need("role", "for example, role = \"operate\"");
     let role = role.and_then(|item| item.parse(role_of));
     section.finish();
     Some(OidcGroup { name: name?, role: role? })
@@ -121,7 +121,7 @@ fn role_of(text: &str) -> Result<TokenRole, String> {
         "operate" => Ok(TokenRole::Operate),
         "network" => Ok(TokenRole::Network),
         "admin" => Ok(TokenRole::Admin),
-        _ => Err(format!("`{text}` is not a role; write read, operate, network or admin")),
+        _ => Err(format!("`{text}` is not a role; use read, operate, network or admin")),
     }
 }
 
@@ -133,8 +133,8 @@ fn url(text: &str) -> Result<String, String> {
     match is_protected_url(text) && !text.contains(['?', '#', '@']) {
         true => Ok(text.to_owned()),
         false => Err(format!(
-            "`{text}` is not a URL with https:// and without user, query or fragment; http:// is \
-             for loopback only"
+            "`{text}` must be an https:// URL without user, query or fragment; http:// is allowed \
+             only for loopback"
         )),
     }
 }
@@ -164,14 +164,14 @@ mod tests {
             let error = crate::member("m.toml", &GOOD.replace(from, to)).expect_err(to).to_string();
             assert!(error.contains(expected), "{error}");
         };
-        check("https://id.example", "http://id.example", "for loopback only");
-        check("https://id.example", "http://localhost.example", "for loopback only");
-        check("https://id.example", "id.example", "is not a URL");
+        check("https://id.example", "http://id.example", "only for loopback");
+        check("https://id.example", "http://localhost.example", "only for loopback");
+        check("https://id.example", "id.example", "must be an https:// URL");
         check("id.example", "id.example/.well-known/openid-configuration", "the part before");
         check("1h", "30d", "between 1s and 7d");
         check("operate", "root", "`root` is not a role");
         check("oidc.group]]", "oidc.groups]]", "[[admin.oidc.group]] with name and role");
         let twice = "\"read\"\n[[admin.oidc.group]]\nname = \"noc\"\nrole = \"admin\"";
-        check("\"operate\"", twice, "is here twice");
+        check("\"operate\"", twice, "is listed twice");
     }
 }

@@ -9,7 +9,7 @@ pub(crate) fn or_told_options<'a>(
 ) -> Option<ConfigValue<'a>> {
     let told = leasequery.take_unlisted("told_options");
     if let (Some(_), Some(told)) = (&permitted, &told) {
-        told.fail("is the old name of permitted_options; write only that");
+        told.fail("is the old name of permitted_options; use only the new name");
     }
     permitted.or(told)
 }
@@ -30,8 +30,8 @@ pub(crate) fn partner_down_table(order: ConfigValue<'_>) -> Option<Section<'_>> 
     }
     let after = order.text()?;
     order.fail(format!(
-        "must name the one member that may declare partner-down; write for example \
-         {{ member = 1, after = {after:?} }}"
+        "must name the one member that may declare partner-down; for example, {{ member = 1, \
+         after = {after:?} }}"
     ));
     None
 }
@@ -78,7 +78,7 @@ mod tests {
     #[test]
     fn the_advice_for_the_old_auto_partner_down_is_valid() {
         let refusal = problems("[cluster]\nauto_partner_down = \"7m\"\n");
-        let (_, advice) = refusal.split_once("write for example ").expect("there is advice");
+        let (_, advice) = refusal.split_once("for example, ").expect("there is advice");
         let settings = network("network.toml", &format!("[cluster]\nauto_partner_down = {advice}"));
         let order = settings.expect("it is valid").auto_partner_down;
         assert_eq!(order.map(|order| order.seconds), Some(420));

@@ -94,9 +94,11 @@ pub fn replace_secrets(
 /// Refuses the ellipsis of [`without_secrets`]. Otherwise it would become the secret.
 pub(super) fn refuse_hidden(text: &str) -> Result<(), String> {
     match text == HIDDEN {
-        true => Err("stands for the secret of the entry with this name in the configuration in \
-                     force, and there is none; write the secret"
-            .to_owned()),
+        true => Err(
+            "refers to the secret of the same name in the active configuration, which has none; \
+             enter the secret itself"
+                .to_owned(),
+        ),
         false => Ok(()),
     }
 }

@@ -130,7 +130,7 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "\nsubnets = 1",
-        &["n.toml:2: subnets: unknown key; did you mean `subnet`? known here: boot, class, \
+        &["n.toml:2: subnets: unknown key; did you mean `subnet`? valid keys: boot, class, \
              clients, clients6, cluster, dns, former_server_duids, history, hook, lease, lease6, \
              leasequery, network, option_definition, option_definition6, options, options6, \
              prefix_pool, server_duid, subnet, subnet6, \
@@ -139,20 +139,18 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "[cluster]\nauto_partner_down = { after = \"59s\" }",
         &[
-            "n.toml:2: cluster.auto_partner_down.member: missing; write the id of the one member that may assert by itself",
-            "n.toml:2: cluster.auto_partner_down.after: a restart of the other must not look like its end; write at least \"1m\"",
+            "n.toml:2: cluster.auto_partner_down.member: missing; specify the id of the member that may declare partner-down automatically",
+            "n.toml:2: cluster.auto_partner_down.after: is too short to tell a restart of the partner from a failure; use at least \"1m\"",
         ],
     );
-    check("[cluster]\nmclt = 3600", &["n.toml:2: cluster.mclt: must be a string in quotes"]);
+    check("[cluster]\nmclt = 3600", &["n.toml:2: cluster.mclt: must be a quoted string"]);
     check(
         "[cluster]\nmclt = \"0s\"",
         &["n.toml:2: cluster.mclt: must not be 0; the usual value is \"1h\""],
     );
     check(
         "[cluster]\nmclt = \"1 hour\"",
-        &[
-            "n.toml:2: cluster.mclt: `1 hour` is not a duration; write for example \"12h\" or \"1h30m\"",
-        ],
+        &["n.toml:2: cluster.mclt: `1 hour` is not a duration; for example, \"12h\" or \"1h30m\""],
     );
     check(
         "[lease]\ndefault = \"2h\"\nmax = \"1h\"",
@@ -164,19 +162,21 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     );
     check(
         "[lease]\nrenew = 0.9",
-        &["n.toml:2: lease.renew: renew must be below rebind; usual are 0.5 and 0.875"],
+        &[
+            "n.toml:2: lease.renew: renew must be less than rebind; typical values are 0.5 and 0.875",
+        ],
     );
     check(
         "[lease]\nrenew = \"2h\"\nrebind = \"90m\"",
         &[
-            "n.toml:2: lease.renew: renew must be below rebind; usual are half and 7/8 of the lease \
-             time",
+            "n.toml:2: lease.renew: renew must be less than rebind; typical values are 1/2 and 7/8 of the lease time",
         ],
     );
     check(
         "[lease]\nrebind = \"90m\"",
-        &["n.toml:2: lease.rebind: rebind is a duration, so renew must be one too; write for \
-             example \"30m\""],
+        &[
+            "n.toml:2: lease.rebind: rebind is a duration, so renew must be one too; for example, \"30m\"",
+        ],
     );
     check(
         "[lease]\nrenew = 2.0",
@@ -185,28 +185,27 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "[options]\ncolour = \"red\"",
         &[
-            "n.toml:2: options.colour: unknown option; write colour = { code = N, value = \"0x…\" } \
-         if you know its code",
+            "n.toml:2: options.colour: unknown option; use colour = { code = N, value = \"0x…\" } if you know its code",
         ],
     );
     check(
         "[options]\nrouters = [\"10.0.0\"]",
         &[
-            "n.toml:2: options.routers: not a value of option routers: `10.0.0` is not an IPv4 address",
+            "n.toml:2: options.routers: invalid value for option routers: `10.0.0` is not an IPv4 address",
         ],
     );
     check(
         "[options]\nip-address-lease-time = 5",
         &["n.toml:2: options.ip-address-lease-time: option ip-address-lease-time cannot be \
-         configured; use the section lease"],
+         configured; use the `lease` section"],
     );
     check(
         "[options]\nrouters = \"10.0.0.1\"\nx = { code = 3, value = \"0x0a000002\" }",
-        &["n.toml:3: options.x: option 3 is already given by options.routers"],
+        &["n.toml:3: options.x: option 3 is already set by options.routers"],
     );
     check(
         "[options]\nx = { code = 300, value = \"a\" }",
-        &["n.toml:2: options.x.code: must be a whole number from 1 to 254"],
+        &["n.toml:2: options.x.code: must be an integer from 1 to 254"],
     );
     check(
         "[cluster]\nafter_restart = \"stop\"",
@@ -215,10 +214,9 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
     check(
         "[leasequery]\npermitted = [\"10.0.0.1/8\"]\ndialects = [\"kea\"]\nmax_connections = 0",
         &[
-            "n.toml:2: leasequery.permitted[0]: `10.0.0.1/8` has bits after its length; write \
-         \"10.0.0.0/8\"",
-            "n.toml:3: leasequery.dialects[0]: `kea` is not a dialect; write \"rfc\" or \"draft\"",
-            "n.toml:4: leasequery.max_connections: must be a whole number from 1 to 10000",
+            "n.toml:2: leasequery.permitted[0]: `10.0.0.1/8` has host bits set; use \"10.0.0.0/8\"",
+            "n.toml:3: leasequery.dialects[0]: `kea` is not a dialect; use \"rfc\" or \"draft\"",
+            "n.toml:4: leasequery.max_connections: must be an integer from 1 to 10000",
         ],
     );
 }
@@ -231,12 +229,13 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
     };
     check(
         "[[subnet]]\npools = []",
-        &["n.toml:1: subnet[0].prefix: missing; write for example prefix = \"10.20.0.0/16\""],
+        &["n.toml:1: subnet[0].prefix: missing; for example, prefix = \"10.20.0.0/16\""],
     );
     check(
         "[[subnet]]\nprefix = \"10.1.0.0/16\"\n[[subnet]]\nprefix = \"10.0.0.0/8\"\n",
-        &["n.toml:1: subnet[0]: 10.1.0.0/16 overlaps 10.0.0.0/8 of subnet[1]; every address must \
-         lie in one subnet only"],
+        &[
+            "n.toml:1: subnet[0]: 10.1.0.0/16 overlaps 10.0.0.0/8 of subnet[1]; subnets must not overlap",
+        ],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\npools = [\"10.0.1.1-10.0.1.9\",\n\"10.0.0.0/25\",\n\"10.0.0.9-10.0.0.20\"]",
@@ -245,8 +244,7 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
          10.0.0.1-10.0.0.254",
             "n.toml:4: subnet[0].pools[1]: 10.0.0.0 is the network address of 10.0.0.0/24; use \
          10.0.0.1-10.0.0.254",
-            "n.toml:5: subnet[0].pools[2]: 10.0.0.9-10.0.0.20 overlaps 10.0.0.0-10.0.0.127 of \
-         subnet[0].pools[1]; join the two",
+            "n.toml:5: subnet[0].pools[2]: 10.0.0.9-10.0.0.20 overlaps 10.0.0.0-10.0.0.127 of subnet[0].pools[1]; merge them",
         ],
     );
     let reservations = "[[subnet]]\nprefix = \"10.0.0.0/24\"\n\
@@ -261,8 +259,7 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
          subnet[0].reservation[0]; remove one",
             "n.toml:6: subnet[0].reservation[1]: mac 00:00:00:00:00:01 already has a reservation in \
          this subnet, subnet[0].reservation[0]; remove one",
-            "n.toml:9: subnet[0].reservation[2]: names its client 0 times; give exactly one of mac, \
-         client-id, circuit-id, remote-id, subscriber-id, relay-id, match",
+            "n.toml:9: subnet[0].reservation[2]: has 0 client identifiers; specify exactly one of mac, client-id, circuit-id, remote-id, subscriber-id, relay-id, match",
             "n.toml:11: subnet[0].reservation[3]: 10.0.1.5 is not inside 10.0.0.0/24; use \
          10.0.0.1-10.0.0.254",
         ],
@@ -272,10 +269,8 @@ fn what_does_not_fit_together_is_refused_with_both_places() {
     check(
         relays,
         &[
-            "n.toml:3: subnet[0].relays[1]: 10.0.1.1 lies in 10.0.1.0/24 of subnet[1], which is \
-         another link; give both subnets the same network or remove it",
-            "n.toml:6: subnet[1].relays[0]: 10.9.0.1 is also a relay of another link, \
-         subnet[0].relays[0]; remove one or give both subnets the same network",
+            "n.toml:3: subnet[0].relays[1]: 10.0.1.1 is inside 10.0.1.0/24 of subnet[1], which is on another link; remove it, or put both subnets in the same network",
+            "n.toml:6: subnet[1].relays[0]: 10.9.0.1 is also a relay agent of another link (subnet[0].relays[0]); remove one, or put both subnets in the same network",
         ],
     );
     let one_link = relays.replace("prefix", "network = \"n\"\nprefix");
@@ -291,8 +286,8 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
     check(
         "",
         &[
-            "m.toml:1: member: missing section; write [member] with id, name and data_dir",
-            "m.toml:1: peer: missing section; write [peer] with listen",
+            "m.toml:1: member: missing section; add [member] with id, name and data_dir",
+            "m.toml:1: peer: missing section; add [peer] with listen",
         ],
     );
     check(
@@ -305,16 +300,16 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
     check(
         &format!("{witness}[dhcp]\n[peer]\nlisten = \"127.0.0.1:1\""),
         &[
-            "m.toml:5: dhcp: a witness serves no DHCP; remove the section or write role = \"server\"",
+            "m.toml:5: dhcp: a witness does not serve DHCP; remove the section or set role = \"server\"",
         ],
     );
     check(
         &format!("{witness}[leasequery]\n[peer]\nlisten = \"127.0.0.1:1\""),
-        &["m.toml:5: leasequery: a witness serves no leasequery; remove the section"],
+        &["m.toml:5: leasequery: a witness does not answer leasequeries; remove the section"],
     );
     check(
         &format!("{witness}[peer]\nlisten = \"0.0.0.0:1\""),
-        &["m.toml:5: peer.advertise: missing; write the address that other members use"],
+        &["m.toml:5: peer.advertise: missing; specify the address that other members use"],
     );
     let peer = format!("{witness}[peer]\nlisten = \"127.0.0.1:1\"\n");
     check(
@@ -322,20 +317,23 @@ fn a_bad_member_is_refused_with_line_key_and_reason() {
             "{peer}[peer.tls]\ncertificate = \"c\"\nkey = \"k\"\nca = \"a\"\n\
              [admin]\nlisten = \"10.0.0.1:1\""
         ),
-        &["m.toml:11: admin.tls: missing; 10.0.0.1:1 is not loopback, and with `peer.tls` the \
-             cluster has no authority of its own; write the certificate and key"],
+        &[
+            "m.toml:11: admin.tls: missing; 10.0.0.1:1 is not a loopback address, and with `peer.tls` the cluster has no built-in CA; specify the certificate and key",
+        ],
     );
     check(
         &format!("{peer}[admin.tls]\nkey = \"k\""),
-        &["m.toml:7: admin.tls.certificate: missing; write the PEM file of the certificate chain"],
+        &[
+            "m.toml:7: admin.tls.certificate: missing; specify the PEM file of the certificate chain",
+        ],
     );
     check(
         &format!("{peer}[log]\nformat = \"xml\""),
-        &["m.toml:8: log.format: `xml` is not a form; write \"text\" or \"json\""],
+        &["m.toml:8: log.format: `xml` is not a log format; use \"text\" or \"json\""],
     );
     check(
         &peer.replace("id = 3", "id = 0"),
-        &["m.toml:2: member.id: must be a whole number from 1 to 4294967295"],
+        &["m.toml:2: member.id: must be an integer from 1 to 4294967295"],
     );
     check(
         &peer.replace("role", "rôle"),
@@ -363,7 +361,7 @@ fn a_server_never_listens_where_clients_do() {
     let text = MEMBER.replacen("192.0.2.1:67", "192.0.2.1:68", 1);
     let error = member("m.toml", &text).expect_err("the port of clients");
     let expected =
-        "m.toml:9: dhcp.listen[0]: `192.0.2.1:68` is the port of clients; a server has port 67";
+        "m.toml:9: dhcp.listen[0]: `192.0.2.1:68` has the client port; servers listen on port 67";
     assert_eq!(lines(error), [expected]);
 }
 
@@ -451,7 +449,7 @@ fn two_vendors_may_define_one_code_and_a_class_needs_no_match() {
     assert!(!classes[0].condition.holds(|_| true));
     assert_eq!(classes[1].lease.default_seconds, Some(u32::MAX));
     let both = text.replace("{ url", "{ controller = \"10.0.0.5\", url");
-    assert!(lines(network("n.toml", &both).expect_err("one code"))[0].contains("given twice"));
+    assert!(lines(network("n.toml", &both).expect_err("one code"))[0].contains("set twice"));
 }
 
 #[test]
@@ -467,7 +465,7 @@ fn addresses_that_cannot_be_bound_together_are_refused() {
     check("'0.0.0.0:67'", "vrf = 'blue'", "");
     check("'0.0.0.0:67', '192.0.2.1:67'", "", "cannot both be bound");
     check("'192.0.2.1:67', '192.0.2.1:67'", "", "cannot both be bound");
-    check("'255.255.255.255:67'", "", "not an address of one server");
+    check("'255.255.255.255:67'", "", "not a unicast address");
     check("'192.0.2.1:67'", "[admin]\nlisten = '0.0.0.0:6747'", "in use by `peer.listen`");
     check("'192.0.2.1:67'", "[leasequery]\nlisten_tcp = ['0.0.0.0:6747']", "in use by `leasequery");
 }

@@ -22,7 +22,7 @@ pub fn short_wait_millis(text: &str) -> Result<u16, String> {
         (None, None) => None,
     };
     millis.filter(|millis| *millis <= SHORT_WAIT_MILLIS_MAX).ok_or_else(|| {
-        format!("`{text}` is not a wait of at most \"3s\"; write for example \"300ms\"")
+        format!("`{text}` is not a duration of at most \"3s\"; for example, \"300ms\"")
     })
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn choice<T: Copy>(text: &str, words: &[(&str, T)]) -> Result<T, Stri
     words.iter().find(|(word, _)| *word == text).map(|(_, value)| *value).ok_or_else(|| {
         let mut quoted: Vec<String> = words.iter().map(|(word, _)| format!("\"{word}\"")).collect();
         let last = quoted.pop().unwrap_or_default();
-        format!("`{text}` is unknown; write {} or {last}", quoted.join(", "))
+        format!("`{text}` is not a valid value; use {} or {last}", quoted.join(", "))
     })
 }
 
@@ -59,11 +59,11 @@ pub fn display_lease_time(seconds: u32) -> String {
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn prefix(text: &str) -> Result<Prefix, String> {
-    let net: ipnet::Ipv4Net = text.parse().map_err(|_| {
-        format!("`{text}` is not an IPv4 prefix; write for example \"10.20.0.0/16\"")
-    })?;
+    let net: ipnet::Ipv4Net = text
+        .parse()
+        .map_err(|_| format!("`{text}` is not an IPv4 prefix; for example, \"10.20.0.0/16\""))?;
     if net.addr() != net.network() {
-        return Err(format!("`{text}` has bits after its length; write \"{}\"", net.trunc()));
+        return Err(format!("`{text}` has host bits set; use \"{}\"", net.trunc()));
     }
     Ok(Prefix { address: net.network(), len: net.prefix_len() })
 }
@@ -79,7 +79,7 @@ pub fn range(text: &str) -> Result<AddressRange, String> {
     let (first, last) = text.split_once('-').unwrap_or((text, text));
     let range = AddressRange { first: address(first.trim())?, last: address(last.trim())? };
     if range.first > range.last {
-        return Err(format!("`{text}` ends before it begins; write the lower address first"));
+        return Err(format!("`{text}` is reversed; put the lower address first"));
     }
     Ok(range)
 }
@@ -92,7 +92,7 @@ pub fn range(text: &str) -> Result<AddressRange, String> {
 /// The problem, as a text for the operator.
 pub fn mac(text: &str) -> Result<HardwareAddress, String> {
     let wrong =
-        || format!("`{text}` is not a hardware address; write for example \"00:16:3e:00:00:07\"");
+        || format!("`{text}` is not a hardware address; for example, \"00:16:3e:00:00:07\"");
     if let Some((htype, digits)) = text.split_once('/') {
         let htype = htype.parse().map_err(|_| wrong())?;
         let octets = if digits.is_empty() { Octets::default() } else { hex(digits)? };
@@ -118,7 +118,7 @@ const HARDWARE_LEN_MAX: usize = 16;
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn hex(text: &str) -> Result<Octets, String> {
-    let wrong = || format!("`{text}` is not hexadecimal; write for example \"01:00:16:3e\"");
+    let wrong = || format!("`{text}` is not hexadecimal; for example, \"01:00:16:3e\"");
     let digits = text.strip_prefix("0x").unwrap_or(text);
     let separator = digits.chars().find(|c| ":-.".contains(*c));
     let groups: Vec<&str> = digits.split(|c| Some(c) == separator).collect();
@@ -249,10 +249,9 @@ mod tests {
         check("10.0.0.0/30", Ok("10.0.0.0-10.0.0.3"));
         check(
             "10.0.0.9-10.0.0.1",
-            Err("`10.0.0.9-10.0.0.1` ends before it begins; write the \
-                                        lower address first"),
+            Err("`10.0.0.9-10.0.0.1` is reversed; put the lower address first"),
         );
-        check("10.0.0.1/8", Err("`10.0.0.1/8` has bits after its length; write \"10.0.0.0/8\""));
+        check("10.0.0.1/8", Err("`10.0.0.1/8` has host bits set; use \"10.0.0.0/8\""));
         check("ten", Err("`ten` is not an IPv4 address"));
         assert_eq!(hex("01:0a"), Ok(vec![1, 10].into()));
         for wrong in ["", "010", "0g", "+1", "0x", "01::02", "01-02:03", "1:0203", "é"] {

@@ -23,11 +23,11 @@ pub fn address6(text: &str) -> Result<Ipv6Addr, String> {
 /// # Errors
 /// The problem, as a text for the operator.
 pub fn prefix6(text: &str) -> Result<Prefix6, String> {
-    let net: ipnet::Ipv6Net = text.parse().map_err(|_| {
-        format!("`{text}` is not an IPv6 prefix; write for example \"2001:db8:1::/64\"")
-    })?;
+    let net: ipnet::Ipv6Net = text
+        .parse()
+        .map_err(|_| format!("`{text}` is not an IPv6 prefix; for example, \"2001:db8:1::/64\""))?;
     Prefix6::try_from((net.addr(), net.prefix_len()))
-        .map_err(|_| format!("`{text}` has bits after its length; write \"{}\"", net.trunc()))
+        .map_err(|_| format!("`{text}` has host bits set; use \"{}\"", net.trunc()))
 }
 
 /// Parses a prefix whose addresses clients can use beyond their link.
@@ -38,7 +38,7 @@ pub(crate) fn routable_prefix6(text: &str) -> Result<Prefix6, String> {
     for (first_group, len, kind) in OTHERS {
         if prefix.overlaps(&Prefix6::new((first_group << 112).into(), len)) {
             return Err(format!(
-                "{prefix} has {kind} addresses; write a global or unique local prefix"
+                "{prefix} includes {kind} addresses; use a global or unique local prefix"
             ));
         }
     }
@@ -55,7 +55,7 @@ pub fn range6(text: &str) -> Result<Range6, String> {
     }
     let (first, last) = text.split_once('-').unwrap_or((text, text));
     Range6::try_from((address6(first.trim())?, address6(last.trim())?))
-        .map_err(|_| format!("`{text}` ends before it begins; write the lower address first"))
+        .map_err(|_| format!("`{text}` is reversed; put the lower address first"))
 }
 
 /// Parses a DUID in any form of [`hex`].
@@ -65,7 +65,7 @@ pub fn range6(text: &str) -> Result<Range6, String> {
 pub fn duid(text: &str) -> Result<Octets, String> {
     hex(text).ok().filter(|octets| v6::duid::is_valid(octets)).ok_or_else(|| {
         format!(
-            "`{text}` is not a DUID; write {DUID_LEN_MIN} to {DUID_LEN_MAX} octets in hexadecimal, \
+            "`{text}` is not a DUID; use {DUID_LEN_MIN} to {DUID_LEN_MAX} octets in hexadecimal, \
              such as \"00:03:00:01:00:16:3e:00:00:07\""
         )
     })

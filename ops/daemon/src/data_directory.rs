@@ -229,15 +229,14 @@ mod tests {
             open.publish(url).expect("it is writable");
             assert_eq!(admin_url(&path).expect("it is readable").as_deref(), Some(url));
         }
-        assert_eq!(refused(&path, 1), "DIR is in use by another process; stop that one first");
+        assert_eq!(refused(&path, 1), "DIR is in use by another process; stop that process first");
         drop(open);
         assert_eq!(admin_url(&path).expect("it is readable"), None, "nobody runs there");
         let again = DataDirectory::open(&path, MemberId(1)).expect("it is ours");
         drop(again);
         assert_eq!(
             refused(&path, 2),
-            "DIR is the data directory of member 1, but `member.id` is 2; correct one of the two; \
-             an id never belongs to another member"
+            "DIR is the data directory of member 1, but `member.id` is 2; correct one of them. An id cannot be reused for another member"
         );
     }
 
@@ -267,14 +266,12 @@ mod tests {
         check(
             "letters.txt",
             "dear",
-            "DIR is not a data directory of leasehold: it holds \"letters.txt\"; set \
-             `member.data_dir` to an empty or new directory",
+            "DIR is not a Leasehold data directory: it contains \"letters.txt\"; set `member.data_dir` to an empty or new directory",
         );
         check(
             IDENTITY,
             "something else",
-            "DIR is not a data directory of leasehold: it holds \"identity\"; set \
-             `member.data_dir` to an empty or new directory",
+            "DIR is not a Leasehold data directory: it contains \"identity\"; set `member.data_dir` to an empty or new directory",
         );
         check(
             IDENTITY,
@@ -291,7 +288,7 @@ mod tests {
         fs::write(&path, "").expect("it is writable");
         assert_eq!(
             refused(&path, 1),
-            "cannot use the data directory DIR; check `member.data_dir` and its rights"
+            "cannot use the data directory DIR; check `member.data_dir` and its permissions"
         );
     }
 }

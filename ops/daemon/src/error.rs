@@ -15,7 +15,7 @@ use thiserror::Error;
 #[non_exhaustive]
 pub enum ServeError {
     /// The file with the keys of this member cannot be read, written or used.
-    #[error("cannot use {}, which has the keys of this member", path.display())]
+    #[error("cannot use {}, which contains this member's keys", path.display())]
     PeerKey {
         /// The file.
         path: PathBuf,
@@ -24,7 +24,7 @@ pub enum ServeError {
         source: TransportError,
     },
     /// The member cannot issue the certificate of its admin port.
-    #[error("cannot issue a certificate for `admin.listen`: {reason}; `admin.tls` can name one")]
+    #[error("cannot issue a certificate for `admin.listen`: {reason}; set your own in `admin.tls`")]
     AdminCertificate {
         /// The problem.
         reason: String,
@@ -33,13 +33,14 @@ pub enum ServeError {
     #[error(transparent)]
     InvalidConfig(ops_config::InvalidFile),
     /// There is no member configuration.
-    #[error("there is no {}; `leasehold setup` writes it, and `--config` names another file", path.display())]
+    #[error("{} does not exist; run `leasehold setup` to create it, or specify another file with \
+         `--config`", path.display())]
     NoConfig {
         /// The file.
         path: PathBuf,
     },
     /// A file that the operator named cannot be read.
-    #[error("cannot read {}; check `{key}` and the rights of the file", path.display())]
+    #[error("cannot read {}; check `{key}` and the file permissions", path.display())]
     Unreadable {
         /// The key or argument that names it.
         key: &'static str,
@@ -53,7 +54,7 @@ pub enum ServeError {
     #[error(transparent)]
     Config(#[from] InvalidFile),
     /// The data directory cannot be used.
-    #[error("cannot use the data directory {}; check `member.data_dir` and its rights", path.display())]
+    #[error("cannot use the data directory {}; check `member.data_dir` and its permissions", path.display())]
     DataDirectory {
         /// The directory.
         path: PathBuf,
@@ -63,8 +64,8 @@ pub enum ServeError {
     },
     /// Other users have rights to the data directory, and these cannot be removed.
     #[error(
-        "other users may read the data directory {}, which holds secrets; make it the property of \
-         the user that runs leasehold, with mode 700",
+        "the data directory {} contains secrets, but is readable by other users; make the user \
+         that runs leasehold its owner, and set mode 700",
         path.display()
     )]
     OpenToOthers {
@@ -76,7 +77,7 @@ pub enum ServeError {
     },
     /// The data directory has files of another program.
     #[error(
-        "{} is not a data directory of leasehold: it holds {found:?}; set `member.data_dir` to an \
+        "{} is not a Leasehold data directory: it contains {found:?}; set `member.data_dir` to an \
          empty or new directory",
         path.display()
     )]
@@ -89,7 +90,7 @@ pub enum ServeError {
     /// The data directory belongs to another member.
     #[error(
         "{} is the data directory of member {found}, but `member.id` is {configured}; correct one \
-         of the two; an id never belongs to another member",
+         of them. An id cannot be reused for another member",
         path.display()
     )]
     OtherMember {
@@ -128,8 +129,8 @@ pub enum ServeError {
     },
     /// The data directory is not empty, so a backup cannot be restored into it.
     #[error(
-        "{} is not empty; a backup is restored into an empty or new directory: move what is there \
-         away, or set `member.data_dir` to another one",
+        "{} is not empty; a restore needs an empty or new directory: move its contents away, or \
+         change `member.data_dir`",
         path.display()
     )]
     NotEmpty {
@@ -137,10 +138,12 @@ pub enum ServeError {
         path: PathBuf,
     },
     /// A witness has no addresses, so it cannot start a restored cluster.
-    #[error("`member.role` is \"witness\"; a backup is restored as a server, witnesses join it")]
+    #[error(
+        "`member.role` is \"witness\"; restore the backup on a server, then join the witness to it"
+    )]
     RestoredWitness,
     /// Another process uses the data directory.
-    #[error("{} is in use by another process; stop that one first", path.display())]
+    #[error("{} is in use by another process; stop that process first", path.display())]
     InUse {
         /// The directory.
         path: PathBuf,
@@ -168,11 +171,11 @@ pub enum ServeError {
     },
     /// A server or requestor would use the certificate of an authority.
     #[error(
-        "{} (`{key}`) is the certificate of an authority (CA:TRUE), which the other side of a \
-         connection refuses; make another one, with the names and addresses that callers use: \
-         `openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=dhcp \
-         -addext subjectAltName=DNS:dhcp.example.net,IP:192.0.2.1 \
-         -addext basicConstraints=critical,CA:FALSE -keyout {} -out {}`",
+        "{} (`{key}`) is a CA certificate (CA:TRUE), which TLS clients reject; create a server \
+         certificate with the names and addresses that clients use: `openssl req -x509 -newkey \
+         rsa:2048 -nodes -days 365 -subj /CN=dhcp -addext \
+         subjectAltName=DNS:dhcp.example.net,IP:192.0.2.1 -addext \
+         basicConstraints=critical,CA:FALSE -keyout {} -out {}`",
         certificate.display(), private_key.display(), certificate.display()
     )]
     AuthorityCertificate {
@@ -184,13 +187,13 @@ pub enum ServeError {
         private_key: PathBuf,
     },
     /// A token file that cannot be used.
-    #[error("cannot use the tokens of the admin API: {reason}")]
+    #[error("cannot load the API tokens: {reason}")]
     Tokens {
         /// The problem.
         reason: String,
     },
     /// The file with the secret of the local administrator cannot be used.
-    #[error("cannot use {}; delete it, and the member makes a new one", path.display())]
+    #[error("cannot use {}; delete it, and the member will create a new one", path.display())]
     Authorization {
         /// The file.
         path: PathBuf,
@@ -199,25 +202,27 @@ pub enum ServeError {
         source: std::io::Error,
     },
     /// The stores in the data directory cannot be opened.
-    #[error("the data directory cannot be opened; check `member.data_dir` and the disk")]
+    #[error("cannot open the data directory; check `member.data_dir` and the disk")]
     Storage(#[source] StorageError),
     /// DHCP does not start.
-    #[error("DHCP cannot be served; check `dhcp.listen` and `dhcp6.listen`")]
+    #[error("cannot start the DHCP service; check `dhcp.listen` and `dhcp6.listen`")]
     Dhcp(#[source] ListenError),
     /// Clients on the links of this machine cannot be served.
-    #[error("direct clients cannot be served; see `dhcp.interfaces` and `dhcp6.interfaces`")]
+    #[error(
+        "cannot serve directly attached clients; check `dhcp.interfaces` and `dhcp6.interfaces`"
+    )]
     Interfaces(#[source] ListenError),
     /// Leasequery over TCP does not start.
-    #[error("leasequery cannot be served over TCP; check `leasequery.listen_tcp`")]
+    #[error("cannot start leasequery over TCP; check `leasequery.listen_tcp`")]
     Leasequery(#[source] ListenError),
     /// The admin API does not start.
-    #[error("the admin API cannot be served; check `admin.listen`")]
+    #[error("cannot start the admin API; check `admin.listen`")]
     Admin(#[source] std::io::Error),
     /// The thread that writes the lines of `log.dhcpd` does not start.
-    #[error("cannot start the thread for `log.dhcpd`; check the limit on tasks of the service")]
+    #[error("cannot start the thread for `log.dhcpd`; check the service's task limit")]
     DhcpdLog(#[source] std::io::Error),
     /// The process cannot receive signals.
-    #[error("no signals can be received")]
+    #[error("cannot install signal handlers")]
     Signals(#[source] std::io::Error),
     /// Replication does not start or stopped.
     #[error("replication failed")]

@@ -43,23 +43,23 @@ pub(crate) enum Step {
 pub(crate) enum RejoinError {
     /// The member still has its place in a cluster.
     #[error(
-        "this member serves clients, is returning by itself, or has a disk problem; only a silent \
-         member with a working disk can rejoin"
+        "this member is serving clients, is recovering automatically, or has a disk problem; only \
+         a member that is not serving and has a working disk can rejoin"
     )]
     NotOut,
     /// An earlier call has taken a step.
-    #[error("this member is starting again with a new id; repeat the command in a moment")]
+    #[error("this member is restarting with a new id; repeat the command in a moment")]
     Restarting,
     /// The other member cannot commit.
     #[error(
-        "{peer} has no quorum. If it needs this member for that, as in a pair, run `leasehold \
+        "{peer} has no quorum. If it needs this member for a quorum, as in a pair, run `leasehold \
          cluster replace {member}` there, and repeat this command with the token that it prints"
     )]
     NoQuorum { peer: String, member: MemberId },
     /// The operator's own authority has not certified the new id.
     #[error(
-        "this member has the id {member} now, but `peer.tls.certificate` is not for that id, or \
-         not of the cluster's CA. Install one with the DNS names `member-{member}` and \
+        "this member's id is now {member}, but `peer.tls.certificate` is not for that id, or was \
+         not issued by the cluster's CA. Install one with the DNS names `member-{member}` and \
          `leasehold-peer`, restart the service, and repeat this command with the same token"
     )]
     Certificate { member: MemberId },

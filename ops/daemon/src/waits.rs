@@ -32,20 +32,21 @@ fn of_member(status: &ClusterStatus, globals: &Globals) -> Option<Wait> {
     let me = globals.members.get(&status.me).filter(|me| me.role == Role::Server)?;
     let name = &me.name;
     let (kind, scope) = match (status.mode, status.repair) {
-        (Mode::Isolated, _) => {
-            (WaitKind::Isolation, format!("at {name}, ended leases and addresses of other servers"))
-        }
+        (Mode::Isolated, _) => (
+            WaitKind::Isolation,
+            format!("on {name}, expired leases and the addresses of other servers"),
+        ),
         (Mode::Silent(SilentReason::NoQuorum | SilentReason::Starting), _) => {
-            (WaitKind::NoAuthority, format!("at {name}, all addresses"))
+            (WaitKind::NoAuthority, format!("on {name}, all addresses"))
         }
         (_, Some(Repair::KeepsBack { until })) => {
             return Some(Wait {
                 until: Some(globals.log_time.to_wall(until).seconds()),
                 command: RESUME_COMMAND.to_owned(),
-                statement: "a rare conflict is better than no service".to_owned(),
+                statement: "you accept a small risk of duplicate addresses".to_owned(),
                 ..without_quorum(
                     WaitKind::LostJournal,
-                    format!("the free addresses of {name}, and all whose leases end"),
+                    format!("the free addresses of {name}, and addresses whose leases expire"),
                     status.me,
                 )
             });
@@ -65,7 +66,7 @@ fn without_quorum(kind: WaitKind, scope: String, member: MemberId) -> Wait {
         member: Some(member.0),
         until: None,
         command: "leasehold cluster partner-down".to_owned(),
-        statement: "the other members are switched off".to_owned(),
+        statement: "the other members are powered off".to_owned(),
     }
 }
 

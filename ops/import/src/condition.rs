@@ -337,7 +337,7 @@ impl Part {
         let field = &self.field.name;
         let highest = u16::MAX.into();
         if self.start > highest || self.end.is_some_and(|end| end > highest) {
-            return Err("No message is so long.".to_owned());
+            return Err("The offset is beyond the maximum message size.".to_owned());
         }
         let case = if self.ignores_case { " ignoring-case" } else { "" };
         Ok(match (self.start, self.end) {
@@ -351,7 +351,7 @@ impl Part {
         let is_whole = self.start == 0 && self.end.is_none();
         match (self.field.kind, <[u8; 4]>::try_from(value)) {
             (Kind::Number, _) if is_whole => {
-                let too_large = || "The field has no such value.".to_owned();
+                let too_large = || "The field cannot have this value.".to_owned();
                 let value = value.iter().try_fold(0u32, |number, octet| {
                     number.checked_mul(256).map(|number| number + u32::from(*octet))
                 });

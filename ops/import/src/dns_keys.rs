@@ -7,9 +7,9 @@ const ALGORITHMS: [&str; 6] =
 const MD5_SUFFIX: &str = ".sig-alg.reg.int";
 
 /// The advice for a key that cannot be imported.
-pub(crate) const NEW_KEY: &str = "The key is missing, incomplete, or of an algorithm that Leasehold \
-    does not know. Make a new key with `tsig-keygen -a hmac-sha256`, give it to the DNS server, and \
-    write it as [[dns.key]] with the [[dns.zone]]s that it signs.";
+pub(crate) const NEW_KEY: &str = "The key is missing or incomplete, or uses an unsupported algorithm. Create a new key with \
+     `tsig-keygen -a hmac-sha256`, configure it on the DNS server, and add it as [[dns.key]] with \
+     the [[dns.zone]]s that it signs.";
 
 /// Returns the name of an algorithm such as `HMAC-SHA256` in network.toml.
 pub(crate) fn algorithm(name: &str) -> Option<&'static str> {

@@ -173,8 +173,8 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
     let mut by_address: BTreeMap<Ipv4Addr, usize> = BTreeMap::new();
     for mut host in hosts {
         if host.subnet.is_some_and(|subnet| prefixes.binary_search(&subnet).is_err()) {
-            let advice = "The subnet of this host was left out. Add the host by hand, with another \
-                one.";
+            let advice =
+                "The subnet of this host was skipped. Add the host manually, with another subnet.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
             continue;
         }
@@ -204,8 +204,8 @@ pub(crate) fn settle(hosts: Vec<Host>, network: &Network, report: &mut ImportRep
                 &host.place,
                 &format!("host {}", host.name),
                 format!(
-                    "{} ({}) has the same address and says something else. Make one host of both \
-                     in the host file.",
+                    "{} ({}) has the same address but different settings. Merge the two hosts in \
+                     the host file.",
                     settled[twin].name, settled[twin].place
                 ),
             ),
@@ -226,14 +226,14 @@ fn check_addresses(
     host.addresses.retain(|address| {
         let advice = match prefix_of(*address) {
             None => {
-                "This address lies in no subnet of network.toml. Add the subnet, or correct the \
-                 address."
+                "This address is not in any subnet of network.toml. Add the subnet, or correct \
+                 the address."
             }
             Some(prefix) if subnet.is_some_and(|subnet| subnet != prefix) => {
-                "This address lies in another subnet than the host. Correct one of them."
+                "This address is in a different subnet from its host. Correct one of them."
             }
             Some(prefix) if !seen.insert(prefix) => {
-                "This host has another address in the same subnet. It may have one in each."
+                "This host has another address in the same subnet. Only one per subnet is allowed."
             }
             Some(_) => return true,
         };
@@ -270,13 +270,13 @@ fn separate_keys(
             let advice = match seen.get(&(key.clone(), subnet)) {
                 Some((other, at)) => {
                     format!(
-                        "{other} ({at}) is for the same client. Make one host of both in the host \
+                        "{other} ({at}) is for the same client. Merge the two hosts in the host \
                          file."
                     )
                 }
                 None if key.0 == KeyKind::CircuitId && subnet.is_none() => {
-                    "Two relay agents may use the same circuit-id. Add the host by hand, with its \
-                     subnet."
+                    "A circuit-id is not unique across relay agents. Add the host manually, with \
+                     its subnet."
                         .to_owned()
                 }
                 None => {

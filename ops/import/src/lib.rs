@@ -84,7 +84,7 @@ pub enum ImportError {
     },
     /// A configuration includes too much, or itself.
     #[error(
-        "{file}: files include one another too often, or are too large together; the limits are \
+        "{file}: too many includes, or the files are too large in total; the limits are \
          {INCLUDES_MAX} files, {INCLUDE_DEPTH_MAX} levels and {} MiB",
         CONFIG_LEN_MAX >> 20
     )]

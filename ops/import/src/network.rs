@@ -14,9 +14,9 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
 /// The comment of `[clients]`.
-const LIKE_BEFORE: &str = "\n# The old server had no limits for one line or hardware address, and \
-    took relayed messages\n# from everybody. Remove those keys to get the defaults, which protect \
-    the pools.\n";
+const LIKE_BEFORE: &str = "\n# The old server had no limits per line or hardware address, and accepted relayed \
+     messages\n# from any source. Remove those keys to get the defaults, which protect the \
+     pools.\n";
 
 /// All parts of network.toml that old configurations may have.
 #[derive(Default)]
@@ -140,8 +140,8 @@ impl Network {
             match subnet.filter(|subnet| subnet.reservations.len() < EXPRESSION_RESERVATIONS_MAX) {
                 Some(subnet) => subnet.reservations.push(reservation),
                 None => {
-                    let advice = "Too many clients of this subnet are named by an expression. Add \
-                        this one with its hardware address: `leasehold host add`.";
+                    let advice = "Too many reservations in this subnet use an expression. Add this one by \
+                         hardware address, with `leasehold host add`.";
                     report.missing(&reservation.place, &reservation.expression, advice);
                 }
             }
@@ -171,8 +171,9 @@ impl Network {
     /// Returns the text of network.toml.
     pub(crate) fn text(&self) -> String {
         let mut text = String::from(
-            "# What all members share. Look at it, check it with `leasehold config check`, then \
-             use\n# `leasehold config apply`. The comments say where a section comes from.\n",
+            "# The cluster's configuration. Review it, check it with `leasehold config check`, \
+             then run\n# `leasehold config apply`. The comments show where each section came \
+             from.\n",
         );
         text.extend(self.ipv6.as_ref().map(Network6::head));
         for (key, value) in self.parameters.tables(&self.definitions) {
@@ -257,7 +258,7 @@ impl Class {
         let mut keys = vec![("name", json!(self.name))];
         match self.condition {
             Condition::Nobody => {
-                writer.text.push_str("\n# Only hosts that name the next class are in it.")
+                writer.text.push_str("\n# The next class has only the hosts that list it.")
             }
             // A condition without a text was left out when the parts were settled.
             _ => keys.push(("match", json!(self.condition.text().unwrap_or_default()))),

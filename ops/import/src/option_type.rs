@@ -114,7 +114,12 @@ impl ValueType {
                 _ if position < count => self.atoms[position],
                 Repeat::All if count > 0 => self.atoms[position % count],
                 Repeat::Last if count > 0 => self.atoms[count - 1],
-                _ => return Err(format!("there are {} values, {count} are allowed", given.len())),
+                _ => {
+                    return Err(format!(
+                        "there are {} values, but {count} are allowed",
+                        given.len()
+                    ));
+                }
             };
             atom.encode(value, sources, &mut octets)?;
         }
@@ -145,7 +150,7 @@ impl Atom {
                     Err(_) => sources.addresses(&text),
                 };
                 if addresses.is_empty() {
-                    return Err(format!("DNS has no address for `{text}`; write the address"));
+                    return Err(format!("cannot resolve `{text}`; enter the address"));
                 }
                 octets.extend(addresses.iter().flat_map(|address| address.octets()));
             }
@@ -155,7 +160,7 @@ impl Atom {
             },
             Atom::DomainName => match Format::DomainName.parse_text(&[&text]) {
                 Ok(name) => octets.extend(name),
-                Err(_) => return wrong("a name of DNS"),
+                Err(_) => return wrong("a DNS name"),
             },
             Atom::Boolean => match &text[..] {
                 "true" | "on" | "1" => octets.push(1),
@@ -174,7 +179,7 @@ impl Atom {
                 Given::Text(text) => octets.extend_from_slice(text),
                 Given::Word(word) => match hexadecimal(word) {
                     Some(value) => octets.extend(value),
-                    None => return wrong("a row of octets in hexadecimal"),
+                    None => return wrong("a sequence of hexadecimal octets"),
                 },
             },
         }

@@ -225,22 +225,16 @@ pub(crate) fn encode_sub_options(space: &SubOptions) -> Vec<u8> {
 /// Returns the advice for an option that the server writes itself.
 pub(crate) fn written_by_server(code: u8) -> Option<&'static str> {
     Some(match code {
-        12 => {
-            "Only a host has a host name. Give it to hosts with `leasehold host set NAME \
-             --hostname …`."
-        }
-        51 => "The lease time is in the section `lease`. Write it there.",
-        54 => {
-            "The server identifier belongs to each member. Write it into `server_id` of \
-             member.toml."
-        }
-        58 | 59 => "T1 and T2 are `renew` and `rebind` in the section `lease`. Write them there.",
+        12 => "Host names can be set only for hosts. Use `leasehold host set NAME --hostname …`.",
+        51 => "Set the lease time in the `lease` section.",
+        54 => "The server identifier is set per server, as `server_id` in member.toml.",
+        58 | 59 => "Set T1 and T2 as `renew` and `rebind` in the `lease` section.",
         55 => {
-            "Clients say by themselves which options they want. To send an option to all clients, \
-             write for example `option = { value = …, send = \"always\" }`."
+            "Clients request the options that they want. To send an option to all clients, use \
+             `option = { value = …, send = \"always\" }`."
         }
         50 | 52 | 53 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
-            "The protocol writes this option. It cannot be configured."
+            "The server sets this option automatically. It cannot be configured."
         }
         _ => return None,
     })

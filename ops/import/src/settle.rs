@@ -15,8 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 /// The advice for a subnet that overlaps another one.
-pub(crate) const OVERLAP: &str = "It overlaps another subnet, and every address may lie in one \
-    subnet only. Make one subnet of both.";
+pub(crate) const OVERLAP: &str =
+    "It overlaps another subnet, which is not allowed. Merge the two subnets.";
 
 impl Network {
     /// Settles all parts, and returns their texts. `now` is in seconds since 1970.
@@ -54,8 +54,8 @@ impl Network {
                 &class.place,
                 &class.name,
                 format!(
-                    "network.toml has {} classes, and {CLASSES_MAX} are allowed. Join classes that \
-                     say the same, or list their clients as hosts.",
+                    "network.toml has {} classes, and the limit is {CLASSES_MAX}. Merge classes \
+                     with the same settings, or list their clients as hosts.",
                     self.classes.len()
                 ),
             );
@@ -97,7 +97,7 @@ impl Network {
                     reason.or((room == 0).then(|| "There are too many conditions.".into()));
                 match &reason {
                     Some(reason) => {
-                        let advice = format!("{reason} Write a [[class]] for these clients.");
+                        let advice = format!("{reason} Add a [[class]] for these clients.");
                         report.missing(&when.place, "the settings for some clients", advice);
                     }
                     None => room -= 1,
@@ -129,8 +129,8 @@ impl Network {
             let is_outer = next.next().is_some_and(|first| subnet.prefix.contains(first));
             let is_left_out = is_outer && subnet.pools.is_empty();
             if is_left_out {
-                let advice = "It has no pools and lies around other subnets. Every address may lie \
-                    in one subnet only, so it was left out.";
+                let advice = "It has no pools and encloses other subnets. Subnets must not overlap, so it \
+                     was skipped.";
                 report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
             !is_left_out
@@ -182,8 +182,8 @@ impl Network {
                         &subnet.place,
                         &format!("relay {relay}"),
                         format!(
-                            "This relay agent also belongs to {other}. Give both the same \
-                             `network` if they are one link."
+                            "This relay agent also belongs to {other}. Put both in the same \
+                             `network` if they are on one link."
                         ),
                     );
                     return false;
@@ -220,7 +220,7 @@ pub(crate) fn settle_classes<'p>(
     let mut before: BTreeSet<&str> = BTreeSet::new();
     for class in classes.iter_mut() {
         if let Err(reason) = class.condition.text() {
-            let advice = format!("{reason} Write `match` by hand. Until then the class is empty.");
+            let advice = format!("{reason} Set `match` manually. Until then the class is empty.");
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -230,8 +230,8 @@ pub(crate) fn settle_classes<'p>(
         let members = class.condition.members().into_iter();
         let members: Vec<String> = members.map(str::to_owned).collect();
         if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
-            let advice = "The expression asks for a class that comes later. Put that one \
-                    first, and write `match` by hand. Until then the class is empty.";
+            let advice = "The expression refers to a class that is defined later. Move that class first, \
+                 and set `match` manually. Until then the class is empty.";
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -242,7 +242,8 @@ pub(crate) fn settle_classes<'p>(
     let by_host = hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
     absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
     for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
-        let advice = "No class has this name. It was added, and only hosts that name it are in it.";
+        let advice =
+            "No class has this name. It was created, and contains only the hosts that list it.";
         report.changed(&place, &format!("class {name}"), advice);
         classes.insert(0, Class::new(name, &place, Condition::Nobody));
     }
@@ -264,8 +265,8 @@ impl Subnet {
                 report.changed(
                     &pool.place,
                     &written,
-                    "A part of this range is the address of the network or of broadcasts, lies \
-                     outside the subnet or is in another pool. That part was left out.",
+                    "Part of this range is the network or broadcast address, is outside the \
+                     subnet, or is in another pool. That part was skipped.",
                 );
             }
             if pool.first <= pool.last {

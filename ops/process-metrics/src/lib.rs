@@ -15,7 +15,11 @@ pub fn render() -> String {
         gauge("open_fds", now.open_fds, "Open file descriptors."),
         gauge("max_fds", now.max_fds, "The limit of open file descriptors."),
         gauge("threads", now.threads, "Threads."),
-        gauge("start_time_seconds", now.start_time_seconds, "The start, in seconds since 1970."),
+        gauge(
+            "start_time_seconds",
+            now.start_time_seconds,
+            "Start time of the process, as a Unix timestamp.",
+        ),
     ];
     let lines = all.into_iter().filter_map(|(name, kind, value, help)| {
         let name = format!("process_{name}");

@@ -68,19 +68,19 @@ impl std::error::Error for RequestRefused {}
 /// The admin API to call, and the token to send.
 #[derive(Debug, Clone, Default, Args)]
 pub(crate) struct AdminTarget {
-    /// Admin address of a member. Default: the one in ~/.config/leasehold/profile.toml, else that
-    /// of the member with this data directory
+    /// Admin URL of a member. Default: the one in ~/.config/leasehold/profile.toml, or else that of
+    /// the local member
     #[arg(long, value_name = "URL", env = "LEASEHOLD_ADMIN")]
     admin: Option<String>,
-    /// Data directory of a member on this machine, which has its address and a token. Default:
-    /// that of /etc/leasehold/member.toml, else /var/lib/leasehold
+    /// Data directory of a local member, from which its address and a token are read. Default: the
+    /// one in /etc/leasehold/member.toml, or else /var/lib/leasehold
     #[arg(long, value_name = "DIR", env = "LEASEHOLD_DATA")]
     data: Option<PathBuf>,
-    /// File with the secret of a token. Default: the administrator's in the data directory
+    /// File that contains an API token. Default: the administrator's token in the data directory
     #[arg(long, value_name = "FILE", env = "LEASEHOLD_TOKEN_FILE")]
     token_file: Option<PathBuf>,
-    /// PEM file of the authority of the member's certificate. Default: that of the cluster, from
-    /// the data directory
+    /// PEM file of the CA that signed the member's certificate. Default: the cluster's CA, from the
+    /// data directory
     #[arg(long, value_name = "FILE", env = "LEASEHOLD_CA")]
     ca: Option<PathBuf>,
 }
@@ -133,8 +133,8 @@ impl AdminTarget {
         let text = text.with_context(|| match key {
             "--ca" => format!("--ca: cannot read {}", path.display()),
             _ => format!(
-                "--ca: missing; name the authority that signed the certificate of {base} \
-                 (`leasehold cluster certificates --authority` prints it there)"
+                "--ca: missing; specify the CA that signed the certificate of {base} (`leasehold \
+                 cluster certificates --authority` prints it there)"
             ),
         })?;
         let items = parse_pem(&text).filter_map(|item| match item {
@@ -143,7 +143,7 @@ impl AdminTarget {
         });
         let certificates: Vec<_> = items.collect();
         if certificates.is_empty() {
-            bail!("{key}: {} has no certificate", path.display());
+            bail!("{key}: {} contains no certificate", path.display());
         }
         Ok(certificates)
     }
@@ -176,8 +176,8 @@ impl AdminTarget {
             (Some(admin), _) => admin.to_owned(),
             (None, Some(Some(url))) => url.clone(),
             (None, Some(None)) => bail!(
-                "no member runs with the data directory {}; `systemctl status leasehold` shows the \
-                 reason. For another member, use --data or --admin",
+                "no member is running with the data directory {}; `systemctl status leasehold` \
+                 shows why. For another member, use --data or --admin",
                 directory.display()
             ),
             (None, None) => ADMIN_URL.to_owned(),
@@ -187,7 +187,7 @@ impl AdminTarget {
             (None, Some(Some(url))) if url == base => {
                 let file = directory.join(AUTHORIZATION);
                 read_secret(&file).with_context(|| {
-                    format!("--data: cannot read a secret in {}", file.display())
+                    format!("--data: cannot read a token from {}", file.display())
                 })?
             }
             _ => return Ok((base, None)),
@@ -199,7 +199,7 @@ impl AdminTarget {
 fn read_token(file: &Path) -> Result<String> {
     read_secret(file)
         .or_else(|error| strongest_secret(&std::fs::read_to_string(file)?).ok_or(error))
-        .with_context(|| format!("--token-file: cannot read a secret in {}", file.display()))
+        .with_context(|| format!("--token-file: cannot read a token from {}", file.display()))
 }
 
 /// A connection to one member.
@@ -263,14 +263,15 @@ impl AdminClient {
     pub(crate) fn copy(&self, path: &str, to: &mut impl std::io::Write) -> Result<u64> {
         let response = self.call_within(None, Method::GET, path, "text/plain", String::new())?;
         let mut body = response.into_body().into_reader();
-        std::io::copy(&mut body, to).with_context(|| format!("{} stopped in the middle", self.base))
+        std::io::copy(&mut body, to)
+            .with_context(|| format!("the response from {} was interrupted", self.base))
     }
 
     /// Returns the octets of a response.
     pub(crate) fn read(&self, path: &str) -> Result<Vec<u8>> {
         let mut response = self.call(Method::GET, path, "text/plain", String::new())?;
         let body = response.body_mut().with_config().limit(ANSWER_LEN_MAX).read_to_vec();
-        body.with_context(|| format!("{} stopped in the middle", self.base))
+        body.with_context(|| format!("the response from {} was interrupted", self.base))
     }
 
     /// Returns a response that may never end. It ends after the usual timeout, so that a lost
@@ -374,8 +375,8 @@ impl AdminClient {
         let base = &self.base;
         if let Some(proxy) = self.agent.config().proxy() {
             return anyhow!(
-                "no answer from {base} through the proxy {}:{} of the environment: {error}; name \
-                 the member in NO_PROXY to call it directly, or check --admin and --ca",
+                "no response from {base} through the proxy {}:{} set in the environment: {error}; \
+                 add the member to NO_PROXY to connect directly, or check --admin and --ca",
                 proxy.host(),
                 proxy.port()
             );
@@ -384,15 +385,17 @@ impl AdminClient {
             && error.kind() == ErrorKind::ConnectionRefused
         {
             return anyhow!(
-                "no member runs at {base}. `systemctl status leasehold` there shows the reason. A \
-                 new machine needs `leasehold setup INTERFACE` first"
+                "no member is running at {base}. `systemctl status leasehold` on that machine \
+                 shows why. A new machine needs `leasehold setup INTERFACE` first"
             );
         }
         let ca = match base.starts_with("https://") {
-            true => ", or name the authority of its certificate with --ca",
+            true => ", or specify the CA of its certificate with --ca",
             false => "",
         };
-        anyhow!("no answer from {base}: {error}; check --admin and that the member runs there{ca}")
+        anyhow!(
+            "no response from {base}: {error}; check --admin and that the member is running{ca}"
+        )
     }
 
     fn refused(&self, mut response: Response<ureq::Body>) -> anyhow::Error {
@@ -407,19 +410,22 @@ impl AdminClient {
         let mut text = format!("{}: {}", self.base, document.detail);
         if status == StatusCode::UNAUTHORIZED {
             text.push_str(match self.token {
-                Some(_) => "; the member has no token with the secret that was sent",
-                None => "; run this as root on the member's machine, or name one with --token-file",
+                Some(_) => "; the member does not know the token that was sent",
+                None => {
+                    "; run this as root on the member's machine, or specify a token with \
+                     --token-file"
+                }
             });
         }
         if let Some(leader) = document.leader {
-            text.push_str(&format!("; call member {leader} with --admin"));
+            text.push_str(&format!("; use --admin to connect to member {leader}"));
         }
         if status.is_client_error() { anyhow!(RequestRefused(text, status)) } else { anyhow!(text) }
     }
 
     fn decode<T: DeserializeOwned>(&self, mut response: Response<ureq::Body>) -> Result<T> {
         response.body_mut().with_config().limit(ANSWER_LEN_MAX).read_json().with_context(|| {
-            format!("{} answered something else; is it another version?", self.base)
+            format!("unexpected response from {}; does it run a different version?", self.base)
         })
     }
 }
@@ -494,14 +500,13 @@ mod tests {
         };
         assert_eq!(call(Some(certificate)).expect("it is trusted"), 7);
         let refused = call(Some(stranger)).expect_err("it is not trusted").to_string();
-        assert!(refused.starts_with(&format!("no answer from {admin}: ")), "{refused}");
+        assert!(refused.starts_with(&format!("no response from {admin}: ")), "{refused}");
         let nowhere = AdminTarget::local(&directory.path().join("nowhere"));
         let missing = nowhere.authorities(&admin).expect_err("no authority is named").to_string();
         assert_eq!(
             missing,
             format!(
-                "--ca: missing; name the authority that signed the certificate of {admin} \
-                 (`leasehold cluster certificates --authority` prints it there)"
+                "--ca: missing; specify the CA that signed the certificate of {admin} (`leasehold cluster certificates --authority` prints it there)"
             )
         );
     }
@@ -519,14 +524,13 @@ mod tests {
         check(
             "http://127.0.0.1:1",
             Some("/nowhere/token"),
-            "--token-file: cannot read a secret in /nowhere/token: \
+            "--token-file: cannot read a token from /nowhere/token: \
              No such file or directory (os error 2)",
         );
         check(
             "http://127.0.0.1:1",
             None,
-            "no member runs at http://127.0.0.1:1. `systemctl status leasehold` there shows the \
-             reason. A new machine needs `leasehold setup INTERFACE` first",
+            "no member is running at http://127.0.0.1:1. `systemctl status leasehold` on that machine shows why. A new machine needs `leasehold setup INTERFACE` first",
         );
         assert_eq!(escape("a b&c/é"), "a%20b%26c%2F%C3%A9");
         assert_eq!(fill("/hosts/{name}/history", "a/b"), "/hosts/a%2Fb/history");
@@ -552,6 +556,6 @@ mod tests {
         drop(member);
         assert_eq!(resolve(Some(&own)), Ok((own, None)), "anybody may listen there now");
         let error = resolve(None).expect_err("no member runs");
-        assert!(error.starts_with("no member runs with the data directory "), "{error}");
+        assert!(error.starts_with("no member is running with the data directory "), "{error}");
     }
 }

@@ -50,8 +50,9 @@ impl Profile {
 
 fn read(mut section: Section<'_>) -> Option<Profile> {
     let mut text = |key, what| section.need(key, what)?.text().map(str::to_owned);
-    let admin = text("admin", "write for example admin = \"https://dhcp-a:6780\"");
-    let token = text("token", "`leasehold token new NAME --role admin` prints one on a member");
+    let admin = text("admin", "for example, admin = \"https://dhcp-a:6780\"");
+    let token =
+        text("token", "create one on a member with `leasehold token new NAME --role admin`");
     let authority = section.take("ca").and_then(|item| item.text().map(str::to_owned));
     section.finish();
     Some(Profile { admin: admin?.trim_end_matches('/').to_owned(), token: token?, authority })
@@ -87,9 +88,9 @@ mod tests {
             Profile::parse("p.toml", "admim = 'https://a'\ntoken = 7").expect_err("it is not");
         assert_eq!(
             error.to_string(),
-            "p.toml:1: admin: missing; write for example admin = \"https://dhcp-a:6780\"\n\
-             p.toml:1: admim: unknown key; did you mean `admin`? known here: admin, ca, token\n\
-             p.toml:2: token: must be a string in quotes"
+            "p.toml:1: admin: missing; for example, admin = \"https://dhcp-a:6780\"\n\
+             p.toml:1: admim: unknown key; did you mean `admin`? valid keys: admin, ca, token\n\
+             p.toml:2: token: must be a quoted string"
         );
     }
 }

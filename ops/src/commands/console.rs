@@ -18,6 +18,6 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     // The browser seldom runs on the server. But an address that the user has named is kept.
     let url = url.filter(|_| arguments.target.is_found_here(api.base()));
     println!("{}/#link?secret={secret}", url.as_deref().unwrap_or(api.base()));
-    eprintln!("Open this link in a browser within {seconds} s. It signs in once.");
+    eprintln!("Open this one-time sign-in link in a browser within {seconds} s.");
     Ok(())
 }

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// End after this time, with status 0 only if every client was served
+    /// Exit after this time, with status 0 only if every client was served
     #[arg(long, value_name = "DURATION", value_parser = whole_seconds)]
     exit_after: Option<Duration>,
-    /// Clients behind the relay
+    /// Number of clients behind the relay agent
     #[arg(long, value_name = "N", default_value_t = 200,
           value_parser = clap::value_parser!(u32).range(1..=50_000))]
     clients: u32,

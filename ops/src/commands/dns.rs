@@ -10,9 +10,9 @@ use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Nam
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// List the names of addresses in DNS
+    /// List the DNS names of leased addresses
     List(ListArguments),
-    /// Write all names to DNS again, for example after its server has lost them
+    /// Repeat all DNS updates, for example after the DNS server has lost its records
     Sync {
         #[command(flatten)]
         family: FamilyArgument,
@@ -55,8 +55,8 @@ fn sync(api: &AdminClient, family: Family) -> Result<()> {
     }
     let flag = if family == Family::Ipv4 { "" } else { " --family all" };
     println!(
-        "the names of {count} addresses are written again; `leasehold dns list --pending{flag}` \
-         shows those that still wait"
+        "DNS updates are queued for {count} addresses; `leasehold dns list --pending{flag}` shows \
+         those that are still pending"
     );
     Ok(())
 }

@@ -76,10 +76,12 @@ impl FamilyArgument {
         match (self.family, needs_ipv4, needs_ipv6) {
             (_, true, true) => bail!("no client matches both an IPv4 and an IPv6 argument"),
             (Some(Family::Ipv4), _, true) => {
-                bail!("an IPv6 address or a DUID does not go with --family ipv4")
+                bail!("an IPv6 address or a DUID cannot be combined with --family ipv4")
             }
             (Some(Family::Ipv6), true, _) => {
-                bail!("an IPv4 address or a client identifier does not go with --family ipv6")
+                bail!(
+                    "an IPv4 address or a client identifier cannot be combined with --family ipv6"
+                )
             }
             (_, _, true) => Ok(Family::Ipv6),
             (Some(family), false, _) => Ok(family),

@@ -9,6 +9,7 @@ mod console;
 mod demo;
 mod dns;
 mod family;
+mod help;
 mod host;
 mod import;
 mod lease;
@@ -49,71 +50,71 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Make this machine a DHCP server for the clients on one of its links
+    /// Set up this machine as a DHCP server
     Setup(setup::Arguments),
-    /// Run one member
+    /// Run the server
     Serve(serve::Arguments),
-    /// Run a pair and a witness on loopback and send clients through them
+    /// Run a demo cluster with simulated clients on this machine
     Demo(demo::Arguments),
     /// Show whether all clients are served, and what to do if not
     Status(status::Arguments),
-    /// Show and change the members
+    /// Manage the cluster and its members
     #[command(subcommand)]
     Cluster(cluster::Command),
-    /// Check, compare, apply and show network.toml
+    /// Check, compare, apply and show the configuration
     #[command(subcommand)]
     Config(config::Command),
-    /// Show and change subnets
+    /// Manage subnets
     #[command(subcommand)]
     Subnet(Box<network::subnet::Command>),
-    /// Show and change the pools of a subnet
+    /// Manage address pools
     #[command(subcommand)]
     Pool(Box<network::pool::Command>),
-    /// Show and change the pools of delegated IPv6 prefixes
+    /// Manage IPv6 prefix delegation pools
     #[command(subcommand)]
     PrefixPool(Box<network::prefix_pool::Command>),
-    /// Show and change classes of clients
+    /// Manage client classes
     #[command(subcommand)]
     Class(Box<network::class::Command>),
-    /// Show and change the options for all subnets
+    /// Manage global DHCP options
     #[command(subcommand)]
     Option(network::option::Command),
-    /// Show and change the clients that you know
+    /// Manage host reservations
     #[command(subcommand)]
     Host(Box<host::Command>),
-    /// Show and end leases
+    /// List, search and release leases
     #[command(subcommand)]
     Lease(lease::Command),
-    /// Show the hosts, leases and history of one device or line, in IPv4 and IPv6
+    /// Show the reservations, leases and history of a device or subscriber line
     Subscriber(Box<subscriber::Arguments>),
-    /// Show why a client has no address: its newest messages, and what each server did about them
+    /// Explain why a client has no address
     Why(Box<why::Arguments>),
-    /// Show why addresses are kept back, until when, and how to end that
+    /// Show which addresses are held, and until when
     #[command(subcommand)]
     Wait(wait::Command),
-    /// Show the names of clients in DNS
+    /// Show and repeat dynamic DNS (DDNS) updates
     #[command(subcommand)]
     Dns(dns::Command),
-    /// Print a link that signs a browser in to the console
+    /// Print a sign-in link for the web console
     Console(console::Arguments),
-    /// Make, list and remove tokens of the admin API
+    /// Manage API tokens
     #[command(subcommand)]
     Token(token::Command),
     /// Convert the configuration and leases of another DHCP server
     #[command(subcommand)]
     Import(import::Command),
-    /// Query DHCP servers for leases, and show the newest answers
+    /// Send leasequeries to DHCP servers
     Leasequery(Box<leasequery::Arguments>),
-    /// Write an archive for a bug report, without secrets
+    /// Create an archive for a bug report, without secrets
     Support(support::Arguments),
-    /// Print the script with which a shell completes the words of this command
+    /// Print a shell completion script
     Completions {
         /// The shell
         shell: Shell,
     },
-    /// Write the manual pages into a folder
+    /// Write the man pages to a directory
     Man {
-        /// The folder
+        /// The directory
         folder: PathBuf,
     },
 }
@@ -125,7 +126,7 @@ pub fn run() -> ExitCode {
     rustix::process::umask(Mode::RWXG | Mode::RWXO);
     // If a provider is installed already, it is the same one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    let matches = old_names::add_to(Cli::command()).get_matches();
+    let matches = old_names::add_to(help::add_to(Cli::command())).get_matches();
     if let Some(done) = old_names::run(&matches) {
         return done.map_or_else(|error| failed(&error), |()| ExitCode::SUCCESS);
     }
@@ -170,7 +171,7 @@ pub fn run() -> ExitCode {
             clap_complete::generate(shell, &mut Cli::command(), "leasehold", &mut io::stdout());
             Ok(())
         }
-        Command::Man { folder } => clap_mangen::generate_to(Cli::command(), &folder)
+        Command::Man { folder } => clap_mangen::generate_to(help::add_to(Cli::command()), &folder)
             .with_context(|| format!("cannot write to {}", folder.display())),
     };
     match done {

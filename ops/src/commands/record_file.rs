@@ -16,7 +16,7 @@ use std::{iter, thread};
 /// The file of an import.
 #[derive(Debug, Args)]
 pub(crate) struct InputFile {
-    /// JSON lines, or a table as a spreadsheet or PowerShell saves it
+    /// JSON Lines, or CSV as saved by a spreadsheet or PowerShell
     pub(crate) file: PathBuf,
     /// Fail if anything is left out, or if there is a warning
     #[arg(long)]
@@ -71,7 +71,9 @@ impl InputFile {
         });
         // A reader that has failed must not look like the end of the file.
         let failure = iter::once_with(|| reader.join().err()).flatten();
-        Ok(records.into_iter().chain(failure.map(|_| Err(anyhow!("the file was not read whole")))))
+        Ok(records
+            .into_iter()
+            .chain(failure.map(|_| Err(anyhow!("the file was not read completely")))))
     }
 
     /// Opens the file. A pipe can be read only once, so it is kept in memory.
@@ -94,7 +96,7 @@ pub(crate) enum FileFormat {
     /// A JSON object on each line.
     #[default]
     Jsonl,
-    /// Comma-separated values with a heading.
+    /// Comma-separated values with a header.
     Csv,
 }
 

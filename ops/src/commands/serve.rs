@@ -21,8 +21,7 @@ pub(crate) struct Arguments {
     /// member.toml. Variables `LEASEHOLD_<SECTION>__<KEY>` override its keys, and can replace it
     #[arg(long, value_name = "FILE", required = ConfigSource::new(None).is_empty())]
     config: Option<PathBuf>,
-    /// Stop when standard input is closed, so that members do not outlive the program that started
-    /// them
+    /// Stop when standard input is closed, so that members do not outlive their parent process
     #[arg(long, hide = true)]
     stop_with_stdin: bool,
 }
@@ -60,16 +59,17 @@ fn serve_member(arguments: Arguments) -> Result<()> {
     let must_stop = Arc::new(AtomicBool::new(false));
     for signal in [SIGTERM, SIGINT] {
         signal_hook::flag::register(signal, Arc::clone(&must_stop))
-            .context("no signals can be caught")?;
+            .context("cannot install signal handlers")?;
     }
     let member_runtime = runtime("member")?;
     let admin_runtime = runtime("admin")?;
     let runtimes = vec![member_runtime.handle().clone(), admin_runtime.handle().clone()];
-    service_manager::start_watchdog(runtimes, &config.data_dir)
-        .context("no threads can be started")?;
+    service_manager::start_watchdog(runtimes, &config.data_dir).context("cannot start threads")?;
     let served = member_runtime.block_on(async {
-        let mut terminate = signal(SignalKind::terminate()).context("no signals can be caught")?;
-        let mut interrupt = signal(SignalKind::interrupt()).context("no signals can be caught")?;
+        let mut terminate =
+            signal(SignalKind::terminate()).context("cannot install signal handlers")?;
+        let mut interrupt =
+            signal(SignalKind::interrupt()).context("cannot install signal handlers")?;
         let stop_with_stdin = arguments.stop_with_stdin;
         let stop = async move {
             tokio::select! {
@@ -105,7 +105,7 @@ fn serve_member(arguments: Arguments) -> Result<()> {
 fn runtime(name: &str) -> Result<Runtime> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let built = builder.worker_threads(1).thread_name(name).enable_all().build();
-    built.context("no threads can be started")
+    built.context("cannot start threads")
 }
 
 /// Replaces this process by the same program with the same arguments, so that all files and ports
@@ -113,9 +113,9 @@ fn runtime(name: &str) -> Result<Runtime> {
 fn start_again() -> Result<()> {
     // The new program needs descriptors before it can raise the limit itself.
     ops_daemon::process::descriptors::reserve();
-    let program = std::env::current_exe().context("this program does not find itself")?;
+    let program = std::env::current_exe().context("cannot determine the path of this program")?;
     let failed = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
-    Err(failed).context("the member cannot start itself again; start it by hand")
+    Err(failed).context("the member cannot restart itself; start it manually")
 }
 
 /// Waits until standard input is closed. The thread that reads it is abandoned at exit.

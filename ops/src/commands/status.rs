@@ -10,7 +10,7 @@ use std::io;
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// End with exit status 1 unless all clients are served
+    /// Exit with status 1 unless all clients are served
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -51,7 +51,7 @@ fn text(verdict: &Verdict) -> String {
         lines.extend([String::new(), format!("{}: {title}", severity.to_string().to_uppercase())]);
         lines.push(format!("  {detail}"));
         lines.extend(deadline.map(|at| format!("  Act before {}.", date(at))));
-        lines.extend(until.map(|at| format!("  It ends by itself at {}.", date(at))));
+        lines.extend(until.map(|at| format!("  It ends automatically at {}.", date(at))));
         lines.push(format!("  What to do: {advice}"));
     }
     // Names of members and networks are the text of users.

@@ -30,7 +30,7 @@ pub(crate) struct Arguments {
     /// Only this VPN. Default: the global one for --ip, and otherwise all
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
-    /// How to print it
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     output: Format,
     #[command(flatten)]
@@ -39,7 +39,7 @@ pub(crate) struct Arguments {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 enum Format {
-    /// Tables for people.
+    /// Human-readable tables.
     #[default]
     Table,
     /// One object.
@@ -68,13 +68,17 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
         + table("Earlier IPv6 leases", &found.history6)?;
     ensure!(
         rows > 0,
-        "no host, lease or history record has this key; `leasehold why` shows recent messages"
+        "no host, lease or history record has this identifier; `leasehold why` shows recent \
+         messages"
     );
     let waits =
         found.leases.iter().map(|it| &it.wait).chain(found.leases6.iter().map(|it| &it.wait));
     waits.flatten().for_each(|wait| eprintln!("{}", wait::text(wait)));
     if found.truncated {
-        eprintln!("There is more: `leasehold lease list` and `leasehold lease history` show all.");
+        eprintln!(
+            "The output is truncated: `leasehold lease list` and `leasehold lease history` show \
+             everything."
+        );
     }
     Ok(())
 }

@@ -54,9 +54,9 @@ const FILES: &[(&str, &str)] = &[
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// The archive to write. Default: leasehold-support-TIME.tar.gz in this folder
+    /// The archive to write. Default: leasehold-support-TIME.tar.gz in this directory
     file: Option<PathBuf>,
-    /// The member.toml to put in
+    /// The member.toml to include
     #[arg(long, value_name = "FILE", default_value = "/etc/leasehold/member.toml")]
     config: PathBuf,
     #[command(flatten)]
@@ -93,8 +93,8 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     }
     let missing = archive.finish().with_context(|| format!("cannot write {shown}"))?;
     println!(
-        "{shown}: written. It has no tokens, keys or passwords. It has addresses of your network and \
-         the log, which may name clients: look through it before you send it"
+        "{shown}: written. It contains no tokens, keys or passwords, but it has your network's \
+         addresses and the log, which may identify clients: review it before you send it"
     );
     for (name, reason) in missing {
         println!("without {name}: {reason}");

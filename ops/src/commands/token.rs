@@ -20,13 +20,13 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Make a token and print its secret, which nobody can read again
+    /// Create a token and print its secret, which cannot be shown again
     New(NewArguments),
     /// List the tokens, without secrets
     List(ListArguments),
-    /// Remove all tokens with a name; their next call is refused
+    /// Remove all tokens with this name, with immediate effect
     Remove(RemoveArguments),
-    /// Move the tokens in the files of all members into the cluster
+    /// Move the tokens from all members' token files into the cluster
     Adopt(AdoptArguments),
 }
 
@@ -37,14 +37,14 @@ pub(crate) struct NewArguments {
     /// Its role; each role includes those before it
     #[arg(long, value_enum)]
     role: Permission,
-    /// The time after which it is refused, such as 90d; without it, the token never expires
+    /// Its lifetime, such as 90d. Default: it never expires
     #[arg(long, value_name = "DURATION", value_parser = ops_config::value::duration)]
     expires: Option<u32>,
-    /// Let it change only the subnets with this label, with their hosts and leases
+    /// Restrict it to changing the subnets with this label, and their hosts and leases
     #[arg(long)]
     label: Option<String>,
-    /// Write a profile instead: a file with address, token and authority, with which `leasehold`
-    /// commands on another machine need no arguments
+    /// Write a profile instead: a file with the URL, token and CA, which lets `leasehold` commands
+    /// on another machine run without arguments
     #[arg(long, value_name = "FILE")]
     profile: Option<PathBuf>,
     /// Use the secret in this file instead of generating one. The command can then be repeated
@@ -98,7 +98,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let adoption: Adoption = AdminClient::new(&arguments.target)?.post(&path, &())?;
             print(&adoption.adopted, &arguments.output)?;
             if !adoption.left.is_empty() {
-                bail!("these are not adopted:\n  {}", adoption.left.join("\n  "));
+                bail!("these tokens were not adopted:\n  {}", adoption.left.join("\n  "));
             }
         }
     }
@@ -143,7 +143,10 @@ fn remove(api: &AdminClient, name: &str) -> Result<()> {
     for id in away.split(',').filter_map(|id| id.parse::<u64>().ok()) {
         let member = cluster.members.iter().find(|member| member.id == id);
         let member = member.map_or_else(|| format!("member {id}"), |member| member.name.clone());
-        println!("{member} is away: the removal of `{name}` takes effect there at its return");
+        println!(
+            "{member} is unreachable: the removal of `{name}` takes effect there when it \
+             reconnects"
+        );
     }
     Ok(())
 }
@@ -172,8 +175,8 @@ fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
     let Some(address) = base.strip_prefix("https://") else {
         let all = if own.is_some_and(|own| own.is_ipv6()) { "[::]" } else { "0.0.0.0" };
         bail!(
-            "{base} is for this machine only; set `admin.listen` in member.toml to \"{all}:6780\" \
-             and restart the member"
+            "{base} is reachable only from this machine; set `admin.listen` in member.toml to \
+             \"{all}:6780\" and restart the member"
         );
     };
     let Some(local) =
@@ -182,7 +185,9 @@ fn url_from_elsewhere(base: &str, cluster: &Cluster) -> Result<String> {
         return Ok(base.to_owned());
     };
     // The port listens on all addresses, and the other members use one of them.
-    let own = own.context("the member has no cluster yet; begin with `leasehold cluster init`")?;
+    let own = own.context(
+        "the member does not belong to a cluster yet; run `leasehold cluster init` first",
+    )?;
     Ok(format!("https://{}", SocketAddr::new(own.ip(), local.port())))
 }
 

@@ -11,7 +11,7 @@ use ops_api::waits::{WAITS_PATH, WAITS6_PATH, Wait};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// List the waits, each with its end and the command that ends it earlier
+    /// List the hold-downs, with their end times and the commands that end them early
     List(ListArguments),
 }
 
@@ -40,7 +40,7 @@ pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
 pub(crate) fn text(wait: &Wait) -> String {
     let Wait { kind, scope, command, statement, .. } = wait;
     let until = wait.until.map(|until| format!(" until {}", date(until))).unwrap_or_default();
-    format!("{kind}: kept back{until}: {scope}. If {statement}: `{command}`")
+    format!("{kind}: held{until}: {scope}. If {statement}: `{command}`")
 }
 
 impl Row for Wait {

@@ -29,7 +29,7 @@ pub(crate) struct Arguments {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct ClientArguments {
-    /// The client with this hardware address, in any usual spelling
+    /// The client with this MAC address, in any common notation
     #[arg(long)]
     mac: Option<String>,
     /// The client with this client identifier
@@ -47,8 +47,8 @@ struct ClientArguments {
     /// The clients with this subscriber-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
-    /// The client that has or requests this address, or a prefix around it. With the address of a
-    /// relay agent: its messages that could not be decoded
+    /// The client that has or requests this address, or a prefix that contains it. For a relay
+    /// agent's address, its messages that could not be decoded
     #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
 }
@@ -100,7 +100,9 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
 fn warn(servers: &[AskedServer]) {
     for AskedServer { name, problem, .. } in servers {
         if let Some(problem) = problem {
-            eprintln!("{name} did not answer, so what it received is missing here: {problem}");
+            eprintln!(
+                "{name} did not respond, so the messages that it received are not shown: {problem}"
+            );
         }
     }
 }
@@ -205,9 +207,9 @@ fn nothing_received<E: Explained>(servers: &[AskedServer], out: &mut impl Write)
     }
     writeln!(
         out,
-        "No {} of this client is known to {}. Either it sent none for a long time, or its \
-         messages do not arrive: check the client and its line, then whether the relay agent sends \
-         to all servers (`tcpdump port {}`).",
+        "No {} from this client is known to {}. Either it has sent none recently, or its messages \
+         are not arriving: check the client and its line, then check that the relay agent \
+         forwards to all servers (`tcpdump port {}`).",
         E::MESSAGE,
         since.join(" and "),
         E::PORT

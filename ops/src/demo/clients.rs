@@ -116,7 +116,7 @@ impl DemoClients {
         access
             .socket()
             .set_read_timeout(Some(LISTEN))
-            .context("the clients' socket has no timeout")?;
+            .context("cannot set a timeout on the clients' socket")?;
         let now = Instant::now();
         let client = Client {
             lease: None,

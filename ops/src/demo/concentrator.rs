@@ -60,7 +60,10 @@ impl Namespace {
         let own = fs::read_link("/proc/self/ns/net").context("no /proc")?;
         let began = Instant::now();
         while fs::read_link(namespace.path()).map_or(true, |other| other == own) {
-            ensure!(began.elapsed() < START_DEADLINE, "the system permits no network namespace");
+            ensure!(
+                began.elapsed() < START_DEADLINE,
+                "the system does not permit network namespaces"
+            );
             std::thread::sleep(Duration::from_millis(1));
         }
         Ok(namespace)
@@ -151,8 +154,9 @@ impl DemoConcentrator {
     pub(super) fn new(directory: &Path) -> Result<DemoConcentrator> {
         let is_root = fs::metadata("/proc/self")
             .is_ok_and(|process| std::os::unix::fs::MetadataExt::uid(&process) == 0);
-        ensure!(is_root, "this needs root, for network namespaces");
-        let program = std::env::current_exe().context("the path of this program is unknown")?;
+        ensure!(is_root, "this requires root, for network namespaces");
+        let program =
+            std::env::current_exe().context("cannot determine the path of this program")?;
         let program = program.with_file_name("leasehold-relay");
         ensure!(program.exists(), "there is no {}", program.display());
         ensure_unused(UPLINK_NETWORK)?;

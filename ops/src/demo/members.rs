@@ -62,7 +62,8 @@ impl Process {
         let log = home.join(LOG);
         let events =
             File::create(&log).with_context(|| format!("cannot make {}", log.display()))?;
-        let program = std::env::current_exe().context("the path of this program is unknown")?;
+        let program =
+            std::env::current_exe().context("cannot determine the path of this program")?;
         let child = Command::new(&program)
             .args(["serve", "--stop-with-stdin", "--config"])
             .arg(&config)
@@ -93,9 +94,9 @@ impl Process {
         let began = Instant::now();
         loop {
             let log = self.home.join(LOG);
-            if let Some(status) = self.child.try_wait().context("a child cannot be watched")? {
+            if let Some(status) = self.child.try_wait().context("cannot monitor a child process")? {
                 let log = fs::read_to_string(log).unwrap_or_default();
-                bail!("{} ended with {status}:\n{log}", self.name);
+                bail!("{} exited with {status}:\n{log}", self.name);
             }
             let answered = AdminClient::new(&AdminTarget::local(&self.data()))
                 .and_then(|api| api.probe(path).map(|()| api));
@@ -105,7 +106,7 @@ impl Process {
             }
             if began.elapsed() > START_DEADLINE {
                 let log = log.display();
-                return Err(error.context(format!("{} is not up; see {log}", self.name)));
+                return Err(error.context(format!("{} did not start; see {log}", self.name)));
             }
             std::thread::sleep(POLL);
         }
@@ -233,7 +234,7 @@ fn free_dhcp_port(addresses: [IpAddr; 2]) -> Result<u16> {
             return Ok(port);
         }
     }
-    bail!("{addresses:?} have no port that is free for datagrams and connections")
+    bail!("{addresses:?} have no port that is free for both UDP and TCP")
 }
 
 fn member_toml(

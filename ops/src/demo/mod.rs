@@ -106,7 +106,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     let mut concentrator = match DemoConcentrator::new(members.directory()) {
         Ok(concentrator) => Some(concentrator),
         Err(error) => {
-            println!("left out    the access concentrator: {error:#}");
+            println!("skipped     the access concentrator: {error:#}");
             None
         }
     };
@@ -162,19 +162,19 @@ fn replace_concentrator(
     let Some(host) = clients.lease(HOST) else {
         return Ok(()); // Fewer clients were wanted.
     };
-    ensure!(concentrator.passes(host)?, "{host} has a lease, but is refused");
+    ensure!(concentrator.passes(host)?, "{host} has a lease, but is blocked");
     println!("passes      {host}, which has a lease");
     let (by_hand, passes) = concentrator.passes_by_hand()?;
-    ensure!(!passes, "{by_hand} has no lease and gets through");
-    println!("refused     {by_hand}, which the same host took by hand");
+    ensure!(!passes, "{by_hand} has no lease, but is not blocked");
+    println!("refused     {by_hand}, which the same host configured manually");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
     let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
-    println!("killed      the concentrator, and deleted its files and its table in the kernel");
+    println!("killed      the concentrator, and deleted its files and its kernel table");
     let began = Instant::now();
     concentrator.start(servers)?;
     while concentrator.ask(&["list", "--json"])?.lines().count() < before {
-        ensure!(began.elapsed() < KNOWN_EVERYWHERE_AFTER, "the servers do not send its leases");
+        ensure!(began.elapsed() < KNOWN_EVERYWHERE_AFTER, "the servers did not send its leases");
     }
     println!(
         "started     a new one: the servers sent it {before} leases after {:.2} s",
@@ -184,13 +184,13 @@ fn replace_concentrator(
         while concentrator.route_count()? < routes {
             ensure!(
                 began.elapsed() < ROUND_DEADLINE,
-                "the routes of the prefixes do not come back"
+                "the routes of the prefixes were not restored"
             );
         }
         let seconds = began.elapsed().as_secs_f64();
         println!("            and the routes of {routes} prefixes were back after {seconds:.2} s");
     }
-    ensure!(concentrator.passes(host)?, "{host} is refused now");
+    ensure!(concentrator.passes(host)?, "{host} is blocked now");
     println!("passes      {host} again");
     print!(
         "leasequery  about {host}\n{}",
@@ -241,10 +241,10 @@ fn watch_signals() -> Result<Arc<AtomicBool>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .context("no threads can be started")?;
+        .context("cannot start threads")?;
     let mut signals = {
         let _guard = runtime.enter();
-        let of = |kind| signal(kind).context("no signals can be caught");
+        let of = |kind| signal(kind).context("cannot install signal handlers");
         (of(SignalKind::interrupt())?, of(SignalKind::terminate())?)
     };
     std::thread::spawn(move || {
@@ -285,7 +285,7 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         None => ("", ""),
     };
     let outcome: ConfigOutcome = apis[0].put_toml(CONFIG_PATH, &[NETWORK, more].concat())?;
-    println!("network     10.77.0.0/16{also} in force as revision {}", outcome.revision);
+    println!("network     10.77.0.0/16{also} applied as revision {}", outcome.revision);
     members.processes.iter_mut().try_for_each(|process| process.await_ready(stop))
 }
 
@@ -329,7 +329,7 @@ fn serve_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<DemoRout
 fn renew_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<()> {
     let before = routers.leases.clone();
     routers.round(&[MessageType::RENEW], Instant::now() + ROUND_DEADLINE, stop)?;
-    ensure!(routers.leases == before, "a client got another IPv6 address or prefix");
+    ensure!(routers.leases == before, "a client got a different IPv6 address or prefix");
     println!("            and its IPv6 address and prefix");
     Ok(())
 }
@@ -375,7 +375,7 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
         );
         ensure!(
             answer.remote_id == expected,
-            "{} names another client for {address} than the one that has it",
+            "{} reports the wrong client for {address}",
             server.name
         );
     }
@@ -395,14 +395,14 @@ fn kill_leader(
         .processes
         .iter_mut()
         .find(|process| process.id == leader)
-        .with_context(|| format!("member {leader} is not of this demonstration"))?;
+        .with_context(|| format!("member {leader} is not part of this demo"))?;
     process.kill()?;
-    println!("killed      {} (SIGKILL), which led", process.name);
+    println!("killed      {} (SIGKILL), the leader", process.name);
     let round = serve_clients(clients, "renewals", Instant::now() + ROUND_DEADLINE, stop)?;
     let gap = round.first_ack.unwrap_or(round.took);
     println!("            first answer after {:.2} s", gap.as_secs_f64());
     ensure_served(&round, plan.clients)?;
-    ensure!(round.moved == 0, "{} clients got another address", round.moved);
+    ensure!(round.moved == 0, "{} clients got a different address", round.moved);
     println!("            every client kept its address");
     Ok(())
 }

@@ -19,7 +19,9 @@ pub(crate) fn confirm(yes: bool, consequences: &str) -> Result<()> {
         return Ok(());
     }
     if !io::stdin().is_terminal() {
-        bail!("there is no terminal to confirm; add --yes to do this:\n{consequences}");
+        bail!(
+            "cannot ask for confirmation without a terminal; add --yes to proceed:\n{consequences}"
+        );
     }
     if !ask(&format!("{consequences}\nGo on?"))? {
         bail!("nothing was changed");

@@ -8,7 +8,7 @@ use std::io::{self, Write};
 /// The format of a listing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum OutputFormat {
-    /// Columns for people.
+    /// A human-readable table.
     #[default]
     Table,
     /// An array of objects.
@@ -20,7 +20,7 @@ pub(crate) enum OutputFormat {
 /// The argument of every listing.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Output {
-    /// How to print it
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub(crate) output: OutputFormat,
 }

@@ -24,7 +24,10 @@ pub(crate) fn password(argument: &str, file: Option<&Path>) -> Result<String> {
             .with_context(|| format!("{argument}: {} is empty", path.display()));
     }
     if !io::stdin().is_terminal() {
-        bail!("there is no terminal to type the password; name a file with it in {argument}");
+        bail!(
+            "cannot ask for the password without a terminal; specify a password file with \
+             {argument}"
+        );
     }
     let text = rpassword::prompt_password("password: ").context("cannot read the password")?;
     not_empty(&text).context("the password is empty")
@@ -34,7 +37,7 @@ pub(crate) fn password(argument: &str, file: Option<&Path>) -> Result<String> {
 pub(crate) fn new_password(argument: &str, file: Option<&Path>) -> Result<String> {
     let password = self::password(argument, file)?;
     if file.is_none() {
-        let again = rpassword::prompt_password("the same again: ");
+        let again = rpassword::prompt_password("repeat the password: ");
         if again.context("cannot read the password")? != password {
             bail!("the two passwords differ; nothing was written");
         }

@@ -139,7 +139,7 @@ impl Record for HostEntry {
     fn mistakes(&self) -> Vec<String> {
         let keys = match host_keys(self) {
             Ok(keys) if keys.is_empty() => Some(
-                "the host has no key; give it a mac, client-id, circuit-id, remote-id, \
+                "the host has no identifier; set a mac, client-id, circuit-id, remote-id, \
                  subscriber-id, relay-id or duid"
                     .to_owned(),
             ),

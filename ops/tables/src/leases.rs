@@ -106,8 +106,8 @@ impl Record for LeaseRecord {
     }
 
     fn warning(columns: &[&str]) -> Option<&'static str> {
-        let text = "there is no column `expires`, so these leases never end; add it, with `never` \
-            if that is meant";
+        let text = "there is no column `expires`, so these leases never expire; add it, with `never` if \
+             that is intended";
         (!columns.contains(&"expires")).then_some(text)
     }
 }
@@ -126,7 +126,7 @@ pub(crate) fn wrong_unit(seconds: Option<u64>) -> Option<String> {
 /// Reports a row that is cut off before `expires`. Its lease would never end.
 pub(crate) fn check_length(row: &mut RowReader<'_>) {
     if row.lacks("expires") {
-        row.fail("expires", "the row ends before this column; write `never` if that is meant");
+        row.fail("expires", "the row ends before this column; enter `never` if that is intended");
     }
 }
 

@@ -99,7 +99,7 @@ fn iaid(row: &mut RowReader<'_>) -> Option<u32> {
         false => text.parse().ok(),
     };
     if read.is_none() {
-        row.fail("iaid", &format!("`{text}` is no IAID; write for example 7 or 00:00:00:07"));
+        row.fail("iaid", &format!("`{text}` is not an IAID; for example, 7 or 00:00:00:07"));
     }
     // The value is wrong, and must not be reported as missing, too.
     read.or(Some(0))
@@ -157,12 +157,12 @@ mod tests {
             let said = read(&format!("prefix,duid,iaid,expires,state\n{row}")).expect_err(row);
             assert!(said.contains(expected) && said.lines().count() == 1, "{row}: {said}");
         };
-        check("10.0.0.1,000307,1,never,", "prefix: `10.0.0.1` is no IPv6 address");
+        check("10.0.0.1,000307,1,never,", "prefix: `10.0.0.1` is not an IPv6 address");
         check("2001:db8::1/56,000307,1,never,", "prefix: `2001:db8::1/56`");
-        check("2001:db8::1,,1,never,", "duid: is missing");
-        check("2001:db8::1,0003,1,never,", "duid: `0003` does not have 3 to 130");
-        check("2001:db8::1,000307,,never,", "iaid: is missing");
-        check("2001:db8::1,000307,1.7E+08,never,", "iaid: `1.7E+08` is no IAID");
+        check("2001:db8::1,,1,never,", "duid: is required");
+        check("2001:db8::1,0003,1,never,", "duid: `0003` must have 3 to 130");
+        check("2001:db8::1,000307,,never,", "iaid: is required");
+        check("2001:db8::1,000307,1.7E+08,never,", "iaid: `1.7E+08` is not an IAID");
         check("2001:db8::/56,,,never,declined", "state: only addresses");
         check("2001:db8::1,000307,1", "expires: the row ends");
     }

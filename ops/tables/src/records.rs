@@ -223,7 +223,7 @@ impl<'f, T: Record> Reader<'f, T> {
         let form = match first {
             _ if is_list => {
                 let cause =
-                    "this is a JSON array; write one object on each line, as `jq -c '.[]'` does";
+                    "this is a JSON array; put one object on each line, as `jq -c '.[]'` does";
                 return Err(Problem::new(1, cause).into());
             }
             None | Some(b'{') => Form::Json(Box::new(BufReader::new(file)), 0, ending),
@@ -327,7 +327,7 @@ fn columns<T: Record>(
             let cause = format!("unknown column {names}; the columns are {known}");
             return Err(Problem::new(table.line, cause).into());
         }
-        warnings.add(Problem::new(table.line, format!("the column {names} is left out")));
+        warnings.add(Problem::new(table.line, format!("the column {names} is ignored")));
     }
     if let Some(cause) = T::warning(&columns) {
         warnings.add(Problem::new(table.line, cause));

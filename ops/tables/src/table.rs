@@ -135,7 +135,7 @@ impl Iterator for Table<'_> {
                 Some(position) => Err(Problem::new(
                     row.line,
                     format!(
-                        "column {}: `{}` has no heading; put a cell with a separator in quotes",
+                        "column {}: `{}` has no heading; quote cells that contain the separator",
                         position + 1,
                         row.cells[position]
                     ),

@@ -137,7 +137,7 @@ fn all_wrong_lines_are_named_with_column_and_cause() {
         "ip,mac,expires\n192.0.2.7,MAC,1798185600000\n192.0.2.8,MAC,3/4/2036\nx,MAC,soon\n192.0.2.9,MAC",
         &[
             "line 2: expires: `1798185600000` looks like milliseconds",
-            "line 3: expires: `3/4/2036` may begin",
+            "line 3: expires: `3/4/2036` could begin",
             "line 4: ip: `x`",
             "line 4: expires: `soon`",
             "line 5: expires: the row ends",

@@ -35,12 +35,14 @@ pub enum TimeError {
 impl fmt::Display for TimeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            TimeError::Unknown => "is no time; write seconds since 1970, or 2036-12-25T08:00:00Z",
+            TimeError::Unknown => {
+                "is not a time; use a Unix timestamp, or a form such as 2036-12-25T08:00:00Z"
+            }
             TimeError::Milliseconds => {
-                "looks like milliseconds or a smaller unit; write seconds since 1970"
+                "looks like milliseconds or a smaller unit; use a Unix timestamp in seconds"
             }
             TimeError::Ambiguous => {
-                "may begin with the day or with the month; write the year first, as in 2036-12-25"
+                "could begin with the day or the month; put the year first, as in 2036-12-25"
             }
         })
     }

@@ -20,20 +20,23 @@ pub struct Malformed {
 #[non_exhaustive]
 pub enum ProposeError {
     /// Too many proposals wait already, so this one was not sent.
-    #[error("too many proposals are waiting")]
+    #[error("too many changes are pending")]
     Overloaded,
     /// There was no outcome in time, or the member has left the phase in which the commands were
     /// decided.
-    #[error("no leader with a quorum answered in time")]
+    #[error("no leader with a quorum responded in time")]
     NoQuorum,
     /// This member is stopping.
     #[error("this member is stopping")]
     Stopping,
     /// The member is a witness. It sends no commands about leases.
-    #[error("this member is a witness and changes no leases or settings: ask a server")]
+    #[error(
+        "this member is a witness and cannot change leases or settings: run the command on a \
+         server"
+    )]
     Witness,
     /// A command needs a version that is not in force yet, so it was not sent.
-    #[error("{0}, which is not in force yet")]
+    #[error("{0}, which is not active yet")]
     TooNew(TooNew),
 }
 
@@ -41,7 +44,7 @@ pub enum ProposeError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ProposalFault {
     /// Its version is not in force here yet.
-    #[error("its version is not in force")]
+    #[error("its format version is not active")]
     Version,
     /// It cannot be decoded.
     #[error("it cannot be decoded")]
@@ -88,7 +91,7 @@ pub enum ErrorClass {
 #[non_exhaustive]
 pub enum ReplicationError {
     /// The storage of the log failed.
-    #[error("the log's storage failed")]
+    #[error("the log storage failed")]
     Storage(#[from] StorageError),
     /// A database is damaged, and nothing is left from which this member could rebuild it.
     #[error(
@@ -127,7 +130,7 @@ pub enum ReplicationError {
         cluster: ClusterId,
     },
     /// This member belongs to no cluster yet.
-    #[error("this member belongs to no cluster yet: run `cluster init` or `cluster join`")]
+    #[error("this member does not belong to a cluster yet: run `cluster init` or `cluster join`")]
     NotInitialized,
     /// The data directory is another member's.
     #[error(
@@ -140,13 +143,13 @@ pub enum ReplicationError {
         configured: MemberId,
     },
     /// The member id was used before, by this or another machine.
-    #[error("member id {member} is or was in use in this cluster; choose one that never was")]
+    #[error("member id {member} is or was in use in this cluster; choose an unused id")]
     MemberIdUsed {
         /// The id.
         member: MemberId,
     },
     /// The token is unknown, was used already, or has expired.
-    #[error("the join token is not valid: it is wrong, was used already, or has expired")]
+    #[error("the join token is invalid, already used, or expired")]
     BadToken,
     /// The cluster does not admit a new member in its present state.
     #[error("{reason}")]
@@ -172,20 +175,21 @@ pub enum ReplicationError {
     },
     /// The member does not report to the leader, and the operation needs it.
     #[error(
-        "member {member} is not in contact: start it or mend its network first; if it is gone for good, remove it"
+        "member {member} is unreachable: start it or repair its network first; if it is \
+         permanently lost, remove it"
     )]
     NotInContact {
         /// The id.
         member: MemberId,
     },
     /// A witness cannot be drained.
-    #[error("member {member} is a witness: it serves nobody, so there is nothing to drain")]
+    #[error("member {member} is a witness and serves no clients, so there is nothing to drain")]
     DrainedWitness {
         /// The id.
         member: MemberId,
     },
     /// The member is drained, so it must not lead.
-    #[error("member {member} is drained and shall not lead; undrain it first")]
+    #[error("member {member} is drained and cannot be the leader; undrain it first")]
     Drained {
         /// The id.
         member: MemberId,
@@ -197,32 +201,33 @@ pub enum ReplicationError {
         refusal: replication_ledger::Refusal,
     },
     /// Another membership change is under way.
-    #[error("another membership change is under way; try again when it has finished")]
+    #[error("another membership change is in progress; try again when it has finished")]
     ChangeInProgress,
     /// There is no other voter that could be asserted to be down.
-    #[error("this member is the only voter: there is nobody to assert to be down")]
+    #[error("this member is the only voter: there is no partner to declare down")]
     NobodyElse,
     /// A member that was to be asserted down still answers.
     #[error(
-        "member {member} still answers: it is not down; stop it, or drain it, or mend the path between you"
+        "member {member} is still reachable, so it is not down; stop it, drain it, or repair the \
+         network between the members"
     )]
     StillAnswers {
         /// The member that answers.
         member: MemberId,
     },
     /// The partner-down case is not the one that the operator confirmed.
-    #[error("the case has changed since it was shown: check it again and confirm it")]
+    #[error("the situation has changed since it was shown: review it again and confirm")]
     CaseChanged,
     /// A member that wants to hand over records was not replaced by this cluster.
     #[error(
-        "there is nothing to hand over: this member is of another cluster or a newer epoch, or \
-         another process with its id still takes part"
+        "there is nothing to transfer: this member belongs to another cluster or a newer epoch, \
+         or another process with its id is still active"
     )]
     NotReplaced,
     /// The member that minted the token names no free id.
     #[error(
-        "the other member chose no id, perhaps because it runs release 0.1.0; name one with \
-         `--id`: `next_id` of `cluster status --output json` there"
+        "the other member did not choose an id, perhaps because it runs release 0.1.0; specify \
+         one with `--id`, using `next_id` from `cluster status --output json` there"
     )]
     NoIdChosen,
     /// A membership change that would leave the cluster without a voter.
@@ -230,12 +235,12 @@ pub enum ReplicationError {
     LastVoter,
     /// No voter can take over the leadership.
     #[error(
-        "no other voter can lead now: each is unreachable, drained or behind, or has a slow disk; \
-         see `cluster status`"
+        "no other voter can become the leader now: each is unreachable, drained or behind, or has \
+         a slow disk; see `cluster status`"
     )]
     NoHeir,
     /// The peer did not answer.
-    #[error("no answer from {address}")]
+    #[error("no response from {address}")]
     Unreachable {
         /// The address or the id of the peer.
         address: String,
@@ -259,11 +264,11 @@ pub enum ReplicationError {
         reason: String,
     },
     /// A witness holds no keys of the cluster, and passes on no requests of operators.
-    #[error("this member is a witness: run the command at a server")]
+    #[error("this member is a witness: run the command on a server")]
     AskServer,
     /// The operator's own authority must certify new members.
     #[error(
-        "the certificate of the new member is not for member {member}, or not of the authority in \
+        "the new member's certificate is not for member {member}, or was not issued by the CA in \
          `peer.tls.ca`"
     )]
     WrongCertificate {
@@ -274,7 +279,7 @@ pub enum ReplicationError {
     #[error("the keys and certificates of this member cannot be used")]
     Credentials(#[from] TransportError),
     /// A stored value or a request cannot be decoded.
-    #[error("stored data cannot be understood")]
+    #[error("cannot decode the stored data")]
     Corrupt(#[from] Malformed),
     /// openraft's settings contradict each other.
     #[error("replication settings are invalid: {reason}")]
@@ -344,17 +349,17 @@ pub enum TransportError {
     Closed,
     /// The connection broke with an error of the system or of TLS. With TLS 1.3, a client learns
     /// only now that the server has refused its certificate.
-    #[error("the connection broke")]
+    #[error("the connection was lost")]
     Broken {
         /// The error of the operating system or of TLS.
         #[source]
         source: Arc<std::io::Error>,
     },
     /// There was no answer in time.
-    #[error("no answer in time")]
+    #[error("the request timed out")]
     Timeout,
     /// The peer sent bytes that cannot be decoded.
-    #[error("the peer sent garbage")]
+    #[error("the peer sent invalid data")]
     Malformed(#[from] Malformed),
     /// The peer refused this member.
     #[error("the connection was refused: {0}")]
@@ -418,7 +423,7 @@ pub enum HandshakeRefusal {
     #[error("it belongs to another cluster")]
     WrongCluster,
     /// The member belongs to another lineage of the same cluster: there was a partner-down.
-    #[error("it belongs to another lineage of this cluster (a partner-down lies between)")]
+    #[error("it was separated from this cluster by a partner-down or a restore")]
     WrongLineage,
     /// A member with another id answers at this address.
     #[error("another member answers at this address")]
@@ -427,22 +432,22 @@ pub enum HandshakeRefusal {
     #[error("no common protocol version")]
     WrongVersion,
     /// The member was removed from the cluster.
-    #[error("it is not, or no longer, a member")]
+    #[error("it is not a member, or was removed")]
     NotMember,
     /// The certificate belongs to another member.
     #[error("its certificate is not for this member id")]
     WrongCertificate,
     /// One of the two belongs to no cluster yet.
-    #[error("it belongs to no cluster yet")]
+    #[error("it does not belong to a cluster yet")]
     NotInitialized,
     /// The ledger does not know the member. If it has just joined, it tries again.
-    #[error("the ledger does not know it")]
+    #[error("it is not in the member list")]
     NotEnrolled,
     /// The cluster continued without the member in a newer epoch.
     #[error("the cluster continued without it in a newer epoch")]
     Replaced,
     /// The member's disk lacks something that it once had: an old copy was put back.
-    #[error("its disk is older than what it once reported: a copy was put back")]
+    #[error("its data is older than what it reported earlier: its disk was rolled back")]
     OlderDisk,
 }
 

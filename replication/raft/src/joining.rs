@@ -106,7 +106,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     async fn begin_in_newest_version(&self) {
         const PAUSE: Duration = Duration::from_millis(5);
         let version = *storage::encoding::readable().end();
-        if self.commit_one(Command::RaiseVersion { version }, "raising the version").await.is_ok() {
+        if self
+            .commit_one(Command::RaiseVersion { version }, "upgrading the data format")
+            .await
+            .is_ok()
+        {
             while self.identity.version.get() < version && !self.lifecycle.is_stopping() {
                 RT::sleep(PAUSE).await;
             }
@@ -236,7 +240,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 server_identifier: *server_identifier,
                 key: *key,
             };
-            match self.commit_one(enroll, "taking in the member").await {
+            match self.commit_one(enroll, "adding the member").await {
                 Err(ReplicationError::Refused { refusal: Refusal::MemberIdUsed }) => {
                     return Err(used);
                 }

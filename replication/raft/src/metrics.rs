@@ -12,65 +12,69 @@ use std::time::Duration;
 
 /// Names and help texts of every metric that this crate emits, for the exporter's registry.
 pub const METRICS: &[(&str, &str)] = &[
-    ("leasehold_mode", "1 for the mode that this member is in, 0 for the others"),
+    ("leasehold_mode", "1 for this member's current mode, 0 for the other modes"),
     (
         "leasehold_silent",
-        "1 for the reason why this member answers no DHCP client, 0 for the others",
+        "1 for the reason why this member is not answering DHCP clients, 0 for the others",
     ),
-    ("leasehold_leader", "1 if this member leads"),
+    ("leasehold_leader", "1 if this member is the leader"),
     ("leasehold_raft_term", "Term of the Raft group"),
     ("leasehold_raft_last_log_index", "Index of the last entry in this member's log"),
     ("leasehold_raft_committed_index", "Index of the last entry known to be committed"),
     ("leasehold_raft_applied_index", "Index of the last applied entry"),
-    ("leasehold_raft_settled_index", "Index up to which this member has settled"),
-    ("leasehold_peer_contact", "1 if the peer answered within the isolation delay"),
+    (
+        "leasehold_raft_settled_index",
+        "Index up to which this member's durable log matches the leader's",
+    ),
+    ("leasehold_peer_contact", "1 if the peer responded within the isolation delay"),
     ("leasehold_peer_lag_entries", "Entries that the peer has not applied yet"),
-    ("leasehold_peer_round_trip_seconds", "Round trip to the peer"),
+    ("leasehold_peer_round_trip_seconds", "Round-trip time to the peer"),
     ("leasehold_peer_clock_skew_seconds", "The peer's clock minus this member's"),
-    ("leasehold_peer_refusals_total", "Connections of peers that were refused, by reason"),
+    ("leasehold_peer_refusals_total", "Refused peer connections, by reason"),
     (
         "leasehold_proposals_refused_total",
-        "Proposals of other members that the leader dropped, by reason",
+        "Proposals from other members that the leader dropped, by reason",
     ),
     (
         "leasehold_peer_heartbeat_delay_seconds",
-        "How much later than due a heartbeat of the leader was read, one interval after the one before",
+        "Delay of the leader's heartbeats beyond their interval",
     ),
-    ("leasehold_commit_seconds", "From a proposal to its durable outcome on this member"),
-    ("leasehold_log_entry_commands", "Commands in one log entry"),
+    ("leasehold_commit_seconds", "Time from a proposal to its durable commit on this member"),
+    ("leasehold_log_entry_commands", "Commands per log entry"),
     (
         "leasehold_apply_longest_seconds",
-        "The longest time that log entries took to apply at once since the start",
+        "Longest time taken to apply a batch of log entries since startup",
     ),
-    ("leasehold_proposals_failed_total", "Proposals without outcome, by reason"),
+    ("leasehold_proposals_failed_total", "Failed proposals, by reason"),
     (
         "leasehold_journal_unmerged_records",
-        "Addresses with a promise made without a quorum that is not merged yet",
+        "Leases granted without a quorum that are not replicated yet",
     ),
     (
         "leasehold_isolated_service_remaining_seconds",
-        "For how much longer this member may promise without a quorum; infinite in a plain pair",
+        "Time for which this member may still grant leases without a quorum; infinite in a pair \
+         without a witness",
     ),
     (
         "leasehold_partner_may_serve",
-        "1 while this server of a pair has a sign that its partner serves without it",
+        "1 while this server of a pair has evidence that its partner is serving without it",
     ),
     (
         "leasehold_second_cluster",
-        "1 while a member from the other side of a restore or a partner-down keeps running",
+        "1 while a member that was separated by a restore or a partner-down is still running",
     ),
     (
         "leasehold_journal_merged_records_total",
-        "Journal records of this member that came into the log, by what came of them",
+        "Journal records of this member that were merged into the log, by result",
     ),
     (
         "leasehold_store_repair",
-        "1 for the state of the repair of damaged files, 0 for the other: `rebuilding` from the \
-         other members, or `keeping_back` addresses that lost leases may have",
+        "1 for the current repair state, 0 for the other: `rebuilding` from the other members, or \
+         `keeping_back` addresses that may have lost leases",
     ),
     (
         "leasehold_disk_oldest_write_seconds",
-        "For how long the oldest write has been waiting for the disk; above 1 s the member is silent",
+        "Age of the oldest pending disk write; above 1 s the member stops serving",
     ),
 ];
 

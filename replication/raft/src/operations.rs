@@ -379,7 +379,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             RT::sleep(PAUSE).await;
         }
         let undrain = Command::Drain { member, draining: false };
-        self.commit_one(undrain, "bringing the member back").await?;
+        self.commit_one(undrain, "undraining the member").await?;
         tracing::info!(event = "drain_ended", member = member.0);
         Ok(())
     }

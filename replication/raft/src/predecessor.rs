@@ -42,7 +42,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     ) -> Result<(), ReplicationError> {
         let Some(old) = self.predecessor_of(newcomer) else { return Ok(()) };
         if self.peers.transport().has_moved(&newcomer.address.address) {
-            return Err(needs_replace(old, newcomer, "it may still run at its former IP address"));
+            return Err(needs_replace(
+                old,
+                newcomer,
+                "it may still be running at its former IP address",
+            ));
         }
         // Its last report may be less than a second old.
         if self.is_in_contact(old) && self.wait_for_report(old).await.is_ok() {
@@ -61,8 +65,8 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
 fn needs_replace(old: MemberId, newcomer: &JoinRequest, obstacle: &str) -> ReplicationError {
     let name = &newcomer.address.name;
     let reason = format!(
-        "{name} is still listed as member {old}, and {obstacle}. If that member is gone for good, \
-         run `leasehold cluster replace {old}` on another server, and join with the token \
+        "{name} is still listed as member {old}, and {obstacle}. If that member is permanently \
+         lost, run `leasehold cluster replace {old}` on another server, and join with the token \
          that it prints"
     );
     ReplicationError::JoinRefused { reason }

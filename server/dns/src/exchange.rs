@@ -22,10 +22,10 @@ const DATAGRAM_LEN_MAX: usize = 65_535;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ExchangeError {
     /// No server of the zone answers.
-    #[error("no server answers")]
+    #[error("no server is responding")]
     Away,
     /// This member may not send any more.
-    #[error("this member does not lead any more")]
+    #[error("this member is no longer the leader")]
     Fenced,
     /// A server answers, but does not accept the request.
     #[error("{0}")]
@@ -236,7 +236,7 @@ impl Sent {
             let is_final = rcode == Rcode::NOTAUTH;
             let text = match error {
                 SignatureError::Refused(said) if is_final => {
-                    format!("the server does not accept the signature: {said}")
+                    format!("the server rejected the signature: {said}")
                 }
                 error => format!("TSIG: {error} ({rcode})"),
             };

@@ -137,7 +137,7 @@ async fn nothing_is_done_while_updates_are_switched_off() {
 async fn a_client_does_not_get_the_name_of_a_member() {
     let peers = ["192.0.2.1:6747", "[2001:db8::1]:6747", "M.a.:6747"].map(String::from);
     for (name, is_of_member) in [(&b"\x01m\x01a\0"[..], true), (b"\x01m\x01b\0", false)] {
-        let entry = NameEntry { maybe_in_dns: Vec::new(), ..entry(1, name, 1) };
+        let entry = entry(1, name, 1);
         let table = table(std::slice::from_ref(&entry));
         let rivals = Rivals::of(&entry, &peers, &table);
         let settings = table.globals().settings.dns.as_deref().expect("zones");

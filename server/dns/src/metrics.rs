@@ -10,15 +10,12 @@ pub(crate) const AWAY: &str = "away";
 pub fn describe() {
     describe_counter!(
         "leasehold_dns_updates_total",
-        "Attempts of this member to bring the names of an address up to date in DNS, by result"
+        "DNS update attempts by this member, by result"
     );
-    describe_gauge!(
-        "leasehold_dns_pending_addresses",
-        "Addresses whose names in DNS are not as they should be yet, as this member knows"
-    );
+    describe_gauge!("leasehold_dns_pending_addresses", "IPv4 addresses with pending DNS updates");
     describe_counter!(
         "leasehold_dns6_updates_total",
-        "Attempts of this member to update the DNS records of an IPv6 address, by result"
+        "DNS update attempts by this member for IPv6 addresses, by result"
     );
     describe_gauge!("leasehold_dns6_pending_addresses", "IPv6 addresses with pending DNS updates");
     // Prometheus does not see the first increment of a counter that it has not read before.

@@ -81,7 +81,7 @@ pub(crate) struct Update {
 /// A name or record is malformed. The ledger has only valid ones, so this is a defect or a damaged
 /// ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a name is not one of DNS")]
+#[error("invalid DNS name")]
 pub(crate) struct MalformedRecord;
 
 impl From<NameError> for MalformedRecord {

@@ -221,7 +221,7 @@ impl<F: Fence> Doing<'_, F> {
                 NextStep::Denied => return Err(denied(answer)),
             }
         }
-        Err(Trouble::Denied("the name comes and goes".to_owned()))
+        Err(Trouble::Denied("the name keeps changing on the DNS server".to_owned()))
     }
 }
 

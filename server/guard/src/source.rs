@@ -14,7 +14,7 @@ pub struct InterfaceName([u8; INTERFACE_NAME_LEN]);
 
 /// The kernel has no interface with such a name.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
-#[error("`{0}` cannot be the name of an interface: 1 to 15 characters without `/`, `:` and spaces")]
+#[error("`{0}` is not a valid interface name: use 1 to 15 characters without `/`, `:` or spaces")]
 pub struct InvalidInterfaceName(String);
 
 impl InterfaceName {

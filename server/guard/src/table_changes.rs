@@ -42,7 +42,7 @@ impl fmt::Display for TableChange {
                 write!(formatter, "another program removed rules of the nftables table `{table}`")
             }
             TableChange::InterfaceAppeared(name) => {
-                write!(formatter, "the interface {name} exists now and is not guarded")
+                write!(formatter, "the interface {name} has appeared and is not guarded")
             }
         }
     }

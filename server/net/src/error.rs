@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 #[non_exhaustive]
 pub enum ListenError {
     /// The address is not unicast. Replies are sent from it, so it must belong to one host.
-    #[error("cannot listen on {address}: it is not a unicast address of one host")]
+    #[error("cannot listen on {address}: it is not a unicast address")]
     NotUnicast {
         /// The configured address.
         address: SocketAddr,

@@ -15,18 +15,18 @@ pub fn describe() {
     describe_counter!("leasehold_dhcp_drops_total", "DHCP messages not answered, by reason");
     describe_counter!(
         "leasehold_dhcp_default_limit_refusals_total",
-        "DHCP messages refused by a limit on addresses that is not configured, by the key that sets it"
+        "DHCP messages refused by a default address limit, by the key that overrides it"
     );
     describe_histogram!(
         "leasehold_dhcp_reply_seconds",
         Unit::Seconds,
-        "Time from the reception of a request to the sending of its reply"
+        "Time from receiving a request to sending its reply"
     );
     describe_counter!("leasehold_leasequery_total", "Leasequeries answered");
-    describe_gauge!("leasehold_leasequery_connections", "Connections of leasequery over TCP");
+    describe_gauge!("leasehold_leasequery_connections", "Open TCP leasequery connections");
     describe_counter!(
         "leasehold_leasequery_bindings_sent_total",
-        "Bindings and addresses sent in answers to leasequeries over TCP"
+        "Records sent in replies to TCP leasequeries"
     );
     describe_counter!(
         "leasehold_leasequery_connections_refused_total",
@@ -40,7 +40,10 @@ pub fn describe() {
         "leasehold_dhcp_relay_information_omitted_total",
         "Replies sent without option 82, because it did not fit"
     );
-    describe_gauge!("leasehold_dhcp_acks_pending", "Promises that wait for their outcome");
+    describe_gauge!(
+        "leasehold_dhcp_acks_pending",
+        "Replies waiting for their lease to be committed"
+    );
     describe_counter!(
         "leasehold_dhcp_probes_total",
         "Addresses probed before they were offered, by result"
@@ -62,16 +65,16 @@ pub fn describe6() {
     );
     describe_counter!(
         "leasehold_dhcp6_default_limit_refusals_total",
-        "DHCPv6 messages refused by a limit on leases that is not configured, by the key that sets it"
+        "DHCPv6 messages refused by a default lease limit, by the key that overrides it"
     );
     describe_histogram!(
         "leasehold_dhcp6_reply_seconds",
         Unit::Seconds,
-        "Time from the reception of a DHCPv6 request to the sending of its reply"
+        "Time from receiving a DHCPv6 request to sending its reply"
     );
     describe_counter!(
         "leasehold_dhcp6_duid_changes_total",
-        "Replies that gave a running lease to another DUID with the same line or hardware address"
+        "Replies that moved an active lease to another DUID with the same line or hardware address"
     );
     describe_gauge!(
         "leasehold_dhcp6_interface_serving",

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use tracing_subscriber::EnvFilter;
 
-/// An access concentrator: relays DHCP, and lets only the packets of clients with a lease pass
+/// A DHCP relay agent with IP source guard, as in a BNG or CMTS
 #[derive(Parser)]
 #[command(name = "leasehold-relay", version)]
 struct Arguments {
@@ -24,7 +24,7 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Action {
-    /// Show all problems of relay.toml
+    /// Validate relay.toml
     Check {
         /// The file
         #[arg(default_value = "/etc/leasehold/relay.toml")]
@@ -43,10 +43,10 @@ enum Action {
     },
     /// List the subscribers
     List {
-        /// The last refused packets instead, with the reason
+        /// List recently blocked packets instead, with the reason
         #[arg(long)]
         refused: bool,
-        /// One JSON object for each line
+        /// One JSON object per line
         #[arg(long)]
         json: bool,
         /// The address family [default: ipv4, unless all servers are IPv6 servers]
@@ -77,16 +77,16 @@ enum Action {
         #[command(flatten)]
         running: Running,
     },
-    /// Remove the filter, routes and neighbour entries that a stopped concentrator has left
+    /// Remove the filter, routes and neighbor entries left by a stopped concentrator
     Unguard,
-    /// Print the script with which a shell completes the words of this command
+    /// Print a shell completion script
     Completions {
         /// The shell
         shell: Shell,
     },
-    /// Write the manual pages into a folder
+    /// Write the man pages to a directory
     Man {
-        /// The folder
+        /// The directory
         folder: PathBuf,
     },
 }
@@ -129,7 +129,7 @@ fn act(action: Action) -> Result<()> {
         Action::Clear { prefix, duid, interface, running } => {
             let cleared =
                 prefix.map(Cleared::Prefix).or(duid).or(interface.map(Cleared::Interface));
-            ask(&running, Command::Clear(cleared.context("name the leases to clear")?))
+            ask(&running, Command::Clear(cleared.context("specify the leases to clear")?))
         }
         Action::Unguard => Ok(removal::remove_all()?),
         Action::Completions { shell } => {
@@ -162,8 +162,8 @@ fn ask(running: &Running, command: Command) -> Result<()> {
     let answer = runtime()?.block_on(call(&socket, command));
     let answer = answer.with_context(|| {
         format!(
-            "cannot talk to the running concentrator at {}: start it with `leasehold-relay run`, \
-             run this command as the same user, or name its folder with --state-dir",
+            "cannot connect to the running concentrator at {}: start it with `leasehold-relay \
+             run`, run this command as the same user, or specify its directory with --state-dir",
             socket.display()
         )
     })?;

@@ -39,7 +39,7 @@ impl Template {
             };
             let name = &rest[open + 1..open + len];
             let Some((_, part)) = FIELDS.iter().find(|(field, _)| *field == name) else {
-                return Err(format!("`{{{name}}}` is no field; fields are {known}"));
+                return Err(format!("`{{{name}}}` is not a field; fields are {known}"));
             };
             parts.push(part.clone());
             rest = &rest[open + len + 1..];
@@ -48,7 +48,7 @@ impl Template {
             parts.push(Part::Text(rest.to_owned()));
         }
         if parts.is_empty() {
-            return Err("must not be empty; write for example \"{interface}\"".to_owned());
+            return Err("must not be empty; for example, \"{interface}\"".to_owned());
         }
         Ok(Template { parts })
     }
@@ -121,13 +121,13 @@ mod tests {
     #[test]
     fn wrong_templates_say_which_fields_there_are() {
         for (template, expected) in [
-            ("{port}", "`{port}` is no field; fields are {interface}, {vlan} and {client-mac}"),
+            ("{port}", "`{port}` is not a field; fields are {interface}, {vlan} and {client-mac}"),
             (
                 "a{vlan",
                 "`{vlan` has no closing brace; fields are {interface}, {vlan} and \
                         {client-mac}",
             ),
-            ("", "must not be empty; write for example \"{interface}\""),
+            ("", "must not be empty; for example, \"{interface}\""),
         ] {
             assert_eq!(Template::parse(template), Err(expected.to_owned()));
         }

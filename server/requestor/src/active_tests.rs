@@ -281,5 +281,5 @@ async fn a_foreign_transaction_closes_an_active_connection() {
         accept(&listener, Dialect::Rfc).await;
     };
     let results = run(&plan, script).await;
-    assert!(results.addresses.is_empty() && results.notices[1].contains("which was not sent"));
+    assert!(results.addresses.is_empty() && results.notices[1].contains("which was never sent"));
 }

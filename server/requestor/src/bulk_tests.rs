@@ -93,7 +93,7 @@ async fn a_foreign_transaction_closes_the_connection() {
         };
         let (collected, notices) = run(&plan, server).await;
         let expected = format!(
-            "{address} answered to {foreign:#010x}, which was not sent; the connection is closed"
+            "{address} replied with transaction ID {foreign:#010x}, which was never sent; the connection was closed"
         );
         assert_eq!(notices, [expected]);
         assert_eq!(addresses(&collected), [1, 3], "what came completely counts");
@@ -329,7 +329,7 @@ async fn what_is_no_answer_closes_the_connection_for_good() {
     };
     check(
         vec![0, 5, 1, 2, 3],
-        "sent octets that are no DHCP messages; check the address and --dialect",
+        "sent data that is not a DHCP message; check the address and --dialect",
     )
     .await;
     let junk = [&[0xf0, 0][..], &[7; 0xf000]].concat();
@@ -361,8 +361,7 @@ async fn servers_are_asked_in_parallel_and_the_time_for_all_is_limited() {
     assert_eq!(addresses(&collected), [1, 2, 3]);
     let disputed = collected.known.get([10, 0, 0, 1].into()).expect("known");
     assert_eq!((disputed.best.server.0, disputed.is_disputed()), (1, true));
-    let expected =
-        format!("{first} has not answered completely within 20 s; allow it more with --timeout");
+    let expected = format!("{first} has not answered completely within 20 s; increase --timeout");
     assert_eq!(error(&collected), Some(expected));
     assert!(collected.reports[1].is_complete());
 }
@@ -453,11 +452,12 @@ async fn without_tls_of_the_other_end_nothing_is_asked() {
         let (collected, _) = run(&plan, server).await;
         assert_eq!(error(&collected), Some(format!("{address} {expected}")));
     };
-    let refused = "refuses TLS; check `leasequery.tls` of its configuration";
+    let refused = "refused TLS; check `leasequery.tls` in its configuration";
     check(Some(ServerMessage::new(18, 0).with(151, [8])), refused).await;
     check(None, refused).await;
     check(Some(ServerMessage::new(18, 0).with(151, *b"\x04no")), "says NotAllowed (\"no\"); check that it permits this query from here, or ask another server").await;
-    let unexpected = "sent a leaseactive, which is no answer to this query; check --dialect";
+    let unexpected =
+        "sent a leaseactive, which is not a valid reply to this query; check --dialect";
     check(Some(about(ACTIVE, 0, 1)), unexpected).await;
 }
 
@@ -474,6 +474,7 @@ async fn a_server_whose_certificate_nobody_vouches_for_is_not_asked() {
         assert!(acceptor.accept(peer.stream).await.is_err());
     };
     let (collected, _) = run(&plan, server).await;
-    let expected = format!("no TLS with {address}; check --ca, --certificate and --key");
+    let expected =
+        format!("the TLS handshake with {address} failed; check --ca, --certificate and --key");
     assert_eq!(error(&collected), Some(expected));
 }

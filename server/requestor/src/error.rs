@@ -13,31 +13,25 @@ use super::v6::ReplyFault;
 #[non_exhaustive]
 pub enum Unaskable {
     /// RFC 6926 has no query by IP address.
-    #[error(
-        "a query by address does not exist in RFC 6926; ask over UDP, or in the draft's dialect"
-    )]
+    #[error("RFC 6926 has no query by address; query over UDP, or use the draft dialect")]
     AddressInBulk,
     /// Neither document about UDP has them.
-    #[error("a query by relay-id or for everything needs TCP")]
+    #[error("a query by relay-id or for all leases requires TCP")]
     OverUdp,
     /// RFC 6148 has this query, and the draft of 2001 does not.
-    #[error(
-        "the draft of 2001 has no query by remote-id; ask over TCP, or in the dialect of the RFCs"
-    )]
+    #[error("the 2001 draft has no query by remote-id; query over TCP, or use the RFC dialect")]
     RemoteIdInDraft,
     /// RFC 6148 section 4.1 permits no other sub-option beside the remote-id.
     #[error(
-        "servers answer a query by remote-id over UDP to port 67 only; send it from port 67, or ask \
-         over TCP"
+        "over UDP, servers send replies to a query by remote-id only to port 67; send it from \
+         port 67, or query over TCP"
     )]
     SourcePortWithRemoteId,
     /// The draft of 2008 has no query for everything.
-    #[error(
-        "the draft of 2008 cannot ask for everything; name a key, or use the dialect of the RFCs"
-    )]
+    #[error("the 2008 draft has no query for all leases; specify a key, or use the RFC dialect")]
     EverythingInDraft,
     /// No draft defines active leasequery.
-    #[error("active leasequery exists in the dialect of the RFCs only")]
+    #[error("active leasequery requires the RFC dialect")]
     ActiveInDraft,
     /// RFC 7724 section 7.3.
     #[error("an active leasequery has no key; it reports every change")]
@@ -47,35 +41,36 @@ pub enum Unaskable {
     EndOfActive,
     /// Only the draft of 2001 has queries with both a client identifier and a hardware address.
     #[error(
-        "one key at a time; only the draft's dialect over UDP takes a hardware address with a client identifier"
+        "specify one key; only the draft dialect over UDP accepts a hardware address together \
+         with a client identifier"
     )]
     TwoKeys,
     /// Only RFC 6926 has start time and end time.
-    #[error("start time and end time need TCP and the dialect of the RFCs")]
+    #[error("start and end times require TCP and the RFC dialect")]
     Qualified,
     /// Only RFC 6926 has queries about all VPNs.
-    #[error("all VPNs at once need TCP and the dialect of the RFCs; name one")]
+    #[error("a query for all VPNs requires TCP and the RFC dialect; specify one VPN")]
     AllVpnsOverUdp,
     /// The draft of 2008 does not support VPNs.
-    #[error("over TCP a VPN needs the dialect of the RFCs")]
+    #[error("over TCP, a VPN requires the RFC dialect")]
     VpnInDraft,
     /// Only the draft of 2001 has the RESERVATION flag.
-    #[error("a query for reservations needs UDP and the draft's dialect")]
+    #[error("a query for reservations requires UDP and the draft dialect")]
     Reservations,
     /// RFC 6926 section 9.
     #[error("secrets authenticate datagrams only; over TCP use --tls")]
     AuthenticatedOverTcp,
     /// RFC 5460 section 4.
-    #[error("over UDP, DHCPv6 has queries by address and by DUID only; ask over TCP")]
+    #[error("over UDP, DHCPv6 supports only queries by address and by DUID; query over TCP")]
     OverUdp6,
     /// RFC 9915 section 11.1.
     #[error("a DUID has 3 to 130 octets")]
     DuidLen,
     /// RFC 3118 is for DHCPv4.
-    #[error("secrets authenticate DHCPv4 only; ask over TCP with --tls")]
+    #[error("secrets authenticate DHCPv4 only; query over TCP with --tls")]
     Authenticated6,
     /// The limit of a `UdpQuerier`.
-    #[error("too many queries wait for an answer; ask again later")]
+    #[error("too many queries are pending; try again later")]
     TooManyOpen,
     /// An identifier that does not fit its option.
     #[error("the identifier is longer than an option can carry")]
@@ -111,7 +106,8 @@ pub enum RequestorError {
     },
     /// The server did not answer.
     #[error(
-        "{server} has not answered within {seconds} s; check the address, and that it permits leasequery from here"
+        "{server} has not answered within {seconds} s; check the address, and that it permits \
+         leasequeries from this host"
     )]
     Silent {
         /// The server.
@@ -120,22 +116,23 @@ pub enum RequestorError {
         seconds: u64,
     },
     /// The server answered, but has not proven that it has the secret.
-    #[error(
-        "{server} answers without proving that it has the secret; check --secret-id and --secret-file"
-    )]
+    #[error("the reply from {server} is not authenticated; check --secret-id and --secret-file")]
     Unproven {
         /// The server.
         server: SocketAddr,
     },
     /// No answer was about the VPN of the query. The server may not support VPNs, or not have this
     /// one.
-    #[error("{server} answers without naming the VPN; check --vpn, and that it knows this one")]
+    #[error(
+        "the reply from {server} does not include the VPN; check --vpn, and that the server knows \
+         this VPN"
+    )]
     OtherVpn {
         /// The server.
         server: SocketAddr,
     },
     /// No answer was about the address or client of the query.
-    #[error("{server} answers about another address or client than it was asked about")]
+    #[error("{server} replied about a different address or client than was queried")]
     OtherSubject {
         /// The server.
         server: SocketAddr,
@@ -179,7 +176,7 @@ pub enum RequestorError {
         server: SocketAddr,
     },
     /// The connection failed.
-    #[error("the connection to {server} broke")]
+    #[error("the connection to {server} was lost")]
     Broken {
         /// The server.
         server: SocketAddr,
@@ -188,9 +185,7 @@ pub enum RequestorError {
         source: std::io::Error,
     },
     /// The timeout for the whole answer has passed.
-    #[error(
-        "{server} has not answered completely within {seconds} s; allow it more with --timeout"
-    )]
+    #[error("{server} has not answered completely within {seconds} s; increase --timeout")]
     Deadline {
         /// The server.
         server: SocketAddr,
@@ -198,7 +193,10 @@ pub enum RequestorError {
         seconds: u64,
     },
     /// The server answered a query that was not sent. The connection was closed.
-    #[error("{server} answered to {xid:#010x}, which was not sent; the connection is closed")]
+    #[error(
+        "{server} replied with transaction ID {xid:#010x}, which was never sent; the connection \
+         was closed"
+    )]
     ForeignXid {
         /// The server.
         server: SocketAddr,
@@ -206,7 +204,9 @@ pub enum RequestorError {
         xid: u32,
     },
     /// The server sent a message that does not belong into this answer.
-    #[error("{server} sent a {message_type}, which is no answer to this query; check --dialect")]
+    #[error(
+        "{server} sent a {message_type}, which is not a valid reply to this query; check --dialect"
+    )]
     Unexpected {
         /// The server.
         server: SocketAddr,
@@ -215,7 +215,7 @@ pub enum RequestorError {
     },
     /// The server sent a message that is no leasequery answer.
     #[error(
-        "{server} sent a message that is no leasequery answer; check the address, --dialect and \
+        "{server} sent a message that is not a leasequery reply; check the address, --dialect and \
          --numbers"
     )]
     NoAnswer {
@@ -240,7 +240,7 @@ pub enum RequestorError {
         fault: ReplyFault,
     },
     /// The server sent octets that are no framed messages.
-    #[error("{server} sent octets that are no DHCP messages; check the address and --dialect")]
+    #[error("{server} sent data that is not a DHCP message; check the address and --dialect")]
     Unframed {
         /// The server.
         server: SocketAddr,
@@ -257,13 +257,13 @@ pub enum RequestorError {
         status: StatusReport,
     },
     /// The server does not use TLS.
-    #[error("{server} refuses TLS; check `leasequery.tls` of its configuration")]
+    #[error("{server} refused TLS; check `leasequery.tls` in its configuration")]
     TlsRefused {
         /// The server.
         server: SocketAddr,
     },
     /// The TLS handshake failed.
-    #[error("no TLS with {server}; check --ca, --certificate and --key")]
+    #[error("the TLS handshake with {server} failed; check --ca, --certificate and --key")]
     Tls {
         /// The server.
         server: SocketAddr,
@@ -316,7 +316,7 @@ fn advice(status: &StatusReport) -> &'static str {
         QueryStatus::NotAllowed => {
             "; check that it permits this query from here, or ask another server"
         }
-        QueryStatus::UnknownQueryType => "; ask another server, or by another key",
+        QueryStatus::UnknownQueryType => "; query another server, or use another key",
         QueryStatus::MalformedQuery => "; check --dialect",
         _ => "",
     }

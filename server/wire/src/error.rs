@@ -115,13 +115,13 @@ impl DecodeReason {
             Self::InvalidOp => "op is neither a request nor a reply",
             Self::HardwareLength => "hardware address longer than its field",
             Self::UnknownCookie => "unknown cookie",
-            Self::OptionTruncated => "option reaches past its field",
-            Self::OptionLength => "option has a length it may not have",
-            Self::OptionValue => "option has contents it may not have",
+            Self::OptionTruncated => "option extends past its field",
+            Self::OptionLength => "option has an invalid length",
+            Self::OptionValue => "option has invalid contents",
             Self::OptionOverload => "option overload is invalid",
-            Self::SubOptionTruncated => "relay agent sub-option reaches past its option",
-            Self::SubOptionLength => "relay agent sub-option has a length it may not have",
-            Self::SubOptionValue => "relay agent sub-option has contents it may not have",
+            Self::SubOptionTruncated => "relay agent sub-option extends past its option",
+            Self::SubOptionLength => "relay agent sub-option has an invalid length",
+            Self::SubOptionValue => "relay agent sub-option has invalid contents",
         }
     }
 }

@@ -51,7 +51,10 @@ fn the_advice_about_an_address_gets_it_to_the_client_that_requests_it() -> Resul
     };
     reserve(&third)?;
     let request = second.request_offered(&Packet { yiaddr: reserved, ..offer });
-    ensure!(advice_for(at, &relay, &request, "reserved_for_another")?.contains("correct the key"));
+    ensure!(
+        advice_for(at, &relay, &request, "reserved_for_another")?
+            .contains("correct the reservation's identifier")
+    );
     reserve(&second)?;
     ensure!(second.obtain(&relay)?.yiaddr == reserved);
     Ok(())
@@ -64,7 +67,7 @@ fn a_faulty_client_is_served_when_it_stops_as_the_advice_says() -> Result<()> {
     let (at, relay) = (&cluster.members[0], cluster.relay(1, 0)?);
     let hasty = Client::new(1);
     let advice = advice_for(at, &relay, &hasty.discover(), "client_rate")?;
-    ensure!(advice.contains("when it sends less"), "{advice}");
+    ensure!(advice.contains("when it slows down"), "{advice}");
     wait::hold(Duration::from_secs(3));
     ensure!(relay.exchange(&hasty.discover(), wait::TIMEOUT)?.kind() == kind::OFFER);
 
@@ -73,7 +76,7 @@ fn a_faulty_client_is_served_when_it_stops_as_the_advice_says() -> Result<()> {
     wait::success(|| {
         decline(&declining, &relay)?;
         let text = at.succeed(&["why", "--mac", &mac(&declining)])?;
-        ensure!(text.contains("Find out which hosts use addresses without a lease"), "{text}");
+        ensure!(text.contains("Find the hosts that are using addresses without a lease"), "{text}");
         Ok(())
     })?;
     declining.obtain(&relay)?;
@@ -89,7 +92,7 @@ fn a_bootp_client_is_served_when_the_other_member_is_back() -> Result<()> {
     let (relay, request) = (cluster.relay(1, 0)?, Client::new(1).discover().without(53));
     problem(&cluster.members[0], "isolated")?;
     let advice = advice_for(&cluster.members[0], &relay, &request, "no_permanent_promise")?;
-    ensure!(advice.ends_with("Bring another member back."), "{advice}");
+    ensure!(advice.ends_with("Start or reconnect another member."), "{advice}");
     cluster.members[1].start()?;
     cluster.wait_ready()?;
     let request = Packet { secs: 60, ..request };

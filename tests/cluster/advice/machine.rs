@@ -25,7 +25,7 @@ fn the_advice_about_a_network_behind_a_router_serves_its_clients() -> Result<()>
     has_no_problem(at)?;
 
     relay.send(&Client::new(1).discover())?;
-    ensure!(problem(at, "unserved")?.contains("Check the routes"));
+    ensure!(problem(at, "unserved")?.contains("Check the server's routes"));
     let status = at.command(&["status", "--check"])?;
     let text = String::from_utf8(status.stdout)?;
     ensure!(!status.status.success() && text.contains("replies to 198.18.0.1"), "{text}");
@@ -75,7 +75,7 @@ fn an_open_way_to_the_peer_port_ends_the_problem_of_a_one_way_link() -> Result<(
     second.start()?;
     let is_named = |at| {
         let advice = problem(at, "one_way")?;
-        ensure!(advice.starts_with("Open the way from m1 to the peer port of m2"), "{advice}");
+        ensure!(advice.starts_with("Allow traffic from m1 to the peer port of m2"), "{advice}");
         Ok(())
     };
     cluster.members.iter().try_for_each(|at| wait::success(|| is_named(at)))?;
@@ -115,7 +115,7 @@ fn a_buffer_of_full_size_gets_no_advice_to_enlarge_it() -> Result<()> {
     let cluster = Cluster::start(1, false)?;
     ensure!(burst(&cluster, 40_000)? > 0.0);
     let advice = problem(&cluster.members[0], "buffer")?;
-    ensure!(advice.starts_with("Clients repeat") && !advice.contains("rmem_max"), "{advice}");
+    ensure!(advice.starts_with("Clients retransmit") && !advice.contains("rmem_max"), "{advice}");
     Client::new(39_999).obtain(&cluster.relay(2, 0)?).map(drop)
 }
 

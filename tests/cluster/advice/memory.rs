@@ -56,7 +56,12 @@ fn a_member_with_a_flipped_bit_in_its_ledger_falls_silent_and_rejoins() -> Resul
     // Members compare their checksums every 256 entries.
     (2..300).try_for_each(|number| Client::new(number).obtain(&relay).map(drop))?;
     let advice = problem(faulty, "silent")?;
-    ensure!(faulty.succeed(&["status"])?.contains("other data than all others"), "{advice}");
+    ensure!(
+        faulty
+            .succeed(&["status"])?
+            .contains("is not serving because its database differs from all others"),
+        "{advice}"
+    );
     command_in(&advice, "rejoin")?;
     // Until its last report is old, the others cannot tell it from a copy that still serves (R2).
     wait::until("the end of its contact", wait::TIMEOUT, || {

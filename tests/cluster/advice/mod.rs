@@ -90,7 +90,7 @@ const CASES: [Case; 11] = [
     case(("no_pool", "Add a pool"), ("", "POOL"), 0, None),
     case(("no_address", "Add a pool"), ("pools = ['198.18.N.10']", "POOL"), 1, Some("pool_full")),
     case(
-        ("not_known", "Reserve an address"),
+        ("not_known", "Add a reservation"),
         (
             "POOL\nclients.known_only = true",
             "POOL\nclients.known_only = true\nreservation = [{ mac = '02:5c:00:00:00:0N', address = '198.18.N.5' }]",
@@ -99,7 +99,7 @@ const CASES: [Case; 11] = [
         None,
     ),
     case(
-        ("not_for_class", "`classes` of the pools"),
+        ("not_for_class", "pools' `classes`"),
         ("pool = [{ range = '198.18.N.10-198.18.N.39', classes = ['none'] }]", "POOL"),
         0,
         None,
@@ -111,7 +111,7 @@ const CASES: [Case; 11] = [
         None,
     ),
     case(
-        ("hardware_limit", "higher limit"),
+        ("hardware_limit", "raise the limit"),
         ("POOL\nclients.addresses_per_mac = 1", "POOL\nclients.addresses_per_mac = 2"),
         1,
         None,
@@ -220,7 +220,7 @@ fn the_advised_change_of_the_configuration_gets_the_message_its_reply() -> Resul
         kind::NAK,
     )?;
     let short = ["[clients]\nshort_messages = false", ""];
-    check(("too_short", "Remove this line"), short, Client::discover, kind::OFFER)?;
+    check(("too_short", "Remove that setting"), short, Client::discover, kind::OFFER)?;
     let without_ipv4 = |client: &Client| client.discover().without(55).with(55, [108]);
     let preferred = ["[options]\nipv6-only-preferred = 1800", ""];
     check(("ipv6_only", "remove the option"), preferred, without_ipv4, kind::OFFER)?;
@@ -264,7 +264,9 @@ fn the_advice_about_members_brings_the_service_back() -> Result<()> {
 
     cluster.members[1].kill()?;
     ensure!(problem(&cluster.members[0], "no_contact")?.starts_with("Start its machine"));
-    ensure!(problem(&cluster.members[0], "isolated")?.starts_with("Bring another member back"));
+    ensure!(
+        problem(&cluster.members[0], "isolated")?.starts_with("Start or reconnect another member")
+    );
     cluster.members[1].start()?;
     has_no_problem(&cluster.members[0])?;
 

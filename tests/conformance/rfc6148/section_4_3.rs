@@ -93,7 +93,8 @@ fn without_a_lease_it_is_unknown_and_the_querys_option_82_comes_back_alone() -> 
     let gone = client();
     let address = gone.obtain(&relay)?.yiaddr;
     site.release(&relay, &gone, address)?;
-    for (whose, what) in [(client(), "never seen"), (gone, "its lease has ended")] {
+    for (whose, what) in [(client(), "never seen"), (gone, "its lease has expired or was released")]
+    {
         let id = sub_option_of(&whose, REMOTE_ID);
         let reply = relay.exchange(&query(&Key::RemoteId(id.clone())), TIMEOUT)?;
         is(&reply, kind::LEASEUNKNOWN).context(what)?;

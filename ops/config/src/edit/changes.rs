@@ -45,7 +45,7 @@ pub enum Edit {
 #[derive(Debug, Error, PartialEq, Eq)]
 pub enum EditError {
     /// This object does not exist.
-    #[error("there is no {0}")]
+    #[error("{0} does not exist")]
     NotFound(String),
     /// The request contradicts itself, or is ambiguous.
     #[error("{0}")]
@@ -54,7 +54,7 @@ pub enum EditError {
     #[error("{0}")]
     Taken(String),
     /// This object does not have the version that the caller has read.
-    #[error("{0} was changed or removed meanwhile")]
+    #[error("{0} has been changed or removed since it was read")]
     Changed(String),
     /// The caller is limited to a label, and this lies outside.
     #[error("{0}")]
@@ -166,7 +166,7 @@ impl Edit {
                     |it: &&SubnetEntry| it.pool.iter().any(|pool| pool.classes.contains(name));
                 if let Some(subnet) = objects.all_subnets().find(uses) {
                     return Err(EditError::Taken(format!(
-                        "a pool of {} is for the class {name}; change that pool first",
+                        "a pool of {} is restricted to class {name}; change that pool first",
                         objects.key(subnet)
                     )));
                 }
@@ -183,7 +183,7 @@ fn class(name: &str) -> String {
 }
 
 pub(super) fn exists(what: &str) -> EditError {
-    EditError::Taken(format!("there is a {what} already, with other values; change that one"))
+    EditError::Taken(format!("{what} already exists with different values; change it instead"))
 }
 
 pub(super) fn differ<T: Serialize>(one: &T, other: &T) -> bool {
@@ -320,7 +320,9 @@ impl Edited {
         value.iter_mut().for_each(remove_nulls);
         let list = match (objects.options.get(name), &value) {
             (None, None) => return Err(EditError::NotFound(format!("global option {name}"))),
-            (_, Some(Value::Null)) => return Err(EditError::Wrong("value: is null".to_owned())),
+            (_, Some(Value::Null)) => {
+                return Err(EditError::Wrong("value: must not be null".to_owned()));
+            }
             (Some(known), Some(value)) if known == value => return Ok(()),
             (None, Some(_)) => &mut self.added,
             (Some(_), Some(_)) => &mut self.changed,

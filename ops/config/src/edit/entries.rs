@@ -20,26 +20,26 @@ pub struct SubnetEntry {
     /// Its VPN; absent for that of its network, or the global one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// Its name for people.
+    /// Its display name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// A text for people.
+    /// A free-form note.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     /// The number of its VLAN.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 4094)]
     pub vlan: Option<u16>,
-    /// The groups that it belongs to, for synchronisations and limited tokens.
+    /// The groups that it belongs to, for synchronizations and limited tokens.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
-    /// The link that it shares with other subnets.
+    /// Its shared network.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub network: Option<String>,
-    /// Ranges of addresses for everybody, such as `10.30.0.50-10.30.0.250`.
+    /// Address ranges for all clients, such as `10.30.0.50-10.30.0.250`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools: Vec<String>,
-    /// Ranges in its pools that are given to nobody.
+    /// Ranges that are excluded from its pools.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
     /// Relay agents outside the prefix that select it.
@@ -70,7 +70,7 @@ pub struct SubnetEntry {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
-    /// Pools with rules of their own.
+    /// Pools that have their own settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pool: Vec<PoolEntry>,
     /// Its `[[subnet.when]]`.
@@ -81,7 +81,7 @@ pub struct SubnetEntry {
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "reservations")]
     #[schema(value_type = Vec<Object>)]
     pub reservation: Vec<Keys>,
-    /// The version that was read. If a change has one, it replaces that version only.
+    /// The version that was read. If a change includes it, only that version is replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -93,7 +93,7 @@ pub struct PoolEntry {
     /// Its addresses.
     #[schema(example = "10.30.0.50-10.30.0.250")]
     pub range: String,
-    /// Ranges in it that are given to nobody.
+    /// Ranges that are excluded from the pool.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
     /// Only clients of one of these classes get its addresses.
@@ -127,7 +127,7 @@ pub struct ClassEntry {
     /// The name that pools, hosts and other classes use.
     #[schema(example = "phones")]
     pub name: String,
-    /// The expression that selects its clients; absent if only hosts are in it.
+    /// The expression that selects its clients; absent if it contains only hosts.
     #[serde(rename = "match", skip_serializing_if = "Option::is_none")]
     pub expression: Option<String>,
     /// The clients that can be in it: `ipv4`, `ipv6` or `all`. Absent for `ipv4`.
@@ -141,28 +141,28 @@ pub struct ClassEntry {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub lease6: Keys,
-    /// Its clients get no answer.
+    /// Its clients are ignored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignore: Option<bool>,
-    /// The most addresses that its clients have together.
+    /// Maximum number of addresses for all its clients together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses: Option<u32>,
-    /// The most addresses behind one Agent Remote ID.
+    /// Maximum number of addresses per Agent Remote ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_remote_id: Option<u16>,
-    /// The most addresses behind one Agent Circuit ID.
+    /// Maximum number of addresses per Agent Circuit ID.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_circuit_id: Option<u16>,
-    /// The most IPv6 addresses that its clients have together.
+    /// Maximum number of IPv6 addresses for all its clients together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses6: Option<u32>,
-    /// The most delegated prefixes that its clients have together.
+    /// Maximum number of delegated prefixes for all its clients together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefixes: Option<u32>,
-    /// The most IPv6 addresses of one line.
+    /// Maximum number of IPv6 addresses per line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub addresses_per_line: Option<u16>,
-    /// The most delegated prefixes of one line.
+    /// Maximum number of delegated prefixes per line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prefixes_per_line: Option<u16>,
     /// Options by name.
@@ -177,7 +177,7 @@ pub struct ClassEntry {
     #[serde(default, skip_serializing_if = "Map::is_empty")]
     #[schema(value_type = Object)]
     pub boot: Keys,
-    /// The version that was read. If a change has one, it replaces that version only.
+    /// The version that was read. If a change includes it, only that version is replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }

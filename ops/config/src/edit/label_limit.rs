@@ -25,13 +25,16 @@ pub(super) fn check(
     let outside = |entry: &SubnetEntry| {
         let key = objects.key(entry);
         if !is_own(entry) {
-            return Some(format!("subnet {key} does not have it"));
+            return Some(format!("subnet {key} does not have that label"));
         }
         if let Some(other) = entry.network.as_ref().and_then(|name| foreign_links.get(name)) {
-            return Some(format!("{key} shares its link with {}, which does not", other.prefix));
+            return Some(format!(
+                "{key} is on the same link as {}, which does not have that label",
+                other.prefix
+            ));
         }
         // The first VPN changes how all messages are read.
-        key.vpn.filter(|vpn| !vpns.contains(vpn)).map(|vpn| format!("there is no VPN {vpn} yet"))
+        key.vpn.filter(|vpn| !vpns.contains(vpn)).map(|vpn| format!("VPN {vpn} does not exist yet"))
     };
     let changed = plan
         .0
@@ -77,7 +80,7 @@ fn reach_in_dns(known: Option<&SubnetEntry>, new: &SubnetEntry) -> Option<String
     } else {
         return None;
     };
-    Some(format!("{key} can reach the names of others in DNS"))
+    Some(format!("{key} can affect the DNS names of other subnets"))
 }
 
 /// Returns a new setting by which an IPv6 subnet could take prefixes or clients from others.
@@ -93,7 +96,7 @@ fn reach_in_ipv6(
     let known = known.filter(|known| objects.key(known).vpn == vpn).unwrap_or(&none);
     let has_more = |new: &[String], known: &[String]| new.iter().any(|it| !known.contains(it));
     if has_more(&new.relays, &known.relays) || has_more(&new.interface_ids, &known.interface_ids) {
-        return Some("`relays` and `interface_ids` can select the clients of others".to_owned());
+        return Some("`relays` and `interface_ids` can select clients of other subnets".to_owned());
     }
     let pools = objects
         .prefix_pools
@@ -106,7 +109,7 @@ fn reach_in_ipv6(
             || new.prefix != known.prefix && pool.whole().is_some_and(|it| it.overlaps(&prefix))
     };
     if let Some(pool) = foreign.into_iter().find(is_reached) {
-        return Some(format!("prefix pool {} does not have it", pool.name));
+        return Some(format!("prefix pool {} does not have that label", pool.name));
     }
     let reserved = |entry: &SubnetEntry| -> BTreeSet<_> {
         let texts = entry.reservation.iter().filter_map(|it| it.get("prefix")?.as_str());
@@ -115,5 +118,5 @@ fn reach_in_ipv6(
     let own: Vec<_> = own.into_iter().filter_map(PrefixPoolEntry::whole).collect();
     let mut added = (&reserved(new) - &reserved(known)).into_iter();
     let outside = added.find(|prefix| !own.iter().any(|pool| pool.covers(prefix)))?;
-    Some(format!("{outside} is in no prefix pool that has it"))
+    Some(format!("{outside} is not in a prefix pool with that label"))
 }

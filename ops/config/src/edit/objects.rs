@@ -122,7 +122,7 @@ impl NetworkObjects {
             (Some(position), None) => Ok(position),
             (None, _) => Err(EditError::NotFound(format!("subnet {name}"))),
             (Some(one), Some(other)) => Err(EditError::Wrong(format!(
-                "both {} and {} have the name {}; write the prefix",
+                "both {} and {} are named {}; specify the prefix instead",
                 self.key(&self.subnets[one]),
                 self.key(&self.subnets[other]),
                 name.text

@@ -48,7 +48,7 @@ pub struct PrefixPoolEntry {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     pub when: Vec<Keys>,
-    /// The version that was read. If a change has one, it replaces that version only.
+    /// The version that was read. If a change includes it, only that version is replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
 }
@@ -93,7 +93,7 @@ pub(super) fn plan(
             check_version(Some(&old[position]), None, version.as_deref(), &described(name))?;
             if let Some(subnet) = objects.all_subnets().find(|it| it.prefix_pools.contains(name)) {
                 return Err(EditError::Taken(format!(
-                    "subnet {} has the prefix pool {name}; change that subnet first",
+                    "subnet {} uses prefix pool {name}; change that subnet first",
                     objects.key(subnet)
                 )));
             }

@@ -75,9 +75,9 @@ fn check_name(
     let Some(name) = entry.name.as_ref().filter(|_| is_new) else { return Ok(()) };
     let namesakes = objects.subnets.iter().filter(|other| other.name == entry.name);
     match namesakes.map(|other| objects.key(other)).find(|key| key.vpn == objects.key(entry).vpn) {
-        Some(key) => {
-            Err(EditError::Taken(format!("subnet {key} has the name {name}; choose another")))
-        }
+        Some(key) => Err(EditError::Taken(format!(
+            "subnet {key} is already named {name}; choose another name"
+        ))),
         None => Ok(()),
     }
 }
@@ -105,7 +105,7 @@ fn synchronise(
         let known = position.map(|position| &old[position]);
         if known.is_some_and(|known| !known.labels.contains(label)) {
             return Err(EditError::Taken(format!(
-                "subnet {key} does not have the label `{label}`; give it the label, or leave it out"
+                "subnet {key} does not have the label `{label}`; add the label, or omit the subnet"
             )));
         }
         if !entry.labels.contains(label) {
@@ -113,7 +113,7 @@ fn synchronise(
         }
         check_version(known, Some(&entry), entry.version.as_deref(), &subnet(&key))?;
         if let Some(key) = wanted.replace(key) {
-            return Err(EditError::Wrong(format!("subnet {key} stands twice; remove one")));
+            return Err(EditError::Wrong(format!("subnet {key} is listed twice; remove one")));
         }
         plan.set(old, position, entry);
     }

@@ -141,7 +141,7 @@ fn only_changes_of_the_same_subnet_conflict() {
     assert_eq!(objects(&apply(&text, &vlan("10.1.0.0", 1))).subnets[1].vlan, Some(2));
     assert_eq!(
         refusal(&text, &vlan("Lab", 3), None),
-        "subnet Lab was changed or removed meanwhile"
+        "subnet Lab has been changed or removed since it was read"
     );
     let twin = Edit::AddSubnet(entry(json!({"prefix": "10.2.0.0/24"})));
     assert!(refusal(TEXT, &twin, None).contains("10.2.0.0/24 already"));
@@ -208,9 +208,9 @@ fn comments_stay_with_their_pool() {
 #[test]
 fn what_others_depend_on_is_named() {
     let twin = Edit::AddSubnet(entry(json!({"prefix": "10.3.0.0/24", "name": "Lab"})));
-    assert!(refusal(TEXT, &twin, None).starts_with("subnet 10.2.0.0/24 has the name Lab"));
+    assert!(refusal(TEXT, &twin, None).starts_with("subnet 10.2.0.0/24 is already named Lab"));
     let used = Edit::RemoveClass("phones".into(), None);
-    assert!(refusal(TEXT, &used, None).starts_with("a pool of 10.2.0.0/24 is for the class"));
+    assert!(refusal(TEXT, &used, None).starts_with("a pool of 10.2.0.0/24 is restricted to class"));
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn a_synchronisation_touches_only_its_label_and_can_be_repeated() {
     let again = sync(&["10.3.0.0/24"]).apply(&edited.text, Family::Ipv4, None).expect("it fits");
     assert!(again.is_empty() && again.text == edited.text);
     assert!(refusal(TEXT, &sync(&["10.2.0.0/24"]), None).contains("does not have the label"));
-    assert!(refusal(TEXT, &sync(&["10.3.0.0/24"; 2]), None).contains("stands twice"));
+    assert!(refusal(TEXT, &sync(&["10.3.0.0/24"; 2]), None).contains("is listed twice"));
 }
 
 #[test]
@@ -253,15 +253,18 @@ fn a_limited_caller_cannot_reach_other_subnets() {
     check(Edit::RemoveSubnet(name("Lab"), None), "10.2.0.0/24 does not");
     check(Edit::SetPool(name("Lab"), "10.2.0.10-10.2.0.19".into(), None), "10.2.0.0/24 does not");
     check(own(|it| it.labels.clear()), "10.1.0.0/24 does not");
-    check(own(|it| it.network = Some("lab".into())), "shares its link with 10.2.0.0/24");
+    check(own(|it| it.network = Some("lab".into())), "is on the same link as 10.2.0.0/24");
     check(own(|it| drop(it.clients.insert("name_suffix".into(), "a.org".into()))), "DNS");
     check(own(|it| it.reservation.push(entry(json!({"hostname": "wpad"})))), "DNS");
     check(own(|it| it.clients = entry(json!({"dns": {"client_domain": true}}))), "DNS");
     check(own(|it| it.labels.push("south".into())), "other subnets have the label `south`");
     let namesake = json!({"prefix": "10.3.0.0/24", "name": "Lab"});
-    check(Edit::SyncSubnets("north".into(), vec![entry(namesake)]), "has the name Lab");
+    check(
+        Edit::SyncSubnets("north".into(), vec![entry(namesake)]),
+        "another subnet has the name Lab",
+    );
     let in_vpn = json!({"prefix": "10.2.0.0/24", "vpn": "red", "labels": ["north"]});
-    check(Edit::AddSubnet(entry(in_vpn)), "no VPN red");
+    check(Edit::AddSubnet(entry(in_vpn)), "VPN red does not exist");
     check(Edit::RemoveClass("phones".into(), None), "all subnets");
     check(Edit::SetOption("domain-name".into(), None), "all subnets");
 }

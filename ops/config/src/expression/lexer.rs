@@ -43,8 +43,8 @@ impl<'t> Lexer<'t> {
     /// Returns a problem with the present token.
     pub(super) fn fault(&self, reason: &str) -> Fault {
         let found = match &self.token {
-            Token::End => "it ends here".to_owned(),
-            _ => format!("`{}` is not it", &self.text[self.at..self.end]),
+            Token::End => "unexpected end of the expression".to_owned(),
+            _ => format!("unexpected `{}`", &self.text[self.at..self.end]),
         };
         Fault { at: self.at, reason: format!("{reason}; {found}") }
     }
@@ -70,7 +70,7 @@ impl<'t> Lexer<'t> {
         }
         let len = word_len(rest);
         if len == 0 {
-            let reason = format!("`{first}` means nothing here");
+            let reason = format!("unexpected character `{first}`");
             return Err(Fault { at: self.at, reason });
         }
         self.end += len;
@@ -113,7 +113,7 @@ impl<'t> Lexer<'t> {
         loop {
             match octets.get(at..).unwrap_or_default() {
                 [] => {
-                    let reason = format!("this text has no closing {quote}");
+                    let reason = format!("unterminated string: missing {quote}");
                     return Err(Fault { at: self.at, reason });
                 }
                 [octet, ..] if *octet == quote as u8 => break,

@@ -65,7 +65,9 @@ pub(super) fn octets(lexer: &mut Lexer<'_>, kind: Kind) -> Result<Vec<u8>, Fault
 pub(super) fn number(lexer: &mut Lexer<'_>, kind: Kind) -> Result<u32, Fault> {
     let fault = lexer.fault("expected a number or an address");
     if matches!(kind, Kind::Octets | Kind::Text | Kind::Address6) {
-        return Err(lexer.fault("this field has no order; expected `=`, `in` or `starts-with`"));
+        return Err(lexer.fault(
+            "this field cannot be compared with `<` or `>`; expected `=`, `in` or `starts-with`",
+        ));
     }
     match read(lexer, kind) {
         Ok(Literal::Span(first, last)) if first == last => Ok(first),

@@ -50,14 +50,14 @@ pub(super) struct Names<'n> {
 pub(super) fn parse(text: &str, names: Names<'_>) -> Result<Condition, Fault> {
     if text.len() > EXPRESSION_LEN_MAX {
         let reason =
-            format!("{} octets are too many; {EXPRESSION_LEN_MAX} are allowed", text.len());
+            format!("the expression has {} octets; the limit is {EXPRESSION_LEN_MAX}", text.len());
         return Err(Fault { at: 0, reason });
     }
     let mut parser = Parser { lexer: Lexer::new(text)?, names, depth: 0, questions: 0 };
     let tree = parser.any()?;
     match parser.lexer.token() {
         Token::End => Ok(compile(&tree)),
-        _ => Err(parser.lexer.fault("expected `and`, `or` or the end")),
+        _ => Err(parser.lexer.fault("expected `and`, `or` or the end of the expression")),
     }
 }
 
@@ -112,7 +112,7 @@ impl Parser<'_, '_> {
 
     fn one(&mut self) -> Result<Tree, Fault> {
         if self.depth >= EXPRESSION_DEPTH_MAX {
-            let reason = format!("nested too deep; {EXPRESSION_DEPTH_MAX} levels are allowed");
+            let reason = format!("nested too deeply; the limit is {EXPRESSION_DEPTH_MAX} levels");
             return Err(self.lexer.fault(&reason));
         }
         self.depth += 1;
@@ -152,9 +152,7 @@ impl Parser<'_, '_> {
         };
         let known = self.names.classes.iter().position(|class| class.as_bytes() == name);
         let Some(place) = known.and_then(|place| u16::try_from(place).ok()) else {
-            return Err(self
-                .lexer
-                .fault("expected the name of a class that stands before this one"));
+            return Err(self.lexer.fault("expected the name of a class that is defined earlier"));
         };
         self.lexer.step()?;
         self.ask(Question::Member(place))
@@ -276,7 +274,7 @@ impl Parser<'_, '_> {
     fn ask(&mut self, question: Question) -> Result<Tree, Fault> {
         self.questions += 1;
         if self.questions > EXPRESSION_QUESTIONS_MAX {
-            let reason = format!("too many questions; {EXPRESSION_QUESTIONS_MAX} are allowed");
+            let reason = format!("too many comparisons; the limit is {EXPRESSION_QUESTIONS_MAX}");
             return Err(self.lexer.fault(&reason));
         }
         Ok(Tree::Ask(question))

@@ -163,76 +163,80 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "",
         0,
-        "expected a field such as chaddr, option.NAME or relay.NAME, `not`, `exists`, `known`, `member` or `(`; it ends here",
+        "expected a field such as chaddr, option.NAME or relay.NAME, `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
     );
     check(
         "htype",
         5,
-        "expected `=`, `!=`, `<`, `<=`, `>`, `>=`, `in`, `starts-with`, `ends-with` or `contains`; it ends here",
+        "expected `=`, `!=`, `<`, `<=`, `>`, `>=`, `in`, `starts-with`, `ends-with` or `contains`; unexpected end of the expression",
     );
-    check("htype = 1 htype", 10, "expected `and`, `or` or the end; `htype` is not it");
-    check("htype = 'x'", 8, "expected a number; `'x'` is not it");
-    check("htype = 256000000000", 8, "expected a number; `256000000000` is not it");
-    check("chaddr = 7", 9, "expected octets: 00:16:3e, 0x00163e or text in quotes; `7` is not it");
+    check(
+        "htype = 1 htype",
+        10,
+        "expected `and`, `or` or the end of the expression; unexpected `htype`",
+    );
+    check("htype = 'x'", 8, "expected a number; unexpected `'x'`");
+    check("htype = 256000000000", 8, "expected a number; unexpected `256000000000`");
+    check("chaddr = 7", 9, "expected octets: 00:16:3e, 0x00163e or text in quotes; unexpected `7`");
     check(
         "chaddr < 7",
         9,
-        "this field has no order; expected `=`, `in` or `starts-with`; `7` is not it",
+        "this field cannot be compared with `<` or `>`; expected `=`, `in` or `starts-with`; unexpected `7`",
     );
-    check("giaddr = 7", 9, "expected an address, a range of addresses or a prefix; `7` is not it");
-    check("giaddr < 10.0.0.0/8", 9, "expected a number or an address; `10.0.0.0/8` is not it");
+    check("giaddr = 7", 9, "expected an address, a range of addresses or a prefix; unexpected `7`");
+    check("giaddr < 10.0.0.0/8", 9, "expected a number or an address; unexpected `10.0.0.0/8`");
     check(
         "message-type = offer",
         15,
-        "expected discover, request, decline, release, inform or the number of a type; `offer` is not it",
+        "expected discover, request, decline, release, inform or the number of a type; unexpected `offer`",
     );
     check(
         "option.nothing = 1",
         0,
-        "expected option. and the name or number of an option; `option.nothing` is not it",
+        "expected option. and the name or number of an option; unexpected `option.nothing`",
     );
     check(
         "option.255 = 1",
         0,
-        "expected option. and the name or number of an option; `option.255` is not it",
+        "expected option. and the name or number of an option; unexpected `option.255`",
     );
     check(
         "option.43.x = 1",
         0,
-        "expected the number of a sub-option after the option; `option.43.x` is not it",
+        "expected the number of a sub-option after the option; unexpected `option.43.x`",
     );
     check(
         "option.125.x = 1",
         0,
-        "expected an enterprise number after the option; `option.125.x` is not it",
+        "expected an enterprise number after the option; unexpected `option.125.x`",
     );
     check(
         "relay.nothing = 1",
         0,
-        "expected relay. and the name or number of a sub-option of option 82; `relay.nothing` is not it",
+        "expected relay. and the name or number of a sub-option of option 82; unexpected `relay.nothing`",
     );
     check(
         "vendor = 1",
         0,
-        "expected option.NAME, relay.NAME, option6.NAME, relay6.NAME or one of chaddr, htype, hlen, hops, secs, flags, xid, ciaddr, giaddr, sname, file, message-type, subnet, network, duid, link-address; `vendor` is not it",
+        "expected option.NAME, relay.NAME, option6.NAME, relay6.NAME or one of chaddr, htype, hlen, hops, secs, flags, xid, ciaddr, giaddr, sname, file, message-type, subnet, network, duid, link-address; unexpected `vendor`",
     );
-    check("(htype = 1", 10, "expected `and`, `or` or `)`; it ends here");
+    check("(htype = 1", 10, "expected `and`, `or` or `)`; unexpected end of the expression");
     check(
         "member 'third'",
         7,
-        "expected the name of a class that stands before this one; `'third'` is not it",
+        "expected the name of a class that is defined earlier; unexpected `'third'`",
     );
-    check("member first", 7, "expected the name of a class in quotes; `first` is not it");
-    check("chaddr[1-2] = 01", 7, "expected a number of octets; `1-2` is not it");
-    check("chaddr[1] = 01", 8, "expected `..` between two numbers of octets; `]` is not it");
-    check("chaddr in [01:02 03]", 17, "expected `,` or `]`; `03` is not it");
-    check("file = 'x", 7, "this text has no closing '");
+    check("member first", 7, "expected the name of a class in quotes; unexpected `first`");
+    check("chaddr[1-2] = 01", 7, "expected a number of octets; unexpected `1-2`");
+    check("chaddr[1] = 01", 8, "expected `..` between two numbers of octets; unexpected `]`");
+    check("chaddr in [01:02 03]", 17, "expected `,` or `]`; unexpected `03`");
+    check("file = 'x", 7, "unterminated string: missing '");
     check("file = 'x\\n'", 9, "expected \\\\, \\\", \\' or \\x with two digits");
-    check("htype = 1 & hlen = 6", 10, "`&` means nothing here");
+    check("htype = 1 & hlen = 6", 10, "unexpected character `&`");
     check(
         "option.60 starts-with 7",
         22,
-        "expected octets: text in quotes, 0x0102ff or 01:02:ff; `7` is not it",
+        "expected octets: text in quotes, 0x0102ff or 01:02:ff; unexpected `7`",
     );
 }
 
@@ -244,12 +248,12 @@ fn depth_length_and_number_of_questions_are_bounded() {
     };
     let nested = |levels: usize| format!("{}htype = 1{}", "(".repeat(levels), ")".repeat(levels));
     assert!(read(&nested(EXPRESSION_DEPTH_MAX - 1)).is_ok());
-    fails(&nested(EXPRESSION_DEPTH_MAX), "nested too deep");
-    fails(&"not ".repeat(100_000 / 8), "nested too deep");
+    fails(&nested(EXPRESSION_DEPTH_MAX), "nested too deeply");
+    fails(&"not ".repeat(100_000 / 8), "nested too deeply");
     let row = |questions: usize| vec!["htype = 1"; questions].join(" or ");
     assert!(read(&row(EXPRESSION_QUESTIONS_MAX)).is_ok());
-    fails(&row(EXPRESSION_QUESTIONS_MAX + 1), "too many questions");
-    fails(&" ".repeat(EXPRESSION_LEN_MAX + 1), "octets are too many");
+    fails(&row(EXPRESSION_QUESTIONS_MAX + 1), "too many comparisons");
+    fails(&" ".repeat(EXPRESSION_LEN_MAX + 1), "octets; the limit");
 }
 
 const PIECES: &[&str] = &[

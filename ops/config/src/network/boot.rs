@@ -45,9 +45,9 @@ impl BootKeys {
         let given: u8 = given.map(|((_, field), _)| field).sum();
         let field = |name: &str| match FIELDS.iter().find(|(known, _)| *known == name) {
             Some((_, field)) if given & field == 0 => Ok(*field),
-            Some(_) => Err(format!("`{name}` has a value, too; remove one of them")),
+            Some(_) => Err(format!("`{name}` also has a value; remove one of them")),
             None => Err(format!(
-                "`{name}` is no field; write {}",
+                "`{name}` is not a valid field; use {}",
                 FIELDS.map(|(name, _)| name).join(", ")
             )),
         };

@@ -23,22 +23,24 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
         let Some(class) = read_one(&item, known, cluster.lease.fits_default()) else { continue };
         questions += class.condition.steps.len();
         if names.contains(&class.name) {
-            item.fail(format!("{} is the name of another class; choose another", class.name));
+            item.fail(format!(
+                "another class is already named {}; choose a different name",
+                class.name
+            ));
         } else if let Some(twin) = classes.iter().find(|known| {
             known.limit_numbers().any(|it| class.limit_numbers().any(|own| own == it))
         }) {
             item.fail(format!(
-                "{} and {} cannot be told apart by the number that follows from their names; give one \
-                 another name",
+                "the names {} and {} have the same hash; rename one of them",
                 class.name, twin.name
             ));
         } else if classes.len() >= CLASSES_MAX {
-            item.fail(format!("is one class too many; {CLASSES_MAX} are allowed"));
+            item.fail(format!("too many classes; the limit is {CLASSES_MAX}"));
             break;
         } else if questions > CLASS_QUESTIONS_MAX {
             item.fail(format!(
-                "makes it more than {CLASS_QUESTIONS_MAX} questions in all classes; lists are one \
-                 question each"
+                "all classes together have more than {CLASS_QUESTIONS_MAX} comparisons; a list \
+                 counts as one"
             ));
             break;
         } else {
@@ -52,7 +54,7 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
 fn read_one(item: &ConfigValue<'_>, names: Names<'_>, fits_default: bool) -> Option<Class> {
     let mut section = item.section()?;
     let name = section
-        .need("name", "write the name that pools and other classes use")
+        .need("name", "specify the name by which pools and other classes refer to it")
         .and_then(|item| item.text().map(str::to_owned));
     let family = take_family(&mut section);
     let names = Names { family, ..names };
@@ -105,14 +107,14 @@ fn take_family(section: &mut Section<'_>) -> ClassFamily {
             | "prefixes_per_line"
                 if !family.has_ipv6() =>
             {
-                "only DHCPv6 clients; add family = \"all\" or \"ipv6\""
+                "applies only to DHCPv6 clients; add family = \"all\" or \"ipv6\""
             }
             _ if family.has_ipv4() => continue,
-            "options" | "boot" => "only DHCPv4 clients; write options6",
-            "lease" => "only DHCPv4 clients; write lease6",
-            "addresses" => "only DHCPv4 clients; write addresses6 or prefixes",
+            "options" | "boot" => "applies only to DHCPv4 clients; use options6",
+            "lease" => "applies only to DHCPv4 clients; use lease6",
+            "addresses" => "applies only to DHCPv4 clients; use addresses6 or prefixes",
             "addresses_per_remote_id" | "addresses_per_circuit_id" => {
-                "only DHCPv4 clients; write addresses_per_line or prefixes_per_line"
+                "applies only to DHCPv4 clients; use addresses_per_line or prefixes_per_line"
             }
             _ => continue,
         };

@@ -177,7 +177,7 @@ fn addresses_up_to(section: &mut Section<'_>, key: &'static str, max: u64) -> Op
 
 /// Checks a domain name such as "example.net". An empty one means that there is none.
 fn domain_name(text: &str) -> Result<String, String> {
-    let wrong = || format!("`{text}` is not a name of DNS; write for example \"example.net\"");
+    let wrong = || format!("`{text}` is not a DNS name; for example, \"example.net\"");
     // Escapes belong to the text form, and the suffix is used label by label.
     if text.contains('\\') || !text.is_ascii() {
         return Err(wrong());
@@ -190,7 +190,7 @@ fn domain_name(text: &str) -> Result<String, String> {
 
 fn option_code(text: &str) -> Result<u8, String> {
     let code = OptionCode::by_name(text).map(|code| code.0).or_else(|| text.parse().ok());
-    code.ok_or_else(|| format!("`{text}` is no option; write for example \"routers\" or \"224\""))
+    code.ok_or_else(|| format!("`{text}` is not an option; for example, \"routers\" or \"224\""))
 }
 
 fn bootp(text: &str) -> Result<BootpService, String> {
@@ -198,7 +198,9 @@ fn bootp(text: &str) -> Result<BootpService, String> {
         "no" => Ok(BootpService::Refused),
         "reserved" => Ok(BootpService::Reserved),
         "automatic" => Ok(BootpService::Automatic),
-        _ => Err(format!("`{text}` is unknown; write \"no\", \"reserved\" or \"automatic\"")),
+        _ => {
+            Err(format!("`{text}` is not a valid value; use \"no\", \"reserved\" or \"automatic\""))
+        }
     }
 }
 
@@ -207,7 +209,7 @@ fn authoritative(text: &str) -> Result<Authoritative, String> {
         "no" => Ok(Authoritative::Nothing),
         "link" => Ok(Authoritative::Link),
         "clients" => Ok(Authoritative::Clients),
-        _ => Err(format!("`{text}` is unknown; write \"no\", \"link\" or \"clients\"")),
+        _ => Err(format!("`{text}` is not a valid value; use \"no\", \"link\" or \"clients\"")),
     }
 }
 

@@ -48,15 +48,15 @@ pub(super) fn read_list<T>(
     for item in list.map(|item| item.items()).unwrap_or_default() {
         if all.len() + outer.len() >= CONDITIONALS_MAX {
             item.fail(format!(
-                "is one too many; a level may have {}, with those of the levels around it. Join \
-                 those that set the same",
+                "exceeds the limit of {} per scope, including enclosing scopes; merge entries \
+                 that set the same values",
                 CONDITIONALS_MAX
             ));
             break;
         }
         let Some(mut when) = item.section() else { continue };
         let condition = when
-            .need("match", "write the expression that selects its clients")
+            .need("match", "specify the expression that selects its clients")
             .and_then(|item| classes::condition(&item, names));
         all.push(read_one(condition.unwrap_or_default(), &mut when));
         when.finish();
@@ -137,9 +137,9 @@ mod tests {
             let error = network("network.toml", text).expect_err("it is wrong").to_string();
             assert!(error.contains(expected), "{error}");
         };
-        check("[[when]]\nboot.file = 'a'", "write the expression");
-        check(&"[[when]]\nmatch = 'known'\n".repeat(65), "when[64]: is one too many");
-        check("[boot]\nwithout = ['name']", "`name` is no field");
-        check("[boot]\nfile = 'a'\nwithout = ['file']", "has a value, too");
+        check("[[when]]\nboot.file = 'a'", "specify the expression");
+        check(&"[[when]]\nmatch = 'known'\n".repeat(65), "when[64]: exceeds the limit of");
+        check("[boot]\nwithout = ['name']", "`name` is not a valid field");
+        check("[boot]\nfile = 'a'\nwithout = ['file']", "also has a value");
     }
 }

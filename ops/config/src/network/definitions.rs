@@ -92,11 +92,14 @@ impl Definitions {
         if new.space == Space::Options {
             let code = OptionCode(new.code);
             if let Some(known) = code.name().filter(|_| !code.is_private_for_clients()) {
-                item.fail(format!("option {} is known as {known}; use that name", new.code));
+                item.fail(format!("option {} is predefined as {known}; use that name", new.code));
                 return false;
             }
             if OptionCode::by_name(&new.name).is_some() {
-                item.fail(format!("{} is the name of another option; choose another", new.name));
+                item.fail(format!(
+                    "another option is already named {}; choose a different name",
+                    new.name
+                ));
                 return false;
             }
         }
@@ -107,16 +110,16 @@ impl Definitions {
 fn read(item: &ConfigValue<'_>) -> Option<Definition> {
     let mut section = item.section()?;
     let name = take_name(&mut section);
-    let code = section.need("code", "write the number of the option, 1 to 254");
+    let code = section.need("code", "specify the option code, 1 to 254");
     let format = section
-        .need("format", "write for example \"text\" or \"addresses\"")
+        .need("format", "for example, \"text\" or \"addresses\"")
         .and_then(|item| item.parse(format));
     let enterprise = section.take("enterprise");
     let vendor = section.take("vendor").and_then(|item| item.boolean()).unwrap_or_default();
     section.finish();
     let space = match enterprise {
         Some(item) if vendor => {
-            item.fail("option 43 has no enterprise numbers; write vendor or enterprise, not both");
+            item.fail("option 43 has no enterprise numbers; set vendor or enterprise, not both");
             return None;
         }
         // The upper bound has 32 bits.
@@ -133,16 +136,18 @@ pub(super) fn format(text: &str) -> Result<Format, String> {
     let found = FORMATS.iter().find(|(name, _)| *name == text).map(|(_, format)| *format);
     found.ok_or_else(|| {
         let known: Vec<&str> = FORMATS.iter().map(|(name, _)| *name).collect();
-        format!("`{text}` is not a format; the formats are {}", known.join(", "))
+        format!("`{text}` is not a valid format; use one of {}", known.join(", "))
     })
 }
 
 pub(super) fn take_name(section: &mut Section<'_>) -> Option<String> {
-    section.need("name", "write the name that tables of options use").and_then(|item| {
+    section.need("name", "specify the name to use in option tables").and_then(|item| {
         let name = item.text()?;
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         if !name.starts_with(|c: char| c.is_ascii_lowercase()) || !name.chars().all(plain) {
-            item.fail("must be lower case letters, digits and hyphens, a letter first");
+            item.fail(
+                "must consist of lowercase letters, digits and hyphens, and begin with a letter",
+            );
             return None;
         }
         Some(name.to_owned())

@@ -71,7 +71,7 @@ mod tests {
         check("vlan = 4095", "subnet[0].vlan");
         check("name = ''", "subnet[0].name: must be one line");
         check("note = \"\\u001b[2J\"", "no control characters");
-        check("labels = ['a b']", "`a b` is no label");
-        check("labels = ['a', 'a']", "`a` stands twice");
+        check("labels = ['a b']", "`a b` is not a valid label");
+        check("labels = ['a', 'a']", "`a` is listed twice");
     }
 }

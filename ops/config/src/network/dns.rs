@@ -37,7 +37,7 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         settings.conflict_retry_seconds = seconds;
     }
     let names = read_keys(section.take("key"), &mut settings);
-    let zones = section.need("zone", "write [[dns.zone]] with name and servers");
+    let zones = section.need("zone", "add [[dns.zone]] with name and servers");
     let mut seen: Vec<(DnsZone, ConfigValue<'_>)> = Vec::new();
     for item in zones.map(|zones| zones.items()).unwrap_or_default() {
         let Some((zone, classless)) = read_zone(&item, &names, vpns) else { continue };
@@ -51,7 +51,7 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
         let labels = zone.name.strip_suffix(IP6_ARPA).unwrap_or_default();
         if labels.len() >= 64 || !labels.chunks(2).all(is_nibble) {
             item.fail(
-                "covers no IPv6 prefix; write its digits in reverse, for example \
+                "does not cover an IPv6 prefix; list the digits in reverse order, such as \
                  \"8.b.d.0.1.0.0.2.ip6.arpa\" for 2001:db8::/32",
             );
         }
@@ -75,8 +75,8 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
                 settings.reverse.push((prefix, DnsZone { is_classless, ..zone }));
             }
             None => item.fail(
-                "covers no addresses as whole octets; write for example \
-                 \"2.0.192.in-addr.arpa\", or name its addresses with `prefix`",
+                "does not end on an octet boundary; use a name such as \"2.0.192.in-addr.arpa\", \
+                 or set `prefix`",
             ),
         }
     }
@@ -90,13 +90,13 @@ pub(super) fn read<'a>(mut section: Section<'a>, vpns: &Vpns<'a>) -> DnsSettings
 /// need different servers, or different keys for views at the same server.
 fn clash(zone: &DnsZone, known: &DnsZone, place: &str) -> Option<String> {
     if zone.vpn == known.vpn {
-        return Some(format!("is the same zone as {place}; join the two"));
+        return Some(format!("is the same zone as {place}; merge them"));
     }
     let both = zone.servers.iter().find(|server| known.servers.contains(server));
     both.filter(|_| zone.key == known.key).map(|server| {
         format!(
-            "is the same zone at {server} as {place}, but of another VPN; give each VPN its own \
-             server, or its own key and view there"
+            "is the same zone on {server} as {place}, but in another VPN; use a separate DNS \
+             server for each VPN, or a separate key and view"
         )
     })
 }
@@ -105,13 +105,15 @@ fn clash(zone: &DnsZone, known: &DnsZone, place: &str) -> Option<String> {
 fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) -> Vec<Octets> {
     for item in list.map(|list| list.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
-        let name = section.need("name", "write it as the server knows it");
+        let name =
+            section.need("name", "specify the key name that is configured on the DNS server");
         let name = name.and_then(|item| item.parse(wire_name));
         let algorithm = match section.take("algorithm") {
             Some(item) => item.parse(algorithm),
             None => Some(DnsKeyAlgorithm::HmacSha256),
         };
-        let secret = section.need("secret", "write it in base64, as tsig-keygen prints it");
+        let secret =
+            section.need("secret", "specify the secret in base64, as printed by tsig-keygen");
         // The message does not have the text, which may be most of a secret.
         let secret = secret.and_then(|item| {
             item.parse(|text| {
@@ -124,7 +126,7 @@ fn read_keys(list: Option<ConfigValue<'_>>, settings: &mut DnsSettings) -> Vec<O
             continue;
         };
         if settings.keys.iter().any(|known| known.name == name) {
-            item.fail("this name has a key already; remove one");
+            item.fail("a key with this name already exists; remove one");
             continue;
         }
         settings.keys.push(DnsKey { name, algorithm, secret });
@@ -139,12 +141,12 @@ fn read_zone<'a>(
     vpns: &Vpns<'a>,
 ) -> Option<(DnsZone, Option<Prefix>)> {
     let mut section = item.section()?;
-    let name = section.need("name", "write for example name = \"example.net\"");
+    let name = section.need("name", "for example, name = \"example.net\"");
     let name = name.and_then(|item| item.parse(wire_name));
-    let servers = section.need("servers", "write for example servers = [\"192.0.2.53\"]");
+    let servers = section.need("servers", "for example, servers = [\"192.0.2.53\"]");
     let servers = servers.map(|item| {
         if item.items().is_empty() {
-            item.fail("names no server");
+            item.fail("must list at least one server");
         }
         item.parse_each(server)
     });
@@ -163,7 +165,7 @@ fn read_zone<'a>(
     let prefix = section.take("prefix").map(|item| {
         item.parse(|text| match value::prefix(text)? {
             prefix if prefix.len >= 24 => Ok(prefix),
-            _ => Err("has more than 256 addresses; write one zone for each /24".to_owned()),
+            _ => Err("has more than 256 addresses; define one zone for each /24".to_owned()),
         })
     });
     section.finish();
@@ -185,13 +187,15 @@ fn take_over(text: &str) -> Result<TakeOver, String> {
         "dhcpd" => Ok(TakeOver::Dhcpd),
         "unowned" => Ok(TakeOver::Unowned),
         "all" => Ok(TakeOver::All),
-        _ => Err(format!("`{text}` is unknown; write \"no\", \"dhcpd\", \"unowned\" or \"all\"")),
+        _ => Err(format!(
+            "`{text}` is not a valid value; use \"no\", \"dhcpd\", \"unowned\" or \"all\""
+        )),
     }
 }
 
 /// Returns a domain name in canonical wire format.
 fn wire_name(text: &str) -> Result<Octets, String> {
-    let wrong = || format!("`{text}` is not a name of DNS; write for example \"example.net\"");
+    let wrong = || format!("`{text}` is not a DNS name; for example, \"example.net\"");
     if text.contains('\\') || !text.is_ascii() || text.trim_end_matches('.').is_empty() {
         return Err(wrong());
     }
@@ -203,14 +207,14 @@ fn wire_name(text: &str) -> Result<Octets, String> {
 fn server(text: &str) -> Result<SocketAddr, String> {
     let address = text.parse::<IpAddr>().map(|address| SocketAddr::new(address, DNS_PORT));
     address.or_else(|_| text.parse()).map_err(|_| {
-        format!("`{text}` is not an address; write for example \"192.0.2.53\" or \"192.0.2.53:53\"")
+        format!("`{text}` is not an address; for example, \"192.0.2.53\" or \"192.0.2.53:53\"")
     })
 }
 
 fn algorithm(text: &str) -> Result<DnsKeyAlgorithm, String> {
     DnsKeyAlgorithm::ALL.into_iter().find(|known| known.as_str() == text).ok_or_else(|| {
         let known = DnsKeyAlgorithm::ALL.map(DnsKeyAlgorithm::as_str).join(", ");
-        format!("`{text}` is not an algorithm; the algorithms are {known}")
+        format!("`{text}` is not a supported algorithm; use one of {known}")
     })
 }
 

@@ -89,11 +89,11 @@ fn refuse_assigned_type(number: &Number<'_>, by_requestor: bool) {
     match is_lease_query {
         true if by_requestor => {}
         true => item.fail(
-            "10 is DHCPLEASEQUERY of RFC 4388 too; write the dialect of those who send the \
-             draft's as [[leasequery.requestor]], or choose another",
+            "10 is also DHCPLEASEQUERY in RFC 4388; set the dialect of draft requestors in \
+             [[leasequery.requestor]], or choose another number",
         ),
         false => item.fail(format!(
-            "{} is assigned to another message type ({assigned:?}); choose 19 or above, or write \
+            "{} is assigned to another message type ({assigned:?}); choose 19 or above, or set \
              force = true",
             number.value
         )),
@@ -110,7 +110,8 @@ fn refuse_assigned_option(number: &Number<'_>) {
     };
     if own != Some(OptionCode(number.value)) && !PRIVATE_OPTIONS.contains(&number.value) {
         item.fail(format!(
-            "option {} is IANA's to assign; choose one of 224 to 254, or write force = true",
+            "option {} is in the range that IANA assigns; choose one from 224 to 254, or set \
+             force = true",
             number.value
         ));
     }
@@ -124,7 +125,7 @@ fn set_flag(item: &ConfigValue<'_>, forced: bool, flag: &mut u16) {
         return;
     }
     if *flag & FLAG_BROADCAST != 0 {
-        item.fail("holds the BROADCAST bit, 0x8000; the usual value is 0x4000");
+        item.fail("includes the BROADCAST bit, 0x8000; the usual value is 0x4000");
     } else if flag.count_ones() != 1 {
         item.fail("must be one bit; the usual value is 0x4000");
     }

@@ -18,7 +18,7 @@ pub(super) fn read(list: Option<ConfigValue<'_>>) -> Vec<Hook> {
     let mut hooks: Vec<Hook> = Vec::new();
     for item in list.items() {
         let Some(mut section) = item.section() else { continue };
-        let url = section.need("url", "write for example url = \"https://crm.example/dhcp\"");
+        let url = section.need("url", "for example, url = \"https://crm.example/dhcp\"");
         let url = url.and_then(|item| item.parse(url_text));
         let secret = section.take("secret").and_then(|item| item.parse(secret));
         let events = section.take("events").map(|item| item.items()).unwrap_or_default();
@@ -26,12 +26,12 @@ pub(super) fn read(list: Option<ConfigValue<'_>>) -> Vec<Hook> {
         section.finish();
         let Some(url) = url else { continue };
         if hooks.iter().any(|known| known.url == url) {
-            item.fail(format!("{url} is here twice; list all events in one [[hook]]"));
+            item.fail(format!("{url} is listed twice; put all its events in one [[hook]]"));
         }
         hooks.push(Hook { url, secret: secret.unwrap_or_default(), events });
     }
     if hooks.len() > HOOKS_LEN_MAX {
-        list.fail(format!("there are {} hooks; at most {HOOKS_LEN_MAX} are served", hooks.len()));
+        list.fail(format!("there are {} hooks; the limit is {HOOKS_LEN_MAX}", hooks.len()));
     }
     hooks
 }
@@ -42,7 +42,7 @@ fn url_text(text: &str) -> Result<String, String> {
     });
     match is_whole {
         true => Ok(text.to_owned()),
-        false => Err(format!("`{text}` is no URL such as https://crm.example/dhcp")),
+        false => Err(format!("`{text}` is not a URL such as https://crm.example/dhcp")),
     }
 }
 
@@ -50,10 +50,9 @@ fn secret(text: &str) -> Result<Octets, String> {
     refuse_hidden(text)?;
     let octets =
         text.strip_prefix(SECRET_PREFIX).and_then(|text| BASE64_STANDARD.decode(text).ok());
-    octets
-        .filter(|octets| SECRET_LEN.contains(&octets.len()))
-        .map(Octets::from)
-        .ok_or_else(|| "write `whsec_` and then what `openssl rand -base64 32` prints".to_owned())
+    octets.filter(|octets| SECRET_LEN.contains(&octets.len())).map(Octets::from).ok_or_else(|| {
+        "use `whsec_` followed by the output of `openssl rand -base64 32`".to_owned()
+    })
 }
 
 /// Reads the kind of an event.
@@ -64,6 +63,6 @@ pub fn event_kind(text: &str) -> Result<EventKind, String> {
     let kind = EventKind::ALL.into_iter().find(|kind| kind.as_str() == text);
     kind.ok_or_else(|| {
         let known: Vec<&str> = EventKind::ALL.iter().map(|kind| kind.as_str()).collect();
-        format!("`{text}` is no kind of event; the kinds are {}", known.join(", "))
+        format!("`{text}` is not an event type; use one of {}", known.join(", "))
     })
 }

@@ -148,14 +148,14 @@ pub(super) fn networks<'a>(
     for item in root.take("network").map(|item| item.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
         let name = section
-            .need("name", "write the name that its subnets give as their network")
+            .need("name", "specify the name that its subnets have in `network`")
             .and_then(|item| item.text());
         let ipv6 = Rc::new(cluster.ipv6.of_network(&mut section, cluster.names()));
         let layer = Layer { ipv6, ..cluster.with(&mut section) };
         section.finish();
         let Some(name) = name else { continue };
         if let Some(first) = networks.get(name) {
-            item.fail(format!("{name} is already described by {}; join the two", first.item.path));
+            item.fail(format!("{name} is already defined by {}; merge them", first.item.path));
             continue;
         }
         networks.insert(name, NetworkKeys { item, layer });
@@ -172,13 +172,16 @@ pub(super) fn vendor_classes(
     for item in root.take("vendor_class").map(|item| item.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
         let identifier = section
-            .need("identifier", "write option 60 of its clients, as they send it")
+            .need(
+                "identifier",
+                "specify the vendor class identifier (option 60) exactly as the clients send it",
+            )
             .and_then(|item| item.parse(value::identifier));
         let options = section.section("options").map(|keys| options::read(&keys, definitions));
         section.finish();
         let Some(identifier) = identifier else { continue };
         if classes.iter().any(|known| known.identifier == identifier) {
-            item.fail("this identifier has a class already; join the two");
+            item.fail("a class for this identifier already exists; merge them");
             continue;
         }
         classes.push(VendorClass { identifier, options: options.unwrap_or_default() });
@@ -195,7 +198,7 @@ pub(super) fn check_used(networks: &BTreeMap<&str, NetworkKeys<'_>>, settings: &
     for (name, network) in networks {
         if !used.contains(name) {
             network.item.fail(format!(
-                "no subnet says network = \"{name}\"; correct one of the names or remove it"
+                "no subnet has network = \"{name}\"; correct the name or remove this entry"
             ));
         }
     }

@@ -150,13 +150,13 @@ impl<'a> LeaseKeys<'a> {
 pub(super) fn misordered(renew: LeasePart, rebind: LeasePart) -> Option<&'static str> {
     match (renew, rebind) {
         (LeasePart::Permille(renew), LeasePart::Permille(rebind)) if renew >= rebind => {
-            Some("renew must be below rebind; usual are 0.5 and 0.875")
+            Some("renew must be less than rebind; typical values are 0.5 and 0.875")
         }
         (LeasePart::Seconds(renew), LeasePart::Seconds(rebind)) if renew >= rebind => {
-            Some("renew must be below rebind; usual are half and 7/8 of the lease time")
+            Some("renew must be less than rebind; typical values are 1/2 and 7/8 of the lease time")
         }
         (LeasePart::Permille(_), LeasePart::Seconds(_)) => {
-            Some("rebind is a duration, so renew must be one too; write for example \"30m\"")
+            Some("rebind is a duration, so renew must be one too; for example, \"30m\"")
         }
         _ => None,
     }

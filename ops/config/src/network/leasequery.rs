@@ -37,7 +37,7 @@ pub(super) fn read(mut section: Section<'_>, network: &Settings) -> LeasequerySe
         settings.authentication_required = required.boolean().unwrap_or_default();
         if settings.authentication_required && settings.secrets.is_empty() {
             required
-                .fail("no requestor could send a query; add at least one [[leasequery.secret]]");
+                .fail("no requestor could authenticate; add at least one [[leasequery.secret]]");
         }
     }
     if let Some(numbers) = section.section("numbers") {
@@ -55,8 +55,8 @@ fn requestor_prefix(item: &ConfigValue<'_>, subnets: &[Subnet]) -> Option<Prefix
     let mut pools = global.flat_map(|subnet| &subnet.pools);
     if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
         item.warn(format!(
-            "{prefix} has addresses of the pool {pool}, so clients can ask for the MAC address, \
-             line and host name of everybody; write only the addresses of requestors, such as \
+            "{prefix} overlaps pool {pool}, so clients could query the MAC address, line and host \
+             name of any subscriber; list only the addresses of requestors, such as \
              \"192.0.2.1/32\""
         ));
     }
@@ -77,8 +77,8 @@ fn requestor_prefix6(item: &ConfigValue<'_>, network: &Settings6) -> Option<Pref
         .chain(delegated.flat_map(|pool| &pool.ranges));
     if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
         item.warn(format!(
-            "{prefix} has addresses of the pool {pool}, so clients can ask for the DUID and line \
-             of everybody; write only the addresses of requestors, and exclude them from pools"
+            "{prefix} overlaps pool {pool}, so clients could query the DUID and line of any \
+             subscriber; list only the addresses of requestors, and exclude them from pools"
         ));
     }
     Some(prefix)
@@ -113,7 +113,7 @@ fn dialect(text: &str) -> Result<LeasequeryDialect, String> {
     match text {
         "rfc" => Ok(LeasequeryDialect::Rfc),
         "draft" => Ok(LeasequeryDialect::Draft),
-        _ => Err(format!("`{text}` is not a dialect; write \"rfc\" or \"draft\"")),
+        _ => Err(format!("`{text}` is not a dialect; use \"rfc\" or \"draft\"")),
     }
 }
 
@@ -121,7 +121,7 @@ fn read_dialects(section: &mut Section<'_>, settings: &mut LeasequerySettings) {
     let Some(item) = section.take("dialects") else { return };
     let dialects = item.parse_each(dialect);
     if item.items().is_empty() {
-        item.fail("names no dialect; write \"rfc\", \"draft\" or both, or remove [leasequery]");
+        item.fail("is empty; list \"rfc\", \"draft\" or both, or remove [leasequery]");
     }
     settings.rfc = dialects.contains(&LeasequeryDialect::Rfc);
     settings.draft = dialects.contains(&LeasequeryDialect::Draft);
@@ -160,7 +160,7 @@ fn permitted_options(item: &ConfigValue<'_>) -> Option<Vec<u8>> {
         let by_number = text.parse().ok().filter(|code| (1..=254).contains(code));
         let code = by_number.or_else(|| OptionCode::by_name(text).map(|code| code.0));
         if code.is_none() {
-            item.fail(format!("`{text}` is no option; write its name, or its number (1 to 254)"));
+            item.fail(format!("`{text}` is not an option; use its name or its code (1 to 254)"));
         }
         code
     };
@@ -175,7 +175,8 @@ fn read_active(mut section: Section<'_>) -> ActiveLeasequerySettings {
     set(&mut active.enabled, flag(&mut section, "enabled"));
     set(&mut active.insecure, flag(&mut section, "insecure"));
     if active.insecure && !active.enabled {
-        section.fail("insecure", "has no effect without enabled = true; add that or remove this");
+        section
+            .fail("insecure", "has no effect without enabled = true; enable it or remove this key");
     }
     set(&mut active.idle_timeout_seconds, seconds(&mut section, "idle_timeout"));
     set(&mut active.send_timeout_seconds, seconds(&mut section, "send_timeout"));
@@ -189,7 +190,7 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
     let mut secrets = Vec::new();
     for item in list.map(|list| list.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
-        let id = section.need("id", "write the secret ID, a number that the requestor sends");
+        let id = section.need("id", "specify the secret ID, a number that the requestor sends");
         let id = id.and_then(|id| id.integer(0..=u32::MAX.into()));
         let protocol = section
             .need("protocol", "write \"delayed\" (HMAC-MD5) or \"token\"")
@@ -202,7 +203,7 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
         // The upper bound has 32 bits.
         let id = id as u32;
         if let Some(first) = seen.get(&id) {
-            item.fail(format!("secret ID {id} is already that of {}; remove one", first.path));
+            item.fail(format!("secret ID {id} is already used by {}; remove one", first.path));
             continue;
         }
         seen.insert(id, item);
@@ -215,7 +216,7 @@ fn protocol(text: &str) -> Result<AuthenticationProtocol, String> {
     match text {
         "token" => Ok(AuthenticationProtocol::ConfigurationToken),
         "delayed" => Ok(AuthenticationProtocol::Delayed),
-        _ => Err(format!("`{text}` is not a protocol; write \"token\" or \"delayed\"")),
+        _ => Err(format!("`{text}` is not a protocol; use \"token\" or \"delayed\"")),
     }
 }
 
@@ -223,7 +224,8 @@ fn protocol(text: &str) -> Result<AuthenticationProtocol, String> {
 fn secret(text: &str) -> Result<replication_ledger::Octets, String> {
     refuse_hidden(text)?;
     value::identifier(text).map_err(|_| {
-        "is empty or not hexadecimal after \"0x\"; write text, or digits in pairs".to_owned()
+        "is empty, or not hexadecimal after \"0x\"; use text or an even number of hex digits"
+            .to_owned()
     })
 }
 
@@ -248,7 +250,7 @@ fn read_requestors(
             settings.requestors.push(requestor);
         }
         if let Some(first) = places.insert(prefix.clone(), item.path.clone()) {
-            item.fail(format!("{prefix} is already that of {first}; join the two"));
+            item.fail(format!("{prefix} is already used by {first}; merge them"));
         }
     }
 }
@@ -267,7 +269,7 @@ fn read_requestor(
     subnets: &[Subnet],
 ) -> Option<RequestorSettings> {
     let prefix = section
-        .need("prefix", "write for example prefix = \"192.0.2.7/32\"")
+        .need("prefix", "for example, prefix = \"192.0.2.7/32\"")
         .and_then(|item| requestor_prefix(&item, subnets));
     let spoken = section.take("dialect").and_then(|item| {
         let dialect = item.parse(dialect)?;
@@ -296,7 +298,7 @@ fn read_requestor(
 fn take_queries(section: &mut Section<'_>) -> Option<Vec<LeasequeryKind>> {
     section.take("queries").map(|item| {
         if item.items().is_empty() {
-            item.fail("names no query; remove it to permit all");
+            item.fail("is empty; remove it to permit all query types");
         }
         item.parse_each(query)
     })
@@ -306,7 +308,7 @@ fn take_certificate_name(section: &mut Section<'_>) -> Option<String> {
     section.take("certificate_name").and_then(|item| {
         let name = item.text()?;
         if name.is_empty() {
-            item.fail("must not be empty; remove it to take any name");
+            item.fail("must not be empty; remove it to accept any name");
         }
         Some(name.to_owned())
     })
@@ -324,7 +326,7 @@ fn query(text: &str) -> Result<LeasequeryKind, String> {
     ];
     ALL.into_iter().find(|kind| kind.as_str() == text).ok_or_else(|| {
         let known: Vec<&str> = ALL.iter().map(|kind| kind.as_str()).collect();
-        format!("`{text}` is not a query; the queries are {}", known.join(", "))
+        format!("`{text}` is not a query type; use one of {}", known.join(", "))
     })
 }
 

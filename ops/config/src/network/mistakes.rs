@@ -44,8 +44,8 @@ pub(super) fn warn(drafts: &[SubnetDraft<'_>], settings: &Settings) {
         }
         match (routers(own).next(), routes) {
             (Some(router), Some(routes)) if !has_default_route(routes) => draft.item.warn(format!(
-                "clients that get classless-static-routes ignore routers, so those of {} have no \
-                 default route; add \"0.0.0.0/0 {router}\" to the routes",
+                "clients that receive classless-static-routes ignore routers, so clients of {} \
+                 have no default route; add \"0.0.0.0/0 {router}\" to the routes",
                 draft.prefix
             )),
             (None, None) if own.is_empty() && !classes_have_routers => {
@@ -86,8 +86,8 @@ fn warn_if_in_pool(draft: &SubnetDraft<'_>, what: &str, address: Ipv4Addr) {
         && !is_reserved()
     {
         item.warn(format!(
-            "{pool} has the {what} {address}, which no client gets; write exclude = \
-             [\"{address}\"], and exclude other devices with fixed addresses, too"
+            "{pool} includes the {what} {address}, which is never assigned; add exclude = \
+             [\"{address}\"], and also exclude other devices with static addresses"
         ));
     }
 }
@@ -118,7 +118,7 @@ mod tests {
         check(&router("10.3.0.1"), "10.3.0.1 is outside 10.30.0.0/24", &good);
         check(&in_pool, exclude, &format!("{in_pool}{exclude}"));
         let relay = format!("{good}relays = [\"10.30.0.2\"]\n");
-        check(&relay, "has the relay agent 10.30.0.2", &format!("{relay}{exclude}"));
+        check(&relay, "includes the relay agent 10.30.0.2", &format!("{relay}{exclude}"));
         let routes = |more| {
             format!("{good}options.classless-static-routes = [\"172.20.0.0/16 10.30.0.1\"{more}]")
         };

@@ -190,7 +190,7 @@ fn read_cluster(mut cluster: Section<'_>, settings: &mut Settings) {
     {
         match u16::try_from(seconds) {
             Ok(seconds) => settings.takeover_secs = seconds,
-            Err(_) => item.fail("is compared with a field of 16 bits; write at most \"18h\""),
+            Err(_) => item.fail("must fit the 16-bit `secs` field; use at most \"18h\""),
         }
     }
     if let Some(order) = cluster.take("auto_partner_down").and_then(old_names::partner_down_table) {
@@ -219,7 +219,7 @@ fn network_of_any_family(text: &str) -> Result<replication_ledger::Prefix6, Stri
         Ok(IpNet::V6(network)) => (network.addr(), network.prefix_len()),
         Err(_) => {
             return Err(format!(
-                "`{text}` is not an address or a network; write for example \"10.30.0.1\" or \
+                "`{text}` is not an address or a network; for example, \"10.30.0.1\" or \
                  \"2001:db8::/48\""
             ));
         }
@@ -229,12 +229,14 @@ fn network_of_any_family(text: &str) -> Result<replication_ledger::Prefix6, Stri
 
 fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {
     let member = order
-        .need("member", "write the id of the one member that may assert by itself")
+        .need("member", "specify the id of the member that may declare partner-down automatically")
         .and_then(|item| item.integer(1..=u64::from(u32::MAX)));
-    let after = order.need("after", "write for example after = \"5m\"").and_then(|item| {
+    let after = order.need("after", "for example, after = \"5m\"").and_then(|item| {
         let seconds = item.parse(value::duration)?;
         if seconds < AUTO_PARTNER_DOWN_MIN {
-            item.fail("a restart of the other must not look like its end; write at least \"1m\"");
+            item.fail(
+                "is too short to tell a restart of the partner from a failure; use at least \"1m\"",
+            );
         }
         Some(seconds)
     });
@@ -249,7 +251,7 @@ fn read_subnet<'a>(
 ) -> Option<SubnetDraft<'a>> {
     let mut section = item.section()?;
     let prefix = section
-        .need("prefix", "write for example prefix = \"10.20.0.0/16\"")
+        .need("prefix", "for example, prefix = \"10.20.0.0/16\"")
         .and_then(|item| item.parse(subnet_prefix));
     let description = description::read(&mut section);
     let network = section.take("network").and_then(|item| item.text().map(str::to_owned));
@@ -285,7 +287,7 @@ fn read_subnet<'a>(
 
 fn subnet_prefix(text: &str) -> Result<Prefix, String> {
     match value::prefix6(text) {
-        Ok(_) => Err(format!("`{text}` is not an IPv4 prefix; an IPv6 subnet is a [[subnet6]]")),
+        Ok(_) => Err(format!("`{text}` is not an IPv4 prefix; use [[subnet6]] for an IPv6 subnet")),
         Err(_) => value::prefix(text),
     }
 }
@@ -296,7 +298,7 @@ fn read_reservation<'a>(
 ) -> Option<(Reservation, ConfigValue<'a>)> {
     let mut section = item.section()?;
     let address = section
-        .need("address", "write the address that this client gets")
+        .need("address", "specify the address to reserve")
         .and_then(|item| item.parse(value::address));
     let host_name = section.take("hostname").and_then(|item| item.text().map(str::to_owned));
     let options = section.section("options").map(|keys| options::read(&keys, names.definitions));
@@ -312,7 +314,7 @@ fn read_reservation<'a>(
     section.finish();
     if keys.len() != 1 {
         item.fail(format!(
-            "names its client {} times; give exactly one of mac, client-id, circuit-id, \
+            "has {} client identifiers; specify exactly one of mac, client-id, circuit-id, \
              remote-id, subscriber-id, relay-id, match",
             keys.len()
         ));

@@ -46,7 +46,7 @@ impl NameKeys {
         if let (Some(min), Some(max), Some(item)) = (ttl_min_seconds, ttl_max_seconds, max)
             && min > max
         {
-            item.fail("is below ttl_min; write a longer one");
+            item.fail("must not be less than ttl_min");
         }
         section.finish();
         NameKeys {
@@ -102,7 +102,9 @@ fn is_hyphen(text: &str) -> Result<bool, String> {
     match text {
         "-" => Ok(true),
         "" => Ok(false),
-        _ => Err(format!("`{text}` is not possible; write \"-\", or \"\" to leave them out")),
+        _ => Err(format!(
+            "`{text}` is not a valid replacement; use \"-\", or \"\" to drop invalid characters"
+        )),
     }
 }
 
@@ -113,7 +115,7 @@ fn prefix(text: &str) -> Result<String, String> {
     match text.is_empty() || begins && text.chars().all(plain) && text.len() <= PREFIX_LEN_MAX {
         true => Ok(text.to_owned()),
         false => Err(format!(
-            "`{text}` does not begin a name; write at most {PREFIX_LEN_MAX} lower-case letters, \
+            "`{text}` is not a valid name prefix; use at most {PREFIX_LEN_MAX} lowercase letters, \
              digits and hyphens, such as \"dhcp-\""
         )),
     }

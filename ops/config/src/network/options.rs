@@ -18,7 +18,7 @@ pub(crate) fn read(section: &Section<'_>, definitions: &Definitions) -> Vec<Opti
         };
         let Some(option) = option else { continue };
         if let Some((first, place)) = found.iter().find(|(other, _)| other.code == option.code) {
-            item.fail(format!("option {} is already given by {}", first.code, place.path));
+            item.fail(format!("option {} is already set by {}", first.code, place.path));
             continue;
         }
         found.push((option, item));
@@ -35,13 +35,13 @@ fn enterprises(section: &Section<'_>, definitions: &Definitions) -> Option<Vec<u
     let mut data = Vec::new();
     for (number, item) in section.entries() {
         let Ok(enterprise) = number.parse() else {
-            item.fail(format!("`{number}` is not an enterprise number; write for example 4491"));
+            item.fail(format!("`{number}` is not an enterprise number; for example, 4491"));
             continue;
         };
         let Some(space) = item.section() else { continue };
         let block = sub_options(&space, Space::Enterprise(enterprise), definitions);
         if VendorBlocks::encode_block(enterprise, &block, &mut data).is_none() {
-            item.fail(format!("{} octets are too many; an enterprise has 255", block.len()));
+            item.fail(format!("has {} octets; the limit per enterprise is 255", block.len()));
         }
     }
     Some(data)
@@ -61,16 +61,16 @@ fn sub_options(section: &Section<'_>, space: Space, definitions: &Definitions) -
             (None, Some(code)) => (code, item.parse(value::identifier).map(|v| v.to_vec())),
             (None, None) => {
                 item.fail(format!(
-                    "unknown here; write its number, or an [[option_definition]] of {name}"
+                    "unknown sub-option; use its code, or add an [[option_definition]] for {name}"
                 ));
                 continue;
             }
         };
         let Some(value) = value else { continue };
         if value.len() > PART_LEN_MAX {
-            item.fail(format!("{} octets are too many; a sub-option has 255", value.len()));
+            item.fail(format!("has {} octets; the limit per sub-option is 255", value.len()));
         } else if found.insert(code, value).is_some() {
-            item.fail(format!("sub-option {code} is given twice; remove one"));
+            item.fail(format!("sub-option {code} is set twice; remove one"));
         }
     }
     // The length is at most 255, so it fits.
@@ -111,7 +111,7 @@ fn in_long_form(
     let named = named.or_else(|| OptionCode::by_name(name));
     let code = match named {
         Some(_) => section.take("code"),
-        None => section.need("code", "write the number of the option, 1 to 254"),
+        None => section.need("code", "specify the option code, 1 to 254"),
     };
     let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
     if sending == Sending::Never {
@@ -125,7 +125,7 @@ fn in_long_form(
         }
         return Some(OptionValue { sending, ..OptionValue::new(code.0, Vec::new()) });
     }
-    let value = section.need("value", "write text, or hexadecimal after \"0x\"");
+    let value = section.need("value", "specify text, or hexadecimal after \"0x\"");
     let format = section.take("format");
     section.finish();
     let code = match code {
@@ -155,7 +155,7 @@ pub(super) fn sending(text: &str) -> Result<Sending, String> {
         "usual" => Ok(Sending::Usual),
         "always" => Ok(Sending::Always),
         "never" => Ok(Sending::Never),
-        _ => Err(format!("`{text}` is unknown; write \"usual\", \"always\" or \"never\"")),
+        _ => Err(format!("`{text}` is not a valid value; use \"usual\", \"always\" or \"never\"")),
     }
 }
 
@@ -170,18 +170,19 @@ fn by_name(name: &str, item: &ConfigValue<'_>, definitions: &Definitions) -> Opt
             _ => item.suggestion(name, names),
         };
         if server_wire::v6::OptionCode::by_name(name).is_some() {
-            suggestion += "DHCPv6 has this name: see options6, --family ipv6 and --option6; ";
+            suggestion += "this is a DHCPv6 option: see options6, --family ipv6 and --option6; ";
         }
         item.fail(format!(
-            "unknown option; {suggestion}write {name} = {{ code = N, value = \"0x…\" }} if you know its code"
+            "unknown option; {suggestion}use {name} = {{ code = N, value = \"0x…\" }} if you know \
+             its code"
         ));
         return None;
     };
     refuse_set_by_server(code, item)?;
     if code.is_private_for_clients() {
         item.fail(format!(
-            "option {code} belongs to leasequeries; for clients write a name of your own = {{ code \
-             = {}, value = \"…\" }}",
+            "option {code} is reserved for leasequery; to send it to clients, use a custom name = \
+             {{ code = {}, value = \"…\" }}",
             code.0
         ));
         return None;
@@ -244,7 +245,7 @@ pub(super) fn encode_with(
     match parse(values) {
         Ok(octets) => Some(octets),
         Err(error) => {
-            item.fail(format!("not a value of option {name}: {error}"));
+            item.fail(format!("invalid value for option {name}: {error}"));
             None
         }
     }
@@ -253,11 +254,11 @@ pub(super) fn encode_with(
 /// Returns what to do instead, if the server or the client writes this option.
 pub(super) fn instead_of(code: OptionCode) -> Option<&'static str> {
     match code.0 {
-        51 | 58 | 59 => Some("use the section lease"),
-        54 => Some("it is server_id of member.toml"),
-        12 => Some("use the key hostname of a reservation"),
+        51 | 58 | 59 => Some("use the `lease` section"),
+        54 => Some("use `server_id` in member.toml"),
+        12 => Some("use the `hostname` key of a reservation"),
         50 | 52 | 53 | 55 | 57 | 61 | 82 | 90 | 91 | 92 | 118 | 221 => {
-            Some("it is written by the protocol itself; remove it")
+            Some("the server sets it automatically; remove it")
         }
         _ => None,
     }

@@ -37,7 +37,7 @@ impl<'a> Pools<'a> {
 
     fn add(&mut self, mut table: Section<'a>, layer: &Layer<'a>) {
         let range = table
-            .need("range", "write for example range = \"10.20.1.0-10.20.1.99\"")
+            .need("range", "for example, range = \"10.20.1.0-10.20.1.99\"")
             .and_then(|item| Some((item.parse(value::range)?, item)));
         self.excluded.append(&mut ranges(table.take("exclude")));
         let classes = classes_of(&mut table, layer, ClassFamily::Ipv4);
@@ -110,7 +110,7 @@ pub(super) fn classes_of(
         };
         if ![family, ClassFamily::All].contains(&layer.class_families[place]) {
             item.fail(format!(
-                "class {name} has only clients of the other family; give it family = \"all\""
+                "class {name} applies only to the other address family; set its family = \"all\""
             ));
         }
         u16::try_from(place).ok()
@@ -127,7 +127,7 @@ pub(super) fn allocation(text: &str) -> Result<Allocation, String> {
         "random" => Ok(Allocation::Random),
         "least-recently-used" => Ok(Allocation::LeastRecentlyUsed),
         _ => Err(format!(
-            "`{text}` is unknown; write \"rotating\", \"sequential\", \"random\" or \
+            "`{text}` is not a valid value; use \"rotating\", \"sequential\", \"random\" or \
              \"least-recently-used\""
         )),
     }

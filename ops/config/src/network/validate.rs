@@ -24,7 +24,7 @@ pub(super) fn subnets(drafts: &mut [SubnetDraft<'_>]) {
             && prefix.contains(draft.prefix.address)
         {
             draft.item.fail(format!(
-                "{} overlaps {prefix} of {}; every address must lie in one subnet only",
+                "{} overlaps {prefix} of {}; subnets must not overlap",
                 draft.prefix, item.path
             ));
         } else {
@@ -49,7 +49,7 @@ fn vpns(drafts: &[SubnetDraft<'_>]) {
         let first = *first_of.entry(network).or_insert(draft);
         if first.vpn != draft.vpn {
             draft.item.fail(format!(
-                "{} of network {network} is in another VPN than {}; give both the same vpn or \
+                "{} of network {network} is in a different VPN from {}; use the same vpn, or \
                  separate networks",
                 draft.prefix, first.prefix
             ));
@@ -62,8 +62,8 @@ fn pings(drafts: &[SubnetDraft<'_>]) {
     let in_vpns = drafts.iter().filter(|draft| draft.vpn.number() != VpnNumber::GLOBAL);
     for draft in in_vpns.filter(|draft| draft.clients.ping_check_millis > 0) {
         draft.item.fail(format!(
-            "{} is in a VPN, which ping_check cannot reach; write clients = {{ ping_check = \"0s\" \
-             }} in it or its network",
+            "{} is in a VPN, which ping_check cannot reach; set clients = {{ ping_check = \"0s\" \
+             }} in the subnet or its network",
             draft.prefix
         ));
     }
@@ -80,7 +80,7 @@ fn ignored_client_ids(drafts: &[SubnetDraft<'_>]) {
         }
         for (reservation, item) in &draft.reservations {
             if matches!(reservation.key, ReservationKey::ClientIdentifier(_)) {
-                item.fail("has a client-id, but ignore_client_id is set for its link; write mac");
+                item.fail("has a client-id, but ignore_client_id is set for its link; use mac");
             }
         }
     }
@@ -107,7 +107,7 @@ fn pools(draft: &mut SubnetDraft<'_>) {
         if let Some((other, place)) = before
             && other.intersection(pool).is_some()
         {
-            item.fail(format!("{pool} overlaps {other} of {}; join the two", place.path));
+            item.fail(format!("{pool} overlaps {other} of {}; merge them", place.path));
         }
         if before.is_none_or(|(other, _)| other.last < pool.last) {
             before = Some(entry);
@@ -117,7 +117,7 @@ fn pools(draft: &mut SubnetDraft<'_>) {
     for (range, item) in &draft.pools.excluded {
         let mut pools = draft.pools.ranges.iter();
         if !pools.any(|(pool, _)| pool.intersection(range).is_some()) {
-            item.fail(format!("{range} is in no pool of {prefix}; remove it"));
+            item.fail(format!("{range} is not in any pool of {prefix}; remove it"));
         }
     }
 }
@@ -160,7 +160,7 @@ fn reservations(draft: &mut SubnetDraft<'_>) {
     let mut by_expression = draft.reservations.iter().filter(|(r, _)| r.condition.is_some());
     if let Some((_, item)) = by_expression.nth(EXPRESSION_RESERVATIONS_MAX) {
         item.fail(format!(
-            "is one reservation by expression too many; a subnet may have \
+            "too many reservations with `match`; the limit per subnet is \
              {EXPRESSION_RESERVATIONS_MAX}"
         ));
     }
@@ -181,8 +181,8 @@ fn relays(drafts: &[SubnetDraft<'_>]) {
             if let Some((other, place)) = seen.get(&VpnAddress { vpn, ip: *relay }) {
                 if !same_link(draft, other) {
                     item.fail(format!(
-                        "{relay} is also a relay of another link, {}; remove one or give both \
-                         subnets the same network",
+                        "{relay} is also a relay agent of another link ({}); remove \
+                         one, or put both subnets in the same network",
                         place.path
                     ));
                 }
@@ -200,8 +200,8 @@ fn relays(drafts: &[SubnetDraft<'_>]) {
             let around = around.filter(holds);
             if let Some(around) = around.filter(|around| !same_link(draft, around)) {
                 item.fail(format!(
-                    "{relay} lies in {} of {}, which is another link; give both subnets the same \
-                     network or remove it",
+                    "{relay} is inside {} of {}, which is on another link; remove it, or put both \
+                     subnets in the same network",
                     around.prefix, around.item.path
                 ));
             }

@@ -30,8 +30,7 @@ impl<'a> Vpns<'a> {
             known.entry(vpn.number()).or_insert_with(|| (vpn.clone(), item.clone()));
         if *first != vpn {
             item.fail(format!(
-                "{} and {} of {} cannot be told apart by their number {:08x}; give one of them \
-                 another name",
+                "{} and {} of {} have the same hash, {:08x}; rename one of them",
                 vpn_text(&vpn).unwrap_or_default(),
                 vpn_text(first).unwrap_or_default(),
                 place.path,
@@ -49,7 +48,7 @@ impl<'a> Vpns<'a> {
                 && !pools.any(|pool| pool.vpn == *vpn)
             {
                 let name = vpn_text(vpn).unwrap_or_default();
-                item.fail(format!("no subnet is in the VPN {name}; give one this vpn"));
+                item.fail(format!("no subnet is in VPN {name}; set `vpn` in a subnet"));
             }
         }
     }
@@ -66,12 +65,12 @@ pub(super) fn vpn(text: &str) -> Result<Vpn, String> {
             let octets = value::hex(digits)?;
             let id: &[u8; 7] = octets[..]
                 .try_into()
-                .map_err(|_| format!("`{text}` is not a VPN-ID; it has seven octets"))?;
+                .map_err(|_| format!("`{text}` is not a VPN-ID, which has seven octets"))?;
             Vss::VpnId(id).encode(&mut identifier);
         }
         None if text.is_empty() || !text.is_ascii() || text.len() > NAME_LEN_MAX => {
             return Err(format!(
-                "`{text}` is not the name of a VPN; write 1 to {NAME_LEN_MAX} ASCII characters"
+                "`{text}` is not a VPN name; use 1 to {NAME_LEN_MAX} ASCII characters"
             ));
         }
         None => Vss::Name(text.as_bytes()).encode(&mut identifier),
@@ -132,7 +131,7 @@ pub fn vpn_address(text: &str) -> Result<VpnAddress, String> {
         None => (text, Some(VpnNumber::GLOBAL)),
         Some((ip, number)) => (ip, digits(number)),
     };
-    let vpn = vpn.ok_or_else(|| format!("`{text}` does not end in the number of a VPN"))?;
+    let vpn = vpn.ok_or_else(|| format!("`{text}` does not end in a VPN number"))?;
     value::address(ip).map(|ip| VpnAddress { vpn, ip })
 }
 

@@ -34,10 +34,12 @@ pub(super) fn next_step<'c>(
         reasons.extend(match answer {
             Ok(Answer::Admitted(token)) => return Step::Join(member, token.clone()),
             Ok(Answer::Empty(list)) if *list == own_list => None,
-            Ok(Answer::Empty(_)) => Some(format!("{name} has other `bootstrap.members`")),
+            Ok(Answer::Empty(_)) => {
+                Some(format!("{name} has a different `bootstrap.members` list"))
+            }
             Ok(Answer::Refused(reason)) => Some(format!("{name} says: {reason}")),
             Ok(Answer::Witness) => {
-                Some(format!("{name} has a cluster, but only a server can admit members"))
+                Some(format!("{name} belongs to a cluster, but only a server can admit members"))
             }
             Err(reason) => Some(format!("{name} at {address} {reason}")),
         });
@@ -66,7 +68,7 @@ pub(super) fn admits(
     let has_quorum = matches!(cluster.mode, MemberMode::Quorum | MemberMode::Sole);
     let replace = |obstacle| {
         format!(
-            "{obstacle}. If the former {name} is gone for good, run `leasehold cluster replace \
+            "{obstacle}. If the former {name} is permanently lost, run `leasehold cluster replace \
              {name}` on a server"
         )
     };
@@ -74,7 +76,7 @@ pub(super) fn admits(
         Some(known) if known.contact => Err(format!("a member named {name} is running")),
         Some(_) if !has_quorum => Err(replace("there is no quorum")),
         Some(known) if known.address != caller.address.to_string() => {
-            Err(replace("it has had another address"))
+            Err(replace("its address was different"))
         }
         Some(_) => Ok(true),
         None if is_barred => Err(format!(

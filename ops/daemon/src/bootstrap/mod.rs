@@ -137,7 +137,7 @@ impl Bootstrap {
             Step::Wait(reason) => Err(reason),
             Step::Create => match api.backend.member.existing_cluster().await {
                 Some(caller) => {
-                    Err(format!("a member of an existing cluster is calling from {caller}"))
+                    Err(format!("a member of an existing cluster is connecting from {caller}"))
                 }
                 None => api.backend.init().await.map(|()| false).map_err(|error| chain(&error)),
             },
@@ -166,7 +166,7 @@ impl Bootstrap {
         let (bytes, binding) =
             called.await.map_err(|error| format!("does not answer ({})", chain(&error)))?;
         let answer = protocol::open(&bytes, |_| key, Side::Called, binding);
-        let unproven = "has another name or secret, or does not list this member";
+        let unproven = "has a different name or secret, or does not list this member";
         answer.map(|(answer, _)| answer).ok_or_else(|| unproven.to_owned())
     }
 
@@ -210,7 +210,8 @@ impl Bootstrap {
             // Another server was faster.
             Ok(_) | Err(ApiError::NoBase { .. } | ApiError::OtherBase { .. }) => Ok(true),
             Err(error) => Err(format!(
-                "cannot apply {name} (`bootstrap.network`), which `leasehold config check` checks: {}",
+                "cannot apply {name} (`bootstrap.network`; test it with `leasehold config \
+                 check`): {}",
                 chain(&error).replace('\n', "; ")
             )),
         }

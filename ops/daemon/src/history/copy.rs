@@ -100,7 +100,7 @@ async fn copy(member: &RunningMember) -> Result<(), String> {
 /// this member.
 async fn source(member: &RunningMember, gap: Gap) -> Result<Option<(Timestamp, MemberId)>, String> {
     if member.member.leader().is_none() {
-        return Err("the other members may be unknown without a leader".to_owned());
+        return Err("without a leader, the member list may be incomplete".to_owned());
     }
     let answers = member.ask_all(&ServerQuestion::History(HistoryQuestion::Since)).await;
     let (mut oldest, mut failure) = (None, None);

@@ -36,7 +36,8 @@ pub(super) async fn limit_body(
     let mut bytes = Vec::new();
     while let Some(chunk) = chunks.next().await {
         let chunk = chunk.map_err(|_| ApiError::BadRequest {
-            reason: "the body was cut off, or arrived too slowly; send it again".to_owned(),
+            reason: "the request body was truncated or arrived too slowly; send it again"
+                .to_owned(),
         })?;
         if bytes.len() + chunk.len() > len_max {
             discard(chunks);

@@ -29,13 +29,13 @@ pub(crate) enum ApiError {
     #[error("a valid token is required")]
     Unauthorized,
     /// The time of the token is over.
-    #[error("the token `{name}` has expired; an administrator can make a new one")]
+    #[error("the token `{name}` has expired; ask an administrator for a new one")]
     Expired {
         /// The name of the token.
         name: String,
     },
     /// The token has no permission for this.
-    #[error("the token `{name}` may {held}, and this call needs {needed}")]
+    #[error("the token `{name}` has the role {held}, but this call requires {needed}")]
     Forbidden {
         /// The name of the token.
         name: String,
@@ -53,7 +53,7 @@ pub(crate) enum ApiError {
         reason: String,
     },
     /// A page of another origin made the call with the cookie of a signed-in user.
-    #[error("a page of another host or port sent this change; make it in the console itself")]
+    #[error("cross-origin request refused; make this change in the console itself")]
     ForeignPage,
     /// The OpenID Connect provider cannot be asked.
     #[error("{reason}. Try again, or sign in with a token")]
@@ -75,7 +75,7 @@ pub(crate) enum ApiError {
     },
     /// The body is longer than the route permits.
     #[error(
-        "the body is longer than {}, the limit of this call; nothing was changed",
+        "the request body exceeds this call's limit of {}; nothing was changed",
         size_text(*len_max)
     )]
     BodyTooLong {
@@ -84,9 +84,9 @@ pub(crate) enum ApiError {
     },
     /// Callers with valid tokens have all connections that the new one could get.
     #[error(
-        "too many connections to this member are open: the limit is {PLACES_PER_ADDRESS} from one \
-         address, and {network_places} from all other machines together; close event streams or \
-         idle connections, or call another member"
+        "too many open connections to this member: the limit is {PLACES_PER_ADDRESS} per address \
+         and {network_places} for all remote hosts together; close event streams or idle \
+         connections, or use another member"
     )]
     TooManyConnections {
         /// The most connections from other machines.
@@ -99,13 +99,13 @@ pub(crate) enum ApiError {
         what: String,
     },
     /// The path does not have this method.
-    #[error("there is no {what}; the header `Allow` has the methods of this path")]
+    #[error("there is no {what}; the `Allow` header lists the methods of this path")]
     NoMethod {
         /// The method and the path.
         what: String,
     },
     /// The configuration has problems. Nothing was changed.
-    #[error("the configuration is refused, and the present one stays in force: {0}")]
+    #[error("the configuration was rejected, and the current one remains active: {0}")]
     Invalid(InvalidFile),
     /// A change of an object would make the configuration invalid. Nothing was changed.
     #[error("{}", explained.join("\n"))]
@@ -116,15 +116,18 @@ pub(crate) enum ApiError {
         explained: Vec<String>,
     },
     /// An object does not have the version that the caller has read.
-    #[error("{what} was changed or removed meanwhile; read it again, and repeat your change")]
+    #[error(
+        "{what} has been changed or removed since you read it; read it again, and repeat your \
+         change"
+    )]
     ObjectChanged {
         /// The object.
         what: String,
     },
     /// A change would end more leases than its caller permits. Nothing was changed.
     #[error(
-        "refused: {count} leases would end, and at most {max} may; look at the change with a dry \
-         run, and raise max_leases_ended if it is right"
+        "refused: {count} leases would be lost, and the limit is {max}; review the change with a \
+         dry run, and raise max_leases_ended if it is intended"
     )]
     TooManyLeases {
         /// The leases that would end or not be renewed.
@@ -134,8 +137,8 @@ pub(crate) enum ApiError {
     },
     /// The caller does not name the revision of the configuration that it replaces.
     #[error(
-        "the call must name the revision that this change replaces: send the ETag of GET \
-         /v1/config as If-Match, or * to replace any. In force is revision {in_force}"
+        "the request must identify the revision that it replaces: send the ETag of GET /v1/config \
+         as If-Match, or * to replace any. The active revision is {in_force}"
     )]
     NoBase {
         /// The revision in force, and its origin.
@@ -143,16 +146,15 @@ pub(crate) enum ApiError {
     },
     /// Another caller has changed the configuration meanwhile.
     #[error(
-        "another administrator has changed the configuration meanwhile, so this change was \
-         refused: read the configuration again and repeat your change. In force is revision \
-         {in_force}"
+        "refused: another administrator has changed the configuration since you read it. Read it \
+         again and repeat your change. The active revision is {in_force}"
     )]
     OtherBase {
         /// The revision in force, and its origin.
         in_force: String,
     },
     /// The file with the tokens cannot be changed.
-    #[error("cannot change the tokens in {file}: {cause}; the old ones remain in force")]
+    #[error("cannot change the tokens in {file}: {cause}; the previous tokens remain valid")]
     TokensNotWritten {
         /// The file.
         file: String,
@@ -161,10 +163,10 @@ pub(crate) enum ApiError {
     },
     /// A new cluster was requested at a machine that an existing one knows.
     #[error(
-        "a member of an existing cluster is calling this peer port from {caller}, so this machine \
-         was probably reinstalled. A second cluster would assign addresses that are in use. Run \
-         `leasehold cluster replace NAME` at {caller}, and then `leasehold setup --join {caller}` \
-         here. To create a new cluster anyway, add --force"
+        "a member of an existing cluster is connecting to this peer port from {caller}, so this \
+         machine was probably reinstalled. A second cluster would assign addresses that are in \
+         use. Run `leasehold cluster replace NAME` on {caller}, and then `leasehold setup --join \
+         {caller}` here. To create a new cluster anyway, add --force"
     )]
     ClusterExists { caller: std::net::IpAddr },
     /// The time of a backup cannot be stored.
@@ -196,7 +198,7 @@ pub(crate) enum ApiError {
         reason: String,
     },
     /// The change needs a version that is not in force. Nothing was changed.
-    #[error("refused: {too_new}, and the upgrade to it waits for {waits_for}")]
+    #[error("refused: {too_new}, and the upgrade is waiting for {waits_for}")]
     NotInForce {
         /// The part of the change that is too new.
         too_new: TooNew,
@@ -296,18 +298,18 @@ impl ApiError {
         let (status, kind) = self.kind();
         let detail = match self {
             _ if status == StatusCode::INTERNAL_SERVER_ERROR => {
-                "the member failed; its log has the cause".to_owned()
+                "internal error; see the member's log".to_owned()
             }
             ApiError::Propose(error @ (ProposeError::Overloaded | ProposeError::Stopping)) => {
-                format!("{error}; nothing was changed, try again or ask another member")
+                format!("{error}; nothing was changed; try again, or use another member")
             }
             ApiError::Propose(error @ (ProposeError::Witness | ProposeError::TooNew(_))) => {
                 error.to_string()
             }
             ApiError::Propose(error) => {
                 format!(
-                    "{error}; the change may still happen; check the result before you repeat \
-                         it"
+                    "{error}; the change may still take effect; check the result before you \
+                     repeat it"
                 )
             }
             // The reason may quote any part of the body.

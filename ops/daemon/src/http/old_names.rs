@@ -110,7 +110,7 @@ async fn translate_replaces(
         return Ok(next.run(request).await);
     };
     let number = named.trim_start_matches("replaces=").parse::<u64>();
-    let number = number.map_err(|_| bad_request("replaces: must be the number of a revision"))?;
+    let number = number.map_err(|_| bad_request("replaces: must be a revision number"))?;
     let active = api.backend.read(|view| view.globals().settings.as_revision());
     // A dry run did not compare revisions.
     let tag = match active.number == number || others.contains(&"dry_run=true") {
@@ -119,7 +119,7 @@ async fn translate_replaces(
     };
     let uri = format!("{CONFIG_PATH}?{}", others.join("&")).parse::<Uri>();
     let (Ok(uri), Ok(tag)) = (uri, HeaderValue::try_from(tag)) else {
-        return Err(bad_request("the query of the URL is malformed"));
+        return Err(bad_request("the query string is malformed"));
     };
     *request.uri_mut() = uri;
     request.headers_mut().insert(header::IF_MATCH, tag);

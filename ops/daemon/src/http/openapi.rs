@@ -24,24 +24,28 @@ use utoipa::{IntoParams, PartialSchema, ToSchema};
 /// The name of the security scheme.
 const TOKEN: &str = "token";
 const JSON: &str = "application/json";
-const ABOUT: &str = "The admin port of a member. Each member answers all calls. A refused call is \
-    answered with a problem document (RFC 9457), whose `detail` says what to do. Lists have the \
-    entries in `items`, and in `next` the value of `after` for the next page; it is null on the \
-    last page. Times are in seconds since 1970 if nothing else is said.";
+const ABOUT: &str = "The admin API. Every member serves all calls. Errors are problem documents (RFC 9457), whose \
+     `detail` says what to do. Lists return their entries in `items`. Pass `next` as `after` to \
+     get the next page; it is null on the last page. Times are Unix timestamps in seconds unless \
+     stated otherwise.";
 
 /// The status, the name and the meaning of each kind of refusal.
 const REFUSALS: &[(u16, &str, &str)] = &[
-    (400, "BadRequest", "A parameter or the body is wrong"),
+    (400, "BadRequest", "Invalid parameter or request body"),
     (401, "Unauthorized", "A valid token is required"),
-    (403, "Forbidden", "The role of the token does not suffice"),
-    (404, "NotFound", "There is no such thing"),
-    (409, "Refused", "The state of the cluster or of this member does not permit it"),
-    (412, "ChangedMeanwhile", "Another caller made a change first; read again, then repeat yours"),
-    (413, "BodyTooLong", "The body is longer than the limit that `detail` names"),
-    (421, "NotLeader", "Only the leader can do it; `leader` names that member"),
-    (422, "InvalidConfiguration", "The configuration has the problems that are listed"),
-    (428, "NoBase", "The header `If-Match` is missing"),
-    (429, "TooManyConnections", "Too many connections of callers with tokens are open"),
+    (403, "Forbidden", "The token's role does not permit this call"),
+    (404, "NotFound", "Not found"),
+    (409, "Refused", "Not possible in the current state of the cluster or this member"),
+    (
+        412,
+        "ChangedMeanwhile",
+        "Changed concurrently by another caller; read it again and repeat the change",
+    ),
+    (413, "BodyTooLong", "The request body exceeds the limit given in `detail`"),
+    (421, "NotLeader", "Only the leader serves this call; `leader` identifies it"),
+    (422, "InvalidConfiguration", "The configuration is invalid; the problems are listed"),
+    (428, "NoBase", "The `If-Match` header is missing"),
+    (429, "TooManyConnections", "Too many authenticated connections are open"),
     (503, "NotCommitted", "No quorum, busy members, or incomplete data on this member; try again"),
 ];
 
@@ -253,7 +257,7 @@ pub(super) fn document(routes: Vec<Route>) -> OpenApi {
             SecurityScheme::Http(
                 HttpBuilder::new()
                     .scheme(HttpAuthScheme::Bearer)
-                    .description(Some("A secret of `leasehold token new`"))
+                    .description(Some("A token created by `leasehold token new`"))
                     .build(),
             ),
         )
@@ -272,7 +276,7 @@ pub(super) fn document(routes: Vec<Route>) -> OpenApi {
                 if permission == Permission::Read { &[401] } else { &[401, 403] };
             operation = operation.refuses(statuses);
             let requirement = SecurityRequirement::new(TOKEN, [permission.to_string()]);
-            let role = format!("Needs a token with the role `{permission}`.");
+            let role = format!("Requires a token with the role `{permission}`.");
             operation.builder = operation.builder.security(requirement).description(Some(role));
         }
         operation = operation.refuses(&[429]);

@@ -79,7 +79,7 @@ impl<T: Record + Send, S: Send + Sync> FromRequest<S> for Records<T> {
             }
             Ok(_) => Err(bad_request(format!(
                 "the file has more than {CHANGES_LEN_MAX} rows; `leasehold host import` and \
-                 `leasehold lease import` take files of any length"
+                 `leasehold lease import` accept files of any size"
             ))),
             Err(problems) => Err(bad_request(problems.to_string())),
         }

@@ -18,7 +18,7 @@ pub(super) async fn refuse(request: Request) -> Result<Request, ApiError> {
     });
     match safeguard {
         Some(name) => {
-            let reason = format!("{name}: this call does not have it, so nothing was changed");
+            let reason = format!("{name}: not supported by this call; nothing was changed");
             Err(ApiError::BadRequest { reason })
         }
         None => Ok(request),

@@ -219,7 +219,7 @@ fn problems_say_what_to_do() {
         ("GET", "/v1/leases?state=gone", json, ""),
         400,
         "bad-request",
-        "state: `gone` is not a state; the states are active, expired, released, declined, reset, \
+        "state: `gone` is not a lease state; use one of active, expired, released, declined, reset, \
          free",
     );
     let cluster = called.member.running.member.cluster_id().expect("it has a cluster");
@@ -239,20 +239,19 @@ fn problems_say_what_to_do() {
         ("POST", "/v1/cluster/remove", json, "{}"),
         400,
         "bad-request",
-        "member: missing; name the member to remove",
+        "member: missing; specify the member to remove",
     );
     check(
         ("POST", "/v1/cluster/address", json, r#"{"member":1,"address":"127.0.0.1:1"}"#),
         400,
         "bad-request",
-        "member 1 is the one that answers; `peer.advertise` in its member.toml is its address, and \
-         `cluster address` says where another member is",
+        "member 1 is the member that you called; to change its own address, edit `peer.advertise` in its member.toml. `cluster address` sets the address of another member",
     );
     check(
         ("GET", "/v1/cluster/authority", json, ""),
         404,
         "not-found",
-        "there is no authority: `admin.tls` names the certificate of this port, or it needs none",
+        "there is no built-in CA: this port uses the certificate in `admin.tls`, or does not use TLS",
     );
     check(
         ("PUT", "/v1/config", "text/plain", NETWORK),
@@ -284,7 +283,7 @@ fn a_member_of_no_cluster_says_so() {
     check("PUT", "/v1/config", "text/toml", NETWORK, advice);
     check("POST", "/v1/cluster/drain", json, "{}", advice);
     check("GET", "/v1/cluster/backup", json, "", advice);
-    let invalid = "the join token is not valid: it is wrong, was used already, or has expired";
+    let invalid = "the join token is invalid, already used, or expired";
     check("POST", "/v1/cluster/join", json, r#"{"peer":"127.0.0.1:1","token":"x"}"#, invalid);
 }
 
@@ -312,6 +311,6 @@ fn a_change_needs_a_quorum() {
 #[test]
 fn a_change_that_lost_its_quorum_may_still_happen() {
     let problem = ApiError::from(ProposeError::NoQuorum).document();
-    let advice = "the change may still happen; check the result before you repeat it";
+    let advice = "the change may still take effect; check the result before you repeat it";
     assert_eq!((problem.status, problem.detail.ends_with(advice)), (503, true), "{problem:?}");
 }

@@ -49,7 +49,7 @@ pub struct Counted {
 /// # Errors
 /// One was installed before in this process.
 pub fn install() -> Result<Counted, ServeError> {
-    let twice = ServeError::InstalledTwice { what: "the recorder of metrics" };
+    let twice = ServeError::InstalledTwice { what: "the metrics recorder" };
     let builder = PrometheusBuilder::new()
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &SECONDS_BUCKETS)
         .and_then(|builder| {
@@ -80,55 +80,63 @@ fn start_counters_of_alerts() {
 
 fn describe() {
     let gauge = |name: &'static str, text: &'static str| describe_gauge!(name, Unit::Count, text);
-    gauge("leasehold_build_info", "1, with the version as label.");
-    gauge("leasehold_member_info", "1, with the id, name and role of this member as labels.");
-    gauge("leasehold_mode", "1 for the mode that the member is in, 0 for the others.");
-    gauge("leasehold_leader", "1 if this member leads.");
-    gauge("leasehold_raft_term", "The leader's term, as far as this member knows.");
-    gauge("leasehold_raft_last_log_index", "The newest entry of this member's log.");
-    gauge("leasehold_raft_committed_index", "The newest entry known to be committed.");
-    gauge("leasehold_raft_applied_index", "The newest entry applied here.");
-    gauge("leasehold_raft_settled_index", "How far the durable log matches the leader's.");
-    gauge("leasehold_peer_contact", "1 if the member answers.");
+    gauge("leasehold_build_info", "Always 1; the label is the program version.");
+    gauge(
+        "leasehold_member_info",
+        "Always 1; the labels are the id, name and role of this member.",
+    );
+    gauge("leasehold_mode", "1 for the member's current mode, 0 for the other modes.");
+    gauge("leasehold_leader", "1 if this member is the leader.");
+    gauge("leasehold_raft_term", "The current Raft term known to this member.");
+    gauge("leasehold_raft_last_log_index", "Index of the last entry in this member's log.");
+    gauge("leasehold_raft_committed_index", "Index of the last entry known to be committed.");
+    gauge("leasehold_raft_applied_index", "Index of the last entry applied by this member.");
+    gauge(
+        "leasehold_raft_settled_index",
+        "Index up to which this member's durable log matches the leader's.",
+    );
+    gauge("leasehold_peer_contact", "1 if the member is reachable.");
     gauge(
         "leasehold_peer_one_way_contact",
         "1 if only one of the two members can connect to the other.",
     );
     gauge(
         "leasehold_peer_slow_link",
-        "1 if the member's last large message was slow, for an hour.",
+        "1 for an hour after a large message from the member arrived slowly.",
     );
-    gauge("leasehold_peer_lag_entries", "Entries that the member lacks, on the leader only.");
+    gauge(
+        "leasehold_peer_lag_entries",
+        "Replication lag of the member in log entries. Reported only by the leader.",
+    );
     describe_gauge!(
         "leasehold_peer_round_trip_seconds",
         Unit::Seconds,
-        "The time of a message to the member and back."
+        "Round-trip time to the member."
     );
     describe_gauge!(
         "leasehold_peer_clock_skew_seconds",
         Unit::Seconds,
-        "The member's clock minus this one's."
+        "Clock skew: the member's clock minus this member's clock."
     );
     describe_counter!(
         "leasehold_lease_conflicts_total",
         Unit::Count,
-        "Addresses found promised to two clients, ever, by all members."
+        "Total number of addresses found assigned to two clients, across the cluster."
     );
     describe_gauge!(
         "leasehold_certificate_end_seconds",
         Unit::Seconds,
-        "When the certificate of a port ends, in seconds since 1970."
+        "Expiry time of a port's certificate, as a Unix timestamp."
     );
     describe_counter!(
         "leasehold_admin_refused_calls_total",
         Unit::Count,
-        "Calls of the admin API without a token that permits them."
+        "Admin API requests rejected for a missing or insufficient token."
     );
     describe_counter!(
         "leasehold_admin_connections_closed_total",
         Unit::Count,
-        "Connections to the admin port without a valid token, closed because a newer one needed \
-         the place."
+        "Unauthenticated admin connections that were closed to make room for newer ones."
     );
     describe_gauge!(
         "leasehold_disk_free_bytes",
@@ -138,27 +146,29 @@ fn describe() {
     describe_gauge!(
         "leasehold_backup_last_success_timestamp_seconds",
         Unit::Seconds,
-        "When a backup from this member was last verified and stored, in seconds since 1970; 0 if \
-         never."
+        "Time of the last verified backup from this member, as a Unix timestamp; 0 if none."
     );
     gauge(
         "leasehold_damaged_folders",
-        "Folders in `damaged` of the data directory. Each has the files that one repair set aside.",
+        "Directories under `damaged` in the data directory. Each holds the files that one repair \
+         quarantined.",
     );
     gauge(
         "leasehold_hook_failed_requests",
-        "Requests of webhooks that failed one after the other, by the host of the URL; 0 as soon as \
-         one is taken.",
+        "Consecutive failed webhook requests, by host; reset to 0 by a successful delivery.",
     );
     gauge("leasehold_all_served", "1 if all clients are served, as far as this member knows.");
-    gauge("leasehold_problems", "Problems of `leasehold status` that this member knows, by kind.");
+    gauge(
+        "leasehold_problems",
+        "Problems that `leasehold status` reports on this member, by kind.",
+    );
     gauge("leasehold_redundant", "1 if any one member can be stopped without effect on clients.");
     gauge(
         "leasehold_member_can_stop",
-        "1 for a member that `leasehold cluster can-stop` calls safe.",
+        "1 if `leasehold cluster can-stop` reports that the member is safe to stop.",
     );
-    gauge("leasehold_member_drained", "1 for a member that is drained, as the cluster has it.");
-    gauge("leasehold_cluster_info", "1, with the ID of this member's cluster as label.");
+    gauge("leasehold_member_drained", "1 if the member is drained.");
+    gauge("leasehold_cluster_info", "Always 1; the label is the cluster ID.");
     gauge(
         "leasehold_pool_size",
         "Addresses or delegated prefixes of a pool. `kind` is ipv4, ipv6 or prefix, and `name` that \
@@ -167,16 +177,16 @@ fn describe() {
     gauge("leasehold_pool_leased", "Active leases of a pool.");
     gauge(
         "leasehold_pool_available",
-        "Addresses or prefixes of a pool that new clients can get, at all servers together.",
+        "Addresses or prefixes of a pool that are available to new clients, across all servers.",
     );
-    gauge("leasehold_addresses", "Bindings of a pool by state.");
-    gauge("leasehold_free_addresses", "Addresses of a pool that a server can give out.");
+    gauge("leasehold_addresses", "Leases of a pool by state.");
+    gauge("leasehold_free_addresses", "Free addresses of a pool that a server can assign.");
     gauge("leasehold_leases6", "IPv6 addresses or delegated prefixes of a pool by state.");
-    gauge("leasehold_free_addresses6", "Addresses of an IPv6 pool that a server can give out.");
-    gauge("leasehold_free_prefixes", "Prefixes of a pool that a server can delegate.");
+    gauge("leasehold_free_addresses6", "Free addresses of an IPv6 pool that a server can assign.");
+    gauge("leasehold_free_prefixes", "Free prefixes of a pool that a server can delegate.");
     gauge(
         "leasehold_waiting_prefixes",
-        "Prefixes of a pool that wait until overlapping prefixes of another length are free.",
+        "Prefixes of a pool that are blocked by overlapping leases of a different length.",
     );
     // The exporter keeps one text for each name, whatever the kind of the metric.
     for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {

@@ -88,46 +88,45 @@ pub const TEST_VERSION_SET: &str = "test_version_set";
 pub const EVENTS: &[(&str, &str)] = &[
     (
         STARTED,
-        "The member has opened its data directory and listens on all its addresses. The event \
-         mode_changed shows whether it serves clients.",
+        "Member started. It has opened its data directory and is listening on all its addresses. \
+         The event mode_changed shows whether it serves clients.",
     ),
-    (STOPPING, "The member got a signal to stop. It first hands the lead over."),
-    (STOPPED, "The member has stopped in order. Without this line it was killed."),
-    (FAILED, "The member stops because of this error. Correct it, then start the member again."),
+    (STOPPING, "Received a signal to stop. The member first transfers the leadership."),
+    (STOPPED, "Member stopped cleanly. If this line is missing, the process was killed."),
+    (FAILED, "Stopping because of a fatal error. Fix the error, then start the member again."),
     (
         MEMBER_ID_CHANGED,
-        "The member has a new id, with which it joins next. The folder `old_data` has the data of \
-         the id `former`. Delete it when the member serves again.",
+        "The member has a new id and will rejoin under it. The directory `old_data` holds the \
+         data of the id `former`. Delete it when the member is serving again.",
     ),
     (
         LEADER_CHANGED,
-        "Another member leads. If this happens often, the network or a disk is too slow.",
+        "The leader has changed. If this happens often, the network or a disk is too slow.",
     ),
     (
         ADMIN_CHANGE,
-        "An administrator changed something through the admin API. `caller` is the name of the \
-         token and the address, `what` is the change.",
+        "An administrator made a change through the admin API. `caller` is the token name and \
+         address, and `what` is the change.",
     ),
     (
         ADMIN_REFUSED,
-        "A call of the admin API had no token, or one that does not permit the call; `reason` says \
-         which. `count` is the number of such calls from this address since the last line. There \
-         is at most one line a minute for each address.",
+        "Rejected an admin API request with a missing or insufficient token; see `reason`. \
+         `count` is the number of such requests from this address since the previous line. It is \
+         logged at most once a minute per address.",
     ),
     (
         SIGNED_IN,
-        "A person has signed in to the console by single sign-on. `subject` is the provider's \
-         permanent ID for `name`, and `group` has given the `role`.",
+        "A user signed in to the console by single sign-on. `subject` is the provider's permanent \
+         ID for `name`, and `group` is the group that granted the `role`.",
     ),
     (
         SIGN_IN_FAILED,
-        "Single sign-on has failed; `cause` has the reason. Tokens still work. `count` is the \
-         number of failures for this address since the last line. There is at most one line a \
-         minute for each address.",
+        "Single sign-on failed; see `cause`. Tokens still work. `count` is the number of failures \
+         for this address since the previous line. It is logged at most once a minute per address.",
     ),
     (
         SIGN_IN_WITHOUT_ROLE,
-        "The provider has authenticated `name`, but none of this person's `groups` is in \
+        "The provider authenticated `name`, but none of the user's `groups` is in \
          `admin.oidc.group`. If the list is empty, check `groups_claim` and `scopes`.",
     ),
     (
@@ -136,60 +135,53 @@ pub const EVENTS: &[(&str, &str)] = &[
          claim. Make sure that users cannot choose their own address, or set `groups_claim` to \
          another claim.",
     ),
-    (
-        RELOADED,
-        "After SIGHUP, the tokens and all certificates that member.toml names were read again.",
-    ),
+    (RELOADED, "Reloaded the tokens and all certificates specified in member.toml after SIGHUP."),
     (
         RESTART_REQUIRED,
-        "A reload does not apply changes to member.toml. Correct the file if `reason` names a \
+        "Changes to member.toml require a restart. Correct the file if `reason` reports a \
          problem, and restart the service.",
     ),
     (
         RELOAD_FAILED,
-        "After SIGHUP, a file could not be used; `cause` names it. All tokens and certificates \
-         remain as they were. Correct the file and send SIGHUP again.",
+        "Reload failed; `cause` identifies the file. The previous tokens and certificates remain \
+         in use. Correct the file and send SIGHUP again.",
     ),
     (
         FEW_DESCRIPTORS,
-        "The system lets the process open fewer files than its parts may need together. The admin \
-         port accepts fewer connections, so that the storage has enough. Raise the limit \
-         (`LimitNOFILE=` in the unit of systemd) to `needed`.",
+        "The open file limit is too low. The admin port accepts fewer connections, to leave \
+         enough descriptors for storage. Raise the limit (`LimitNOFILE=` in the systemd unit) to \
+         `needed`.",
     ),
-    (
-        ADMIN_FAILED,
-        "The member could not carry out a call of the admin API; `cause` has the \
-                    reason.",
-    ),
+    (ADMIN_FAILED, "An admin API request failed with an internal error; see `cause`."),
     (
         INTERNAL_ERROR,
-        "A defect of the program. After a panic in replication or storage the process kills itself \
-         at once; the data on disk stays intact. Please report it with the lines around it.",
+        "Internal error (panic). After a panic in replication or storage, the process aborts \
+         immediately; the data on disk remains intact. Please report it with the surrounding log \
+         lines.",
     ),
     (
         CERTIFICATE_ENDS,
-        "The certificate of a port (`peer`, `admin` or `leasequery`) ends within two weeks, or has \
-         ended: `end` says when. From then on callers and requestors refuse it; members do not. \
-         Replace `file` and run `systemctl reload leasehold`. The event is written once a day.",
+        "A certificate has expired or expires within two weeks. The port is `peer`, `admin` or \
+         `leasequery`, and `end` is the expiry time. API clients and requestors reject an expired \
+         certificate; members do not. Replace `file` and run `systemctl reload leasehold`. It is \
+         logged once a day.",
     ),
     (
         CERTIFICATE_LACKS_NAMES,
-        "The certificate of the admin port does not have these `names` of the machine, because the \
-         name constraints of the cluster's CA exclude them. Add a DNS name with `leasehold cluster \
-         certificates --add-name NAME`, or call the port by the address that `leasehold console` \
-         prints.",
+        "The admin certificate omits some `names` of this machine, because the name constraints \
+         of the cluster's CA exclude them. Add a DNS name with `leasehold cluster certificates \
+         --add-name NAME`, or use the address that `leasehold console` prints.",
     ),
     (
         CERTIFICATE_OF_OWN_CA,
-        "The name constraints of the cluster's CA exclude `address`, so this server has signed the \
-         certificate of its admin port with its own key. Callers must also trust what `leasehold \
-         cluster certificates --authority` prints here.",
+        "The name constraints of the cluster's CA exclude `address`, so this server has signed \
+         its admin certificate with its own key. API clients must also trust the certificate that \
+         `leasehold cluster certificates --authority` prints on this server.",
     ),
     (
         CERTIFICATE_NOT_RENEWED,
-        "The member could not issue a new certificate for its admin port; `cause` has the reason. \
-         It tries again every 5 seconds. Callers refuse the old certificate 90 days after its \
-         start.",
+        "Cannot renew the admin certificate; see `cause`. The member retries every 5 seconds. The \
+         old certificate expires 90 days after it was issued.",
     ),
     (PEER_UNREACHABLE, "Another member is unreachable."),
     (PEER_BACK, "Another member is reachable again."),
@@ -205,451 +197,431 @@ pub const EVENTS: &[(&str, &str)] = &[
         BOOTSTRAP_REFUSED,
         "An empty member of `[bootstrap]` was not admitted; `reason` says what to do.",
     ),
-    (STOP_OVERDUE, "A part of the member did not stop within its deadline and was abandoned."),
+    (STOP_OVERDUE, "A component did not stop within its deadline and was abandoned."),
     (
         LEASE6_BEGAN,
-        "A client got an IPv6 address or prefix. Written with `log.leases6 = true` only.",
+        "An IPv6 address or prefix was leased to a client. Logged only with `log.leases6 = true`.",
     ),
-    (
-        LEASE6_ENDED,
-        "A client no longer has its IPv6 address or prefix; `reason` has the cause. Written with \
-         `log.leases6 = true` only.",
-    ),
+    (LEASE6_ENDED, "An IPv6 lease has ended; see `reason`. Logged only with `log.leases6 = true`."),
     (
         LEASE_BEGAN,
-        "A client got an address. Written with `log.leases = true` only. `id` is the same on all \
-         members.",
+        "An address was leased to a client. Logged only with `log.leases = true`. `id` is the \
+         same on all members.",
     ),
-    (
-        LEASE_ENDED,
-        "A client no longer has its address; `reason` has the cause. Written with `log.leases = \
-         true` only.",
-    ),
+    (LEASE_ENDED, "A lease has ended; see `reason`. Logged only with `log.leases = true`."),
     (
         DHCPD_LINE,
-        "`message` has a line in the form of ISC dhcpd. Written with `log.dhcpd = true` in a log of \
-         JSON only. A log of text has the line alone.",
+        "`message` is a log line in ISC dhcpd format. Logged only with `log.dhcpd = true` and \
+         JSON output. With text output, the line is printed by itself.",
     ),
     (
         LINES_DROPPED,
-        "`count` lines of `log.dhcpd` were not written, because the log is read too slowly.",
+        "Dropped `count` lines of `log.dhcpd`, because the log is being read too slowly.",
     ),
     (
         HOOK_FAILED,
-        "The URL of a `[[hook]]` did not take events. They are sent again until it does, and are \
-         kept for seven days. After the status 410 they wait for a change of the hook or the leader.",
+        "Webhook delivery failed. Events are retried until the `[[hook]]` accepts them, for up to \
+         seven days. After HTTP status 410, delivery pauses until the hook or the leader changes.",
     ),
     (
         TEST_VERSION_SET,
-        "LEASEHOLD_PRETEND_VERSION is set, which is for tests only: what this member writes may be \
-         unreadable to the release that really has that version. Unset it.",
+        "LEASEHOLD_PRETEND_VERSION is set, which is for tests only. The release that really has \
+         that version may be unable to read this member's data. Unset it.",
     ),
     (
         "mode_changed",
-        "What the member may do has changed. Silent with a reason: it answers no DHCP client \
-         until that is over.",
+        "The member's mode has changed. In the mode `silent`, it answers no DHCP clients until \
+         the given reason is resolved.",
     ),
     (
         "quorum_lost",
-        "A member has lost the quorum, or did not serve, for some time. The others answer its \
-         clients. They get its free addresses as soon as it can no longer give them out.",
+        "A member is unreachable or has stopped serving. The other servers answer its clients. \
+         They take over its free addresses as soon as it can no longer assign them.",
     ),
     (
         "contact_lost",
-        "This member has lost the quorum, or the others count it as lost. `in_contact` is false if \
-         it does not reach a majority. The event mode_changed shows whether it serves clients.",
+        "This member has lost the quorum, or the others have marked it as lost. `in_contact` is \
+         false if it cannot reach a majority. The event mode_changed shows whether it serves \
+         clients.",
     ),
-    ("journal_merged", "The leases that this member gave out without a quorum are replicated now."),
-    ("cluster_founded", "`cluster init` made a cluster of this member alone."),
     (
-        "member_joined",
-        "A member joined with a one-time token. It first copies the log, and votes later.",
+        "journal_merged",
+        "The leases that this member granted without a quorum have been replicated.",
     ),
+    ("cluster_founded", "Created a new cluster with this member as its only member."),
+    ("member_joined", "A member joined the cluster. It copies the log before it becomes a voter."),
     (
         "member_removed",
-        "A member was removed for ever. Its addresses stay unused as long as its clients may use \
-         them, see `cluster status`.",
+        "A member was removed permanently. Its addresses are held while its clients may still be \
+         using them; see `cluster status`.",
     ),
     (
         "drain_done",
-        "A drained member can be stopped without effect on clients. The leader writes \
-                    this.",
+        "Drain complete: the member can be stopped without affecting clients. Logged by the \
+         leader.",
     ),
     (
         "sender_rate_exceeded",
-        "A client, a circuit or a relay agent (`reason` says which) sends more messages than \
-         `rates` of its subnet or its server allows. The excess is dropped and counted in \
-         leasehold_dhcp_drops_total. The event is written once, when this starts.",
+        "A client, circuit or relay agent exceeds its rate limit; `reason` says which. The limits \
+         are the `rates` of the subnet or the server. Excess messages are dropped and counted in \
+         leasehold_dhcp_drops_total. It is logged once, when the limiting starts.",
     ),
     (
         "default_limit_reached",
-        "A line or a hardware address has as many addresses as it may have by default, so a client \
-         gets none. If the line is a whole network, or the machine needs more, set `key` in \
-         `[clients]` of its subnet; 0 is no limit. The event is written once an hour for each.",
+        "A client was refused because its line or MAC address has reached the default address \
+         limit. If the line serves a whole network, or the machine needs more addresses, set \
+         `key` in `[clients]` of its subnet; 0 means no limit. It is logged once an hour for each \
+         line or MAC address.",
     ),
     (
         "member_found",
-        "An operator has set the address of another member (`leasehold cluster address`), and it \
-         answers there. This member uses the address until the cluster has recorded a new one.",
+        "An operator set the address of another member with `leasehold cluster address`, and it \
+         is reachable there. This member uses the address until the cluster records a new one.",
     ),
     (
         "member_moved",
-        "A member has started at another address. The others connect to it there from now on.",
+        "A member has started with a new address. The others now connect to it there.",
     ),
     (
         "peer_report_of_another",
-        "A member sent a report in the name of another one. The report was dropped. No honest \
-         member does that: find out what runs on `member`.",
+        "Dropped a status report that one member sent on behalf of another. A correct member \
+         never does this: check what is running on `member`.",
     ),
-    (
-        "join_refused",
-        "A member tried to join and was refused; `reason` has the cause. Nothing \
-                      changed.",
-    ),
+    ("join_refused", "A join request was refused; see `reason`. Nothing was changed."),
     (
         "leadership_handed_over",
-        "The member stops, is drained, or cannot serve, and has made another one the leader.",
+        "Leadership transferred to another member. This member is stopping, is drained, or cannot \
+         serve.",
     ),
     (
         "clock_skewed",
-        "The wall clocks of a member and of this one are more than 5 seconds apart. Leases \
-         do not depend on them, but times in logs and pages do. Check the time service of \
-         the one that is wrong.",
+        "The clock of another member differs from this member's by more than 5 seconds. Leases \
+         are not affected, but timestamps in logs and the console are. Check time synchronization \
+         on both.",
     ),
     (
         "partner_down_automatic",
-        "The other server was unreachable for `auto_partner_down`, and was declared down \
-         automatically. Make sure that it does not run.",
+        "Declared partner-down automatically, because the other server was unreachable for \
+         `auto_partner_down`. Make sure that it is not running.",
     ),
     (
         "version_raised",
-        "Every member reads a newer version, and from now on it is written: no member can be set \
-         back to the release before. Expected once at the end of a rolling upgrade.",
+        "The data format was upgraded, because all members support the new version. Members can \
+         no longer be rolled back to the previous release. This is expected once, at the end of a \
+         rolling upgrade.",
     ),
-    ("clock_skew_ended", "The clock of a member is near this one's again, after clock_skewed."),
+    ("clock_skew_ended", "The clock skew to another member is back within limits."),
     (
         "peer_link_slow",
-        "A large message of `member` has arrived at `bits_per_second`, and a cluster is made for at \
-         least 1 Mbit/s. Check the rate and the packet loss of the link.",
+        "Slow link: a large message from `member` arrived at `bits_per_second`. A cluster needs \
+         at least 1 Mbit/s. Check the link's bandwidth and packet loss.",
     ),
     (
         "peer_far_away",
-        "The usual round trip to `member` is `millis`, and a cluster is made for at most 200 ms. If \
-         the member is near, its link or its processor is overloaded.",
+        "High latency: the round-trip time to `member` is `millis`. A cluster supports at most \
+         200 ms. If the member is nearby, its link or CPU is overloaded.",
     ),
     (
         "peer_refused",
-        "A connection to the peer port was refused; `reason` has the cause. This is normal while a \
-         member of another cluster or lineage runs. Otherwise it is a wrong address.",
+        "Refused a connection to the peer port; see `reason`. This is expected while a member of \
+         another cluster, or from before a restore, is running. Otherwise an address is \
+         misconfigured.",
     ),
     (
         "peer_connection_failed",
-        "A connection to the peer port failed before the other side was identified: it has a wrong \
-         certificate, or does not use TLS.",
+        "A TLS handshake on the peer port failed. The other side has a wrong certificate, or does \
+         not use TLS.",
     ),
     (
         "peer_accept_failed",
-        "The system cannot accept a connection to the peer port, usually because the process has \
-         no free file descriptor.",
+        "Cannot accept a connection on the peer port, usually because the process is out of file \
+         descriptors.",
     ),
     (
         "peer_entries_malformed",
-        "A member sent log entries that are not understood. Compare the versions \
-         of both.",
+        "Cannot decode log entries from another member. Compare the versions of both members.",
     ),
-    (
-        "peer_entries_failed",
-        "Taking a stream of log entries ended badly; the leader begins a new one.",
-    ),
+    ("peer_entries_failed", "A replication stream failed; the leader will open a new one."),
     (
         "snapshot_arrived",
-        "The leader sent the whole ledger because this member was too far behind for its log.",
+        "Received a full snapshot from the leader, because this member was too far behind to \
+         catch up from the log.",
     ),
     (
         "proposal_refused",
-        "Another member sent a command that it may not send, or that cannot be decoded; `reason` \
-         says which. The command was dropped. A correct member never does that: find out what runs \
-         on `member`.",
+        "Dropped a command from another member that is not permitted or cannot be decoded; see \
+         `reason`. A correct member never sends one: check what is running on `member`.",
     ),
-    (
-        "snapshot_refused",
-        "A snapshot could not be used; `reason` has the cause. The leader sends it again.",
-    ),
+    ("snapshot_refused", "Cannot install a snapshot; see `reason`. The leader will send it again."),
     (
         "partner_down_asserted",
-        "An operator asserted here that the others are down. The member starts again and begins \
-         a new epoch as its only voter.",
+        "An operator declared partner-down on this member. It restarts and begins a new epoch as \
+         the only voter.",
     ),
     (
         "address_in_use",
-        "Some host already uses an address that the member wanted to offer, without a lease. If \
-         `quarantined` is true, no client gets the address for some time. Find out which host uses \
-         it.",
+        "The ping check found an address in use by a host without a lease. If `quarantined` is \
+         true, the address is withheld from clients for a while. Find the host that is using it.",
     ),
     (
         "ping_check_impossible",
-        "The system refuses the member an ICMP socket, so addresses are offered without the check \
-         of `ping_check`. Give it the capability CAP_NET_RAW, or add its group to \
-         net.ipv4.ping_group_range; then restart it.",
+        "Cannot open an ICMP socket, so addresses are offered without `ping_check`. Grant \
+         CAP_NET_RAW, or add the service's group to net.ipv4.ping_group_range, and restart it.",
     ),
-    (
-        "interface_serving",
-        "Clients on the link of this interface are served from now on, in the subnet of its \
-         addresses.",
-    ),
+    ("interface_serving", "Serving clients on this interface, from the subnet of its addresses."),
     (
         "interface_not_serving",
-        "Clients on the link of this interface are not served; `reason` has the cause: absent, \
-         down, no_carrier, not_ethernet, no_address, or refused by the system for the cause given. It is \
-         served as soon as that is over, without a restart.",
+        "Not serving clients on this interface; see `reason`. It is absent, down, no_carrier, \
+         not_ethernet, no_address, or an error from the system. Service resumes automatically \
+         when the cause is fixed.",
     ),
     (
         "interface_addresses_changed",
-        "The addresses of this interface changed, and with them perhaps the subnet of the clients \
-         on its link.",
+        "The addresses of this interface have changed, which may change the subnet of its clients.",
     ),
     (
         "interfaces_unknown",
-        "The kernel did not list the network interfaces. The member keeps its last list and tries \
-         again.",
+        "Cannot list the network interfaces. The member keeps the previous list and retries.",
     ),
     (
         "ledger_pointer_repaired",
-        "The file `ledger-current` in the data directory was missing or damaged. The member has \
-         opened the only lease database there, and has written the file again. Check the disk.",
+        "The file `ledger-current` in the data directory was missing or damaged. The member \
+         opened the only lease database there, and rewrote the file. Check the disk.",
     ),
     (
         "listen_address_absent",
-        "This machine does not have an address on which it must listen. Nobody is answered there \
-         until an interface gets the address. If none ever will, correct the configuration file.",
+        "A configured listen address is not assigned to any interface. Clients get no reply on it \
+         until it is. If the address is wrong, correct the configuration file.",
     ),
     (
         "dns_conflict",
-        "The name of a client belongs to another client in DNS, or this cluster has not added it. \
-         So it stays unchanged (RFC 4703). The client has its address all the same. It is tried \
-         again after dns.conflict_retry.",
+        "DNS name conflict: the name belongs to another client, or was not added by this cluster. \
+         It is left unchanged (RFC 4703), and the client keeps its address. The update is retried \
+         after dns.conflict_retry.",
     ),
     (
         "dns_refused",
-        "A DNS server refuses an update, or no zone is configured for it; `reason` has the cause. \
-         Usually it is a wrong key, or a zone that permits no updates. It is tried again after a \
-         pause that grows up to an hour.",
+        "A DNS update was refused, or no zone is configured for it; see `reason`. The usual \
+         causes are a wrong key and a zone that does not allow updates. It is retried with a \
+         backoff of up to an hour.",
     ),
     (
         "dns_server_silent",
-        "A DNS server does not answer. The other servers of its zones are asked first, and it is \
-         tried again once a minute.",
+        "A DNS server is not responding. The other servers of its zones are tried first, and it \
+         is retried once a minute.",
     ),
-    ("dns_server_answers_again", "A silent DNS server answers, and has its place again."),
+    ("dns_server_answers_again", "A DNS server is responding again."),
     (
         "dns_server_unreachable",
-        "No server of the zone answers. Updates wait in the ledger and are tried again at least \
-         once a minute.",
+        "No DNS server of the zone is responding. Updates are queued and retried at least once a \
+         minute.",
     ),
-    ("dns_server_reachable", "A server of the zone answers again and gets the waiting updates."),
+    (
+        "dns_server_reachable",
+        "A DNS server of the zone is responding again, and the queued updates are being sent.",
+    ),
     (
         "leasequery_thread_panicked",
-        "A defect in the leasequery service over TCP; the other services continue. Please report \
-         it with this line.",
-    ),
-    (
-        "leasequery_accept_panicked",
-        "A defect in the leasequery service over TCP; the other services continue. Please report \
-         it with this line.",
-    ),
-    (
-        "leasequery_connection_panicked",
-        "A defect in one leasequery connection, which is closed; the others continue. Please \
+        "Internal error in the TCP leasequery service; other services are not affected. Please \
          report it with this line.",
     ),
     (
+        "leasequery_accept_panicked",
+        "Internal error in the TCP leasequery service; other services are not affected. Please \
+         report it with this line.",
+    ),
+    (
+        "leasequery_connection_panicked",
+        "Internal error in a leasequery connection, which was closed; other connections are not \
+         affected. Please report it with this line.",
+    ),
+    (
         "leasequery_priority_failed",
-        "The system refuses the leasequery thread a lower priority, so a bulk query may delay \
-         DHCP.",
+        "Cannot lower the priority of the leasequery thread, so a bulk query may delay DHCP.",
     ),
     (
         "leasequery_accept_failed",
-        "The system cannot accept a leasequery connection, usually because the process has no free \
-         file descriptor. It is tried again.",
+        "Cannot accept a leasequery connection, usually because the process is out of file \
+         descriptors. The member retries.",
     ),
     (
         "leasequery_connections_abandoned",
-        "The member stopped while leasequery connections were not at their end; requestors see \
-         them closed.",
+        "The member stopped while leasequery connections were still open; they were closed.",
     ),
     (
         "drain_started",
-        "A member is to be emptied so that it can be stopped: its clients, its free \
-         addresses and the leadership go to the others.",
+        "Drain started: the member's clients, free addresses and leadership are moving to the \
+         other servers.",
     ),
-    ("drain_ended", "A drained member gets its share of clients and free addresses again."),
+    ("drain_ended", "Drain ended: the member gets its share of clients and free addresses again."),
     (
         "drain_given_up",
-        "No other server is left, so the leader has ended the drain of this member. Drain it again \
-         when another server is back.",
+        "The leader canceled the drain of this member, because no other server is available. \
+         Drain it again when another server is back.",
     ),
     (
         "promotion_failed",
-        "A member has caught up, but could not be made a voter. The leader tries again. If the \
-         event repeats, check the contact between the members in `cluster status`.",
+        "A member has caught up, but could not be promoted to voter. The leader retries. If this \
+         repeats, check the connectivity between the members in `cluster status`.",
     ),
     (
         "voters_not_reduced",
-        "A drained member still votes, so do not stop it yet. The leader tries again.",
+        "A drained member could not be demoted and is still a voter, so do not stop it yet. The \
+         leader retries.",
     ),
-    ("voter_added", "A member has caught up, or is no longer drained, and votes from now on."),
+    ("voter_added", "A member was promoted to voter, after catching up or at the end of a drain."),
     (
         "drained_member_vote_removed",
-        "A drained member has no vote until it is undrained, because the others would have been no \
-         quorum without it. It continues to replicate.",
+        "A drained member was demoted to non-voter, so that the others keep a quorum when it \
+         stops. It continues to replicate, and votes again when it is undrained.",
     ),
     (
         "quorum_stands_still",
-        "The leader sends messages, but nothing was committed for two seconds, or too late for \
-         clients: a disk hangs or is slow, most likely the leader's. This member continues without \
-         a quorum, so clients are served. See leasehold_disk_oldest_write_seconds.",
+        "Replication stalled: the leader is reachable, but nothing was committed for two seconds, \
+         or commits are too slow for clients. A disk is hung or slow, most likely the leader's. \
+         This member continues to serve clients without a quorum. See \
+         leasehold_disk_oldest_write_seconds.",
     ),
     (
         "return_timed_out",
-        "The quorum did not commit this member's return in time. The member continues as before \
-         and tries again later.",
+        "This member's return to the quorum was not committed in time. It stays in its current \
+         mode and retries later.",
     ),
     (
         "member_replaced",
-        "The cluster continued without this member, for the reason given. It no longer answers \
-         DHCP clients. Bring it back with `cluster rejoin`.",
+        "This member has been replaced, for the reason given, and no longer answers DHCP clients. \
+         Run `cluster rejoin` to add it again.",
     ),
     (
         "raft_left",
-        "This member no longer votes or leads, because it will not serve clients again by itself. \
-         `mode_changed` says why; see the advice there.",
+        "This member has stopped voting and leading, because it cannot resume service without an \
+         operator. See `mode_changed` for the reason.",
     ),
     (
         "state_differs",
-        "The state of another member differs from this one's at the same log index. A disk, \
-         a memory or a program is wrong. A member that differs from all others falls \
-         silent: bring it back with `cluster rejoin`.",
+        "Another member's database differs from this member's at the same log index. The cause is \
+         a faulty disk, faulty memory or a bug. A member that differs from all others stops \
+         serving: recover it with `cluster rejoin`.",
     ),
     (
         "disk_failed",
-        "The disk refused a write or a sync. The member serves no client until its process starts \
-         again. Check the disk and its free space. If the process had no file descriptor left, a \
-         file is damaged, or a full disk has room again, it starts again by itself.",
+        "A disk write or sync failed. The member serves no clients until it restarts. Check the \
+         disk and its free space. It restarts automatically if it ran out of file descriptors, if \
+         a file is damaged, or when a full disk has free space again.",
     ),
     (
         DISK_HAS_ROOM,
-        "The disk that was full has room again. The member opens its files anew, and serves.",
+        "The disk has free space again. The member reopens its files and resumes service.",
     ),
     (
         "paused_or_clock_stepped",
-        "The process did not run for `seconds`, or the wall clock was set forward by that time. The \
+        "The process was paused for `seconds`, or the clock was set forward by that much. The \
          member treats this as a restart.",
     ),
     (
         "serving_without_partner",
-        "This server of a pair has had no contact since it started or was paused, and has seen no \
-         sign of its partner. It serves as isolated, and probes new addresses. Bring the partner back.",
+        "Serving alone: this server has not reached its partner since it started or was paused, \
+         and sees no sign of it. It serves in isolated mode, and pings addresses before offering \
+         them. Restore the partner.",
     ),
     (
         "partner_may_serve",
-        "This server of a pair has seen a `sign` that its partner serves without it. After a sign from \
-         the partner, it stops at its time limit. Signs from clients only restrict new leases. \
-         `leasehold status` says what to do.",
+        "The partner may be serving alone; `sign` is the evidence. After a sign from the partner \
+         itself, this server stops at its time limit. Signs from clients only restrict new \
+         leases. `leasehold status` says what to do.",
     ),
     (
         "store_damaged",
-        "The start found a damaged database or file. It is in the folder `set_aside`, and the member \
-         rebuilds it by itself. Check the disk, and delete that folder when you no longer need it.",
+        "Found a damaged database or file at startup. It was moved to the directory `set_aside`, \
+         and the member is rebuilding it. Check the disk, and delete that directory when you no \
+         longer need it.",
     ),
     (
         "history_not_copied",
-        "This member lacks a part of the lease history, and has been unable to copy it for a minute. \
-         It tries again by itself. Check that another server runs and is in contact.",
+        "Part of the lease history is missing, and could not be copied for a minute. The member \
+         keeps retrying. Check that another server is running and reachable.",
     ),
     (
         "history_damaged",
-        "The lease history is damaged. Its files are in the folder `set_aside`. The member goes on \
-         serving, and copies the history from another server and from what is intact in these files. \
-         Check the disk, and delete that folder a day later.",
+        "The lease history is damaged. Its files were moved to the directory `set_aside`. The \
+         member continues to serve, and rebuilds the history from another server and from the \
+         intact parts of these files. Check the disk, and delete that directory after a day.",
     ),
     (
         "history_end_lost",
-        "The lease history has lost its last `writes`, although they were synced. The member repeats \
-         them from its log. Under heavy load, events of the last minute may stay missing. Check the disk.",
+        "The lease history lost its last `writes`, although they were synced. The member replays \
+         them from its log. Under heavy load, events of the last minute may be missing. Check the \
+         disk.",
     ),
     (
         "store_damage_kept",
-        "The lease database of a single server is damaged, and nothing could replace it. The server \
-         starts if it can still read its leases. Make a backup at once, and restore it.",
+        "The lease database of this single server is damaged, and there is no other copy. The \
+         server starts if it can still read its leases. Take a backup immediately, and restore it.",
     ),
     (
         "rebuild_waits",
-        "The member has replaced damaged files, and serves no client until these members have \
-         answered. Start them. If they are gone for good, run `cluster rejoin`, or `cluster \
+        "The member has replaced damaged files, and serves no clients until the listed members \
+         respond. Start them. If they are permanently lost, run `cluster rejoin`, or `cluster \
          partner-down` if there is no quorum.",
     ),
     (
         "journal_lost",
-        "The damaged log may have had leases that this server gave without a quorum, and that no \
-         other disk has. Their clients get no answer to a renewal, and then ask for a new address.",
+        "The damaged log may have held leases that this server granted without a quorum, and that \
+         exist on no other disk. Their clients get no reply to a renewal, and then request a new \
+         address.",
     ),
     (
         "addresses_kept_back",
-        "Until the lost leases have ended, in so many seconds, this server gives no address to a new \
-         client, and no server reuses an address.",
+        "Allocation is suspended until the lost leases have expired. For the given number of \
+         seconds, this server assigns no addresses to new clients, and no server reuses an \
+         address.",
     ),
     (
         "leases_lost",
         "The log was damaged, and no other member could complete it. Leases and changes after \
-         `complete_until` (seconds since 1970) may be lost. New clients wait for the longest lease time.",
+         `complete_until` (a Unix timestamp) may be lost. New clients are not served until the \
+         longest lease time has passed.",
     ),
     (
         "majority_damaged",
-        "A majority of the members had damaged logs, so the newest leases and changes may be lost. \
-         Known leases are renewed. New clients wait for the longest lease time, or for `cluster resume`.",
+        "A majority of the members had damaged logs, so the most recent leases and changes may be \
+         lost. Known leases are renewed. New clients are not served until the longest lease time \
+         has passed, or you run `cluster resume`.",
     ),
-    ("store_repaired", "The member has rebuilt its damaged files, and keeps no addresses back."),
-    (
-        "new_epoch_prepared",
-        "After `cluster partner-down` the member has prepared the new epoch and begins it.",
-    ),
+    ("store_repaired", "The member has rebuilt its damaged files, and no addresses are held."),
+    ("new_epoch_prepared", "Starting a new epoch after `cluster partner-down`."),
     (
         "partner_down_not_applied",
-        "The first command of the new epoch was not applied; `reason` has the cause. The member \
-         tries again, and serves no client until it succeeds.",
+        "Cannot start the new epoch; see `reason`. The member retries, and serves no clients \
+         until it succeeds.",
     ),
-    (
-        "new_epoch_started",
-        "The first command of the new epoch is applied: this member serves alone.",
-    ),
+    ("new_epoch_started", "The new epoch has started: this member is now the only server."),
     (
         "leases_handed_over",
-        "This member has handed over everything that it promised to the cluster, which \
-         needs nothing more of its data.",
+        "This member has transferred all its leases to the cluster. Its old data is no longer \
+         needed.",
     ),
-    (
-        "hand_over_refused",
-        "Another member tried to hand over its promises and was refused; `reason` has the cause.",
-    ),
+    ("hand_over_refused", "Refused a lease transfer from another member; see `reason`."),
     (
         "secret_unreadable",
-        "A secret of the configuration cannot be decrypted, so it is not used. The cluster was \
+        "A secret in the configuration cannot be decrypted and is ignored. The cluster was \
          restored from a backup without its keys: apply network.toml again.",
     ),
     (
         "former_member_replaced",
-        "A member of the cluster before the restore has started again, and has stopped serving. \
-         Bring it back with `cluster rejoin` there.",
+        "A member from before the restore has come back, and has stopped serving. Run `cluster \
+         rejoin` on it.",
     ),
     (
         "former_member_runs",
-        "A member of the cluster before the restore still runs, and does not accept that it is \
-         replaced, for the reason given. Stop it: it may give out the same addresses.",
+        "A member from before the restore is still running, and refuses to be replaced for the \
+         reason given. Stop it: it may assign duplicate addresses.",
     ),
     (
         "second_cluster_runs",
-        "This `member` (0 if unknown) runs on the other side of a restore, a partner-down or a second \
-         `cluster init`, and neither side has stopped. Switch one side off: both may give out the same addresses.",
+        "Split cluster: `member` (0 if unknown) is running separately after a restore, a \
+         partner-down or a second `cluster init`, and neither side has stopped. Shut one side \
+         down: both may assign the same addresses.",
     ),
     (
         "peer_addresses_not_stored",
@@ -666,8 +638,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ("drain_resumed", "This server is back, so the suspended drain of `member` has resumed."),
     (
         "peer_report_malformed",
-        "A message from another member could not be read. Check that both run neighbouring \
-         releases.",
+        "Cannot decode a message from another member. Check that the members run the same or \
+         consecutive releases.",
     ),
 ];
 

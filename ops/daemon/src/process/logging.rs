@@ -34,7 +34,7 @@ pub fn install(config: &LogConfig) -> Result<(), ServeError> {
             builder.map_event_format(|lines| completed(lines, format, is_for_journald)).try_init()
         }
     };
-    installed.map_err(|_| ServeError::InstalledTwice { what: "the writer of events" })
+    installed.map_err(|_| ServeError::InstalledTwice { what: "the log writer" })
 }
 
 fn completed<F>(lines: F, format: LogFormat, is_for_journald: bool) -> Completed<WithOldEvents<F>> {

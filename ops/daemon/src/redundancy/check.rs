@@ -108,7 +108,7 @@ impl<'e> Stop<'e> {
             let advice = "Start it, or repair its network. It may be serving clients by itself.";
             return Some(obstacle(
                 ObstacleKind::NoReport,
-                format!("{name} does not report"),
+                format!("{name} is not responding"),
                 advice,
             ));
         }
@@ -225,7 +225,7 @@ impl<'e> Stop<'e> {
         Some(obstacle(
             ObstacleKind::Addresses,
             format!("No other server has free addresses in {pool} yet"),
-            "Wait a few seconds. If it lasts, `leasehold wait list` shows the reason.",
+            "Wait a few seconds. If this persists, `leasehold wait list` shows the reason.",
         ))
     }
 }

@@ -144,7 +144,7 @@ pub(crate) fn provider_files(config: &OidcConfig) -> Result<ProviderFiles, Serve
     let secret = config.client_secret_file.as_deref();
     let secret = secret.map(|path| read("admin.oidc.client_secret_file", path)).transpose()?;
     let authority = config.authority.as_deref().map(|path| {
-        let (key, reason) = ("admin.oidc.ca", "it has no certificate in PEM form");
+        let (key, reason) = ("admin.oidc.ca", "it contains no PEM certificate");
         let text = read(key, path)?;
         match CertificateDer::from_pem_slice(text.as_bytes()) {
             Ok(_) => Ok(text),
@@ -198,7 +198,7 @@ fn read_key(key: &'static str, path: &Path) -> Result<String, ServeError> {
     let text = read(key, path)?;
     if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
         let reason = format!(
-            "the key has a passphrase; `openssl pkey -in {} -out FILE` writes it without",
+            "the key is protected by a passphrase; remove it with `openssl pkey -in {} -out FILE`",
             path.display()
         );
         return Err(unusable(key, path, reason));
@@ -259,7 +259,7 @@ mod tests {
             assert!(error.contains(expected), "{error}");
         };
         check([&authority, &own], "wrong order");
-        check([&own, &authority], "has a passphrase");
+        check([&own, &authority], "is protected by a passphrase");
     }
 
     #[test]

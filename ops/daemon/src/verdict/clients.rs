@@ -50,7 +50,7 @@ fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceP
         |id| evidence.findings.get(&id).is_some_and(|it| it.missing_sections.contains(section));
     let (severity, detail) = match evidence.allocating().all(|server| lacks(server.id)) {
         true => (Critical, "No server answers the clients of these subnets."),
-        false => (Warning, "Its share of their clients must wait until another server takes over."),
+        false => (Warning, "Its share of the clients is delayed until another server takes over."),
     };
     let family = if section == "dhcp" { "IPv4" } else { "IPv6" };
     let title = format!("{name} does not serve the {family} subnets");
@@ -64,19 +64,23 @@ fn wait(wait: &Wait) -> Option<ServiceProblem> {
         WaitKind::UnseenLeases => (
             ProblemKind::UnseenLeases,
             Critical,
-            "Leases may be missing since a restore, a partner-down or damage to a log",
+            "Leases may be missing after a restore, a partner-down or log damage",
         ),
         WaitKind::UnseenLeases6 => (
             ProblemKind::UnseenLeases,
             Critical,
-            "IPv6 leases may be missing since a restore, a partner-down or damage to a log",
+            "IPv6 leases may be missing after a restore, a partner-down or log damage",
         ),
-        WaitKind::LostServer => (ProblemKind::Wait, Warning, "Addresses wait for a lost server"),
-        WaitKind::LostJournal => (ProblemKind::Wait, Warning, "Addresses wait for lost leases"),
+        WaitKind::LostServer => {
+            (ProblemKind::Wait, Warning, "Addresses are held after the loss of a server")
+        }
+        WaitKind::LostJournal => {
+            (ProblemKind::Wait, Warning, "Addresses are held because leases were lost")
+        }
         // The problem of the member names the others.
         _ => return None,
     };
-    let detail = format!("Kept back from clients: {}.", wait.scope);
+    let detail = format!("Not available to clients: {}.", wait.scope);
     let advice = format!("If {}: `{}`.", wait.statement, wait.command);
     let found = problem(kind, severity, title.to_owned(), detail, advice);
     Some(ServiceProblem { member: wait.member, until: wait.until, ..found })
@@ -90,19 +94,19 @@ fn pool(pool: &PoolTrend, evidence: &Evidence) -> Option<ServiceProblem> {
         vpn: pool.vpn.clone(),
         ..found
     };
-    let advice = "Give it more addresses, or shorten its leases if many of its clients are gone. \
-                  `leasehold wait list` shows addresses that are kept back.";
+    let advice = "Enlarge the pool, or shorten the lease time if many of its clients have left. `leasehold \
+         wait list` shows addresses that are held.";
     if *free == 0 {
-        let title = format!("{name} has no free address in {range}");
-        let detail = "New clients get no address from this pool. Clients that have one keep it.";
+        let title = format!("{name} has no free addresses in {range}");
+        let detail = "New clients get no address from this pool. Existing leases are not affected.";
         return Some(place(problem(ProblemKind::PoolFull, Critical, title, detail, advice)));
     }
     let deadline = pool.full_at.filter(|at| *at < evidence.now + SOON_SECONDS);
     if deadline.is_none() && free * 100 >= pool.size * NEARLY_FULL_PERCENT {
         return None;
     }
-    let title = format!("{name} runs out of addresses");
-    let detail = format!("Of {range}, {free} are left.");
+    let title = format!("{name} is running out of addresses");
+    let detail = format!("Free addresses in {range}: {free}.");
     let found = problem(ProblemKind::PoolFilling, Warning, title, detail, advice);
     Some(ServiceProblem { deadline, ..place(found) })
 }
@@ -118,13 +122,14 @@ fn pool6(usage: &PoolUsage6) -> Option<ServiceProblem> {
     };
     let (kind, severity, title) = match free {
         0 => (ProblemKind::PoolFull, Critical, format!("{name} has no free {leases}")),
-        _ => (ProblemKind::PoolFilling, Warning, format!("{name} runs out of {leases}")),
+        _ => (ProblemKind::PoolFilling, Warning, format!("{name} is running out of {leases}")),
     };
-    let mut detail = format!("Of {size}, {free} are left for new clients.");
+    let mut detail = format!("Available to new clients: {free} of {size}.");
     if *waiting > 0 {
-        detail += &format!(" {waiting} wait until prefixes of another length have ended.");
+        detail +=
+            &format!(" {waiting} are blocked until leases of a different prefix length expire.");
     }
-    let advice = "Add a pool, or shorten the valid lifetime or `hold` if many clients are gone.";
+    let advice = "Add a pool, or shorten the valid lifetime or `hold` if many clients have left.";
     let found = problem(kind, severity, title, detail, advice);
     Some(ServiceProblem {
         subnet: subnet.map(ToString::to_string),
@@ -157,7 +162,8 @@ fn unserved<'e>(
         };
         let UnservedClient { name, place, .. } = newest;
         let title = format!("{clients} no {lease} (`{reason}`)");
-        let detail = format!("The last was {name} {place}: `leasehold why --{flag} {name}`.");
+        let detail =
+            format!("The most recent was {name} {place}: see `leasehold why --{flag} {name}`.");
         let found = problem(kind, Critical, title, detail, server_rules::advice(reason));
         ServiceProblem { reason: Some(reason.to_owned()), ..found }
     })
@@ -168,9 +174,12 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
         problem(
             ProblemKind::Link,
             Warning,
-            format!("{name} does not serve the link of {interface} (`{reason}`)"),
+            format!("{name} is not serving clients on {interface} (`{reason}`)"),
             "Its clients depend on another server on that link.",
-            format!("Bring {interface} up with a cable and {address}. No restart is needed."),
+            format!(
+                "Bring {interface} up, and check that it has a carrier and {address}. No restart \
+                 is needed."
+            ),
         )
     };
     let links = findings.links.iter().map(|it| link(it, "an IPv4 address"));
@@ -181,22 +190,21 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             ProblemKind::Link,
             Warning,
             format!("{name} does not have the address {address}"),
-            "Relay agents and renewing clients get no answer there.",
-            format!("Give an interface this address, or correct `{key}` and restart the service."),
+            "Relay agents and renewing clients get no reply from that address.",
+            format!(
+                "Assign this address to an interface, or correct `{key}` and restart the service."
+            ),
         )
     });
     let overflow = findings.has_overflowed.then(|| {
         problem(
             ProblemKind::Buffer,
             Warning,
-            format!("{name} has lost messages of clients"),
-            "They came faster than it could read them.",
+            format!("{name} has dropped client messages"),
+            "They arrived faster than it could read them.",
             match findings.is_buffer_small {
                 true => server_rules::advice("socket_full"),
-                false => {
-                    "Clients repeat their messages. If this happens often, the machine lacks \
-                          processor time."
-                }
+                false => "Clients retransmit. If this happens often, the machine needs more CPU.",
             },
         )
     });
@@ -205,7 +213,7 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             ProblemKind::Unserved,
             Critical,
             format!("{name} cannot send replies to {to}"),
-            format!("Its system says: {error}."),
+            format!("The operating system reports: {error}."),
             server_rules::advice("send_failed"),
         );
         ServiceProblem { reason: Some("send_failed".to_owned()), ..found }

@@ -229,7 +229,7 @@ fn unserved<F: Judged>(
             let is_excused = running.read(|view| F::is_excused(facts, newest.reason, at, view));
             let place = match facts.subnet() {
                 Some((_, prefix)) => format!("in {prefix}"),
-                None if newest.relay == F::NO_ADDRESS => "on a link of the server".to_owned(),
+                None if newest.relay == F::NO_ADDRESS => "on a directly attached link".to_owned(),
                 None => format!("behind the relay agent {}", newest.relay),
             };
             let (name, reason) = (F::name(facts)?, newest.reason.to_owned());

@@ -11,31 +11,35 @@ use replication_member::Sign;
 /// Clocks that differ by more are a problem, in seconds.
 const SKEW_SECONDS_MAX: f64 = 5.0;
 
-const PARTNER_DOWN: &str = "Bring another member back. If the others are switched off: `leasehold \
-                            cluster partner-down`.";
-const REJOIN: &str = "Bring it back with `leasehold cluster rejoin` on its machine.";
+const PARTNER_DOWN: &str = "Start or reconnect another member. If all others are powered off, run `leasehold cluster \
+     partner-down`.";
+const REJOIN: &str = "Run `leasehold cluster rejoin` on its machine.";
 
 /// For each reason of silence: what it says about the server, and what to do.
 const SILENT: [(&str, &str, &str); 8] = [
-    ("starting", "has had no contact with the others since its start", PARTNER_DOWN),
-    ("no_quorum", "has lost the others, and may promise no address by itself", PARTNER_DOWN),
-    ("returning", "sends the others what it promised without them", "Wait. It serves by itself."),
+    ("starting", "has not reached the other members since it started", PARTNER_DOWN),
+    ("no_quorum", "has lost the quorum, and cannot grant leases on its own", PARTNER_DOWN),
+    (
+        "returning",
+        "is replicating the leases that it granted without a quorum",
+        "Wait. It resumes service automatically.",
+    ),
     (
         "not_a_voter",
         "is new or drained, so it cannot serve without the other members",
-        "Start the other members. A new member then begins to serve by itself. For a drained one, \
-         run `leasehold cluster undrain`.",
+        "Start the other members. A new member then starts serving automatically. For a drained \
+         member, run `leasehold cluster undrain`.",
     ),
-    ("disk_slow", "serves nobody, because its disk does not finish writes", "Check the disk."),
+    ("disk_slow", "is not serving because its disk writes are stalled", "Check the disk."),
     (
         "disk_failed",
         "is not serving because of a disk error or a damaged file",
-        "Read the event `disk_failed` in its log. It repairs a damaged file by itself within a \
-         minute, and resumes when a full disk has room. Otherwise repair the disk and restart the \
-         service.",
+        "See the `disk_failed` event in its log. It repairs a damaged file automatically within a \
+         minute, and resumes when a full disk has free space. Otherwise, repair the disk and \
+         restart the service.",
     ),
-    ("replaced", "was replaced: the cluster went on without it", REJOIN),
-    ("state_differs", "has other data than all others, so it serves nobody", REJOIN),
+    ("replaced", "was replaced: the cluster has continued without it", REJOIN),
+    ("state_differs", "is not serving because its database differs from all others", REJOIN),
 ];
 
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
@@ -44,7 +48,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         return vec![problem(
             ProblemKind::NoCluster,
             Critical,
-            "The bootstrap of this member is waiting".to_owned(),
+            "This member is waiting to bootstrap".to_owned(),
             format!("It serves no clients: {reason}."),
             "Fix this cause. All members of `[bootstrap]` must run with the same list and secret. \
              The bootstrap then continues automatically.",
@@ -54,10 +58,10 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         return vec![problem(
             ProblemKind::NoCluster,
             Critical,
-            "This member belongs to no cluster yet".to_owned(),
+            "This member does not belong to a cluster yet".to_owned(),
             "It serves no clients.",
-            "Found one with `leasehold cluster init`. Or run `leasehold cluster token` on a member \
-             of another one, and `leasehold cluster join` here.",
+            "Create one with `leasehold cluster init`. To join an existing cluster, run \
+             `leasehold cluster token` on one of its members, and `leasehold cluster join` here.",
         )];
     }
     // A member that repairs its log exchanges no reports until every voter has answered.
@@ -65,9 +69,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     if cluster.members.is_empty() || waits_for_voters {
         let advice = match cluster.rebuilding {
             true => {
-                "Start the members that the event `rebuild_waits` names. If the others have a quorum \
-                 without them, run `leasehold cluster rejoin` here. If all others are switched off: \
-                 `leasehold cluster partner-down`."
+                "Start the members listed in the `rebuild_waits` event. If the others have a \
+                 quorum without them, run `leasehold cluster rejoin` here. If all others are \
+                 powered off, run `leasehold cluster partner-down`."
             }
             false => {
                 "Make sure that all other members are running and reachable. Run `leasehold status` \
@@ -98,14 +102,14 @@ fn second_cluster(evidence: &Evidence) -> Option<ServiceProblem> {
         ProblemKind::SecondCluster,
         Critical,
         match other {
-            0 => "Members of another cluster keep calling this one".to_owned(),
-            _ => format!("Member {other} runs as a separate copy of this cluster"),
+            0 => "Members of another cluster keep connecting to this one".to_owned(),
+            _ => format!("Member {other} is running as a separate copy of this cluster"),
         },
         "A restore, a partner-down or a second `cluster init` has split the cluster, and neither \
-         side has stopped. Both may give out the same addresses.",
-        "Switch off the side that should not serve, such as the member of a restore drill. To keep \
-         a restored member that is still waiting, run `leasehold cluster resume` there, which stops \
-         the old members.",
+         side has stopped. Both may assign the same addresses.",
+        "Shut down the side that should not serve, such as the member of a restore drill. To keep \
+         a restored member that is still waiting, run `leasehold cluster resume` on it, which \
+         stops the old members.",
     ))
 }
 
@@ -138,7 +142,10 @@ fn with_absent_address(
 fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let cluster = &evidence.cluster;
     let advice = match cluster.members.iter().all(|other| other.contact) {
-        true => "Look at the load and the disks of the members. It serves in full again by itself.",
+        true => {
+            "Check the load and the disks of the members. It returns to normal service \
+             automatically."
+        }
         false => PARTNER_DOWN,
     };
     let left = cluster.isolated_seconds_left.filter(|_| member.id == cluster.member);
@@ -147,9 +154,8 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
         ..problem(
             ProblemKind::Isolated,
             Critical,
-            format!("{} is on its own (`isolated`)", member.name),
-            "It has no quorum. It renews leases for a short time, and gives new clients addresses of \
-             its own share.",
+            format!("{} is serving without a quorum (`isolated`)", member.name),
+            "It grants only short leases, and assigns new clients addresses from its own share.",
             advice,
         )
     }
@@ -158,7 +164,7 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
 fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let reason = member.reason.as_ref().map(|reason| reason.replace(' ', "_"));
     let known = SILENT.iter().find(|(known, ..)| Some(*known) == reason.as_deref());
-    let (_, state, advice) = known.unwrap_or(&("", "serves nobody", "Look at its log."));
+    let (_, state, advice) = known.unwrap_or(&("", "serves nobody", "Check its log."));
     let severity = if evidence.serving().is_empty() { Critical } else { Warning };
     let title = format!("{} {state}", member.name);
     let found = problem(ProblemKind::Silent, severity, title, stand_ins(evidence), *advice);
@@ -169,15 +175,16 @@ fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
 fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) -> ServiceProblem {
     if let Some(sign) = evidence.findings.get(&member.id).and_then(|it| it.sign.as_ref()) {
         found.detail +=
-            &format!(" It has seen a sign that its partner serves without it (`{sign}`).");
+            &format!(" There is evidence that its partner is serving without it (`{sign}`).");
         if [Sign::OtherServerChosen, Sign::UnknownLease].iter().any(|it| it.as_str() == sign) {
-            found.detail += " The sign came from a client, so leases are still renewed. Signs from \
-                             three lines suspend new allocations until a contact or a restart.";
+            found.detail += " The evidence came from a client, so leases are still renewed. Evidence from \
+                 three subscriber lines suspends new allocations until the partner is reachable \
+                 or this server restarts.";
         }
         found.advice =
-            "Mend the network to the partner, and run `leasehold cluster rejoin` here if \
-                        that has gone on alone. If it is switched off: `leasehold cluster \
-                        partner-down`."
+            "Repair the network to the partner, and run `leasehold cluster rejoin` here if the \
+             partner has continued alone. If the partner is powered off, run `leasehold cluster \
+             partner-down`."
                 .to_owned();
     }
     found
@@ -185,9 +192,9 @@ fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) ->
 
 fn stand_ins(evidence: &Evidence) -> String {
     match &evidence.serving()[..] {
-        [] => "No server in contact answers its clients.".to_owned(),
-        [only] => format!("{only} answers its clients."),
-        all => format!("{} answer its clients.", all.join(" and ")),
+        [] => "No reachable server is answering its clients.".to_owned(),
+        [only] => format!("{only} is answering its clients."),
+        all => format!("{} are answering its clients.", all.join(" and ")),
     }
 }
 
@@ -202,9 +209,9 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         return Some(problem(
             ProblemKind::NoContact,
             Warning,
-            format!("{name} has not answered{}", since.unwrap_or_default()),
-            detail + " If another member fails as well, clients may be without service.",
-            "Start its machine or its service again. It catches up by itself.",
+            format!("{name} has been unreachable{}", since.unwrap_or_default()),
+            detail + " If another member also fails, clients may lose service.",
+            "Start its machine or its service. It catches up automatically.",
         ));
     }
     let (from, to) = if member.heard { (name, &me) } else { (&me, name) };
@@ -212,9 +219,9 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         problem(
             ProblemKind::OneWay,
             Notice,
-            format!("{from} reaches {to}, but not the other way round"),
-            "Both serve clients, but they may lose each other sooner than they should.",
-            format!("Open the way from {to} to the peer port of {from}, in firewalls and routes."),
+            format!("{from} can connect to {to}, but not the reverse"),
+            "Both serve clients, but the connection between them is less resilient.",
+            format!("Allow traffic from {to} to the peer port of {from} in firewalls and routes."),
         )
     })
 }
@@ -226,8 +233,8 @@ fn clock(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         ProblemKind::ClockSkew,
         Notice,
         format!("The clocks of {me} and {} differ by {skew}", member.name),
-        "Leases do not depend on it, but times in logs and in the history are wrong.",
-        "Mend the time service of the machine whose clock is wrong.",
+        "Leases are not affected, but timestamps in logs and the lease history are wrong.",
+        "Fix time synchronization on the machine whose clock is wrong.",
     ))
 }
 
@@ -238,20 +245,21 @@ fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             ProblemKind::Drained,
             Notice,
             format!("The drain of {name} is suspended"),
-            format!("It serves clients because {server} was stopped, until that server is back."),
+            format!("It is serving clients until {server}, which was stopped, is back."),
             format!("To keep it in service afterwards: `leasehold cluster undrain {}`.", member.id),
         ));
     }
     member.drain.as_ref().filter(|drain| drain.done)?;
     let advice = match member.drained_until_restart {
         true => "It returns to service after its restart. To end the drain earlier",
-        false => "When the work is done",
+        false => "When the maintenance is done",
     };
     Some(problem(
         ProblemKind::Drained,
         Notice,
         format!("{} is out of service", member.name),
-        "It was drained, so that it can be stopped. Until it is back, no other server may fail.",
+        "It was drained for maintenance. Until it is back, the failure of another server may \
+         cause an outage.",
         format!("{advice}: `leasehold cluster undrain {}`.", member.id),
     ))
 }
@@ -266,14 +274,17 @@ fn certificate(certificate: &Certificate, evidence: &Evidence) -> Option<Service
     let advice = match &certificate.file {
         // systemd copies the files of this folder for the service, and only at its start.
         Some(file) if file.starts_with("/etc/leasehold/tls/") => {
-            format!("Put a new one into {file}, and run `systemctl restart leasehold`.")
+            format!("Install a new certificate in {file}, and run `systemctl restart leasehold`.")
         }
-        Some(file) => format!("Put a new one into {file}, and run `systemctl reload leasehold`."),
-        None => "The cluster renews it. If this lasts, look at the log of the member.".to_owned(),
+        Some(file) => {
+            format!("Install a new certificate in {file}, and run `systemctl reload leasehold`.")
+        }
+        None => "The cluster renews it automatically. If this persists, check the member's log."
+            .to_owned(),
     };
     let (name, port) = (evidence.name_of(certificate.member), &certificate.port);
     let title = format!("The certificate of {name} for its {port} port {state}");
-    let detail = "After its end, callers of this port refuse it.";
+    let detail = "Clients of this port reject an expired certificate.";
     Some(ServiceProblem {
         member: Some(certificate.member),
         deadline: (severity != Critical).then_some(end),

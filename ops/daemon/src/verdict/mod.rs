@@ -85,9 +85,11 @@ pub(crate) fn judge(evidence: &Evidence) -> Verdict {
         .any(|it| it.kind == ProblemKind::MissingFamily && it.severity == Severity::Critical);
     let (all_served, headline) = match serving[..] {
         [] if evidence.lacks_data() => (false, "This member's data is incomplete".to_owned()),
-        _ if cluster.config_revision == 0 => (false, "Nobody is served yet".to_owned()),
-        [] if evidence.servers().all(|server| server.contact) => (false, "Nobody is served".into()),
-        [] => (false, "No server in contact serves clients".to_owned()),
+        _ if cluster.config_revision == 0 => (false, "No clients are served yet".to_owned()),
+        [] if evidence.servers().all(|server| server.contact) => {
+            (false, "No clients are served".into())
+        }
+        [] => (false, "No reachable server is serving clients".to_owned()),
         _ if has(ProblemKind::SecondCluster) => (false, "A second cluster is running".to_owned()),
         _ if lacks_family || lacking.into_iter().any(has) => {
             (false, "Some clients get no address".to_owned())

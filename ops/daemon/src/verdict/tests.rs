@@ -67,14 +67,14 @@ fn each_state_of_a_member_is_named() {
         |cluster, members, expected: &[&str]| assert_eq!(said(&pair(&cluster, members)), expected);
     let well = "All clients are served";
     check(usual(), [usual(), usual()], &[well]);
-    check(json!({ "config_revision": 0 }), [usual(), usual()], &["Nobody is served yet"]);
-    let no_contact = "warning: m2 has not answered";
+    check(json!({ "config_revision": 0 }), [usual(), usual()], &["No clients are served yet"]);
+    let no_contact = "warning: m2 has been unreachable";
     check(
         json!({ "mode": "isolated" }),
         [json!({ "mode": "isolated" }), gone()],
         &[
             "m1 serves all clients that reach it",
-            "critical: m1 is on its own (`isolated`)",
+            "critical: m1 is serving without a quorum (`isolated`)",
             no_contact,
         ],
     );
@@ -83,14 +83,14 @@ fn each_state_of_a_member_is_named() {
     check(
         usual(),
         [failed(), gone()],
-        &["No server in contact serves clients", &format!("critical: {refuses}"), no_contact],
+        &["No reachable server is serving clients", &format!("critical: {refuses}"), no_contact],
     );
     check(
         usual(),
         [failed(), usual()],
         &[&format!("{well}, by m2 alone"), &format!("warning: {refuses}")],
     );
-    let one_way = "notice: m1 reaches m2, but not the other way round";
+    let one_way = "notice: m1 can connect to m2, but not the reverse";
     check(usual(), [usual(), json!({ "heard": false })], &[well, one_way]);
     let skewed = "notice: The clocks of m1 and m2 differ by 1m30s";
     check(usual(), [usual(), json!({ "clock_skew_seconds": -90 })], &[well, skewed]);
@@ -126,7 +126,7 @@ fn a_certificate_that_systemd_has_copied_needs_a_restart() {
 fn all_clients_are_served_only_if_nothing_keeps_an_address_from_one() {
     let with_pool = |pool| Evidence { pools: vec![pool], ..healthy() };
     assert_eq!(said(&with_pool(pool(5, 100))), ["All clients are served"]);
-    assert_eq!(said(&with_pool(pool(5, 3)))[1], "warning: 10.0.0.0/24 runs out of addresses");
+    assert_eq!(said(&with_pool(pool(5, 3)))[1], "warning: 10.0.0.0/24 is running out of addresses");
     assert_eq!(said(&with_pool(pool(0, 0)))[0], "Some clients get no address");
     assert_eq!(said(&with_pool(PoolTrend { size: 1, ..pool(0, 0) })), ["All clients are served"]);
 
@@ -167,6 +167,6 @@ fn a_nearly_full_pool_is_a_problem_before_its_growth_is_known() {
     };
     assert_eq!(problems(7), []);
     let [problem] = &problems(5)[..] else { panic!("one problem") };
-    assert_eq!(problem.title, "10.0.0.0/24 runs out of addresses");
+    assert_eq!(problem.title, "10.0.0.0/24 is running out of addresses");
     assert_eq!(problem.subnet.as_deref(), Some("10.0.0.0/24"));
 }

@@ -2,13 +2,12 @@
 
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
-const LISTENING: &str =
-    "Where a server listens is in `interfaces` and `listen` of its member.toml.";
+const LISTENING: &str = "Set `interfaces` and `listen` in each server's member.toml.";
 const TFTP: &str = "Leasehold has no TFTP server. Keep dnsmasq for that, without `dhcp-range`.";
-const MENU: &str = "Leasehold makes no PXE menus. Name a boot loader for each architecture in a \
-    [[class]]; docs/operate/network-boot.md shows how.";
-const SCRIPT: &str =
-    "Leasehold runs no scripts. A [[hook]] or `leasehold lease watch` has the same events.";
+const MENU: &str = "Leasehold does not generate PXE menus. Set a boot loader for each architecture in a \
+     [[class]]; see docs/operate/network-boot.md.";
+const SCRIPT: &str = "Leasehold does not run scripts. A [[hook]] or `leasehold lease watch` provides the same \
+     events.";
 const NAMES: &str = "This changes the names in dnsmasq's own DNS. See `[clients.dns]`.";
 
 /// Lines by the beginnings of their names. The first one that fits counts.
@@ -26,8 +25,12 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     ("dhcp-pxe-vendor", Missing, MENU),
     ("dhcp-script", Missing, SCRIPT),
     ("dhcp-luascript", Missing, SCRIPT),
-    ("conf-script", Missing, "Run this script, and name a file with its output in the import."),
-    ("dhcp-lease", Unneeded, "The cluster keeps all leases itself, as many as the pools have."),
+    ("conf-script", Missing, "Run this script, save its output in a file, and import that file."),
+    (
+        "dhcp-lease",
+        Unneeded,
+        "The cluster stores all leases itself, limited only by the pool sizes.",
+    ),
     ("dhcp-ignore-names", Changed, NAMES),
     ("dhcp-generate-names", Changed, NAMES),
     ("dhcp-fqdn", Unneeded, NAMES),
@@ -35,18 +38,22 @@ const ADVICE: &[(&str, Weight, &str)] = &[
     ("dhcp-ttl", Unneeded, NAMES),
     ("dhcp-duid", Unneeded, IPV6),
     ("enable-ra", Changed, IPV6),
-    ("dhcp-relay", Missing, "The server does not relay. `leasehold-relay` does."),
-    ("dhcp-proxy", Missing, "Let the relay agent send a Server Identifier Override (RFC 5107)."),
-    ("dhcp-reply-delay", Changed, "Leasehold answers at once."),
-    ("dhcp-broadcast", Missing, "`always_broadcast` holds for whole subnets. Write it there."),
-    ("dhcp-", Missing, "The importer does not know this option. Look for it in the reference."),
+    ("dhcp-relay", Missing, "The server is not a relay agent. Use `leasehold-relay`."),
+    (
+        "dhcp-proxy",
+        Missing,
+        "Configure the relay agent to send a Server Identifier Override (RFC 5107).",
+    ),
+    ("dhcp-reply-delay", Changed, "Leasehold always replies immediately."),
+    ("dhcp-broadcast", Missing, "`always_broadcast` applies to whole subnets. Set it there."),
+    ("dhcp-", Missing, "The importer does not know this option. Look it up in the reference."),
 ];
 
-pub(super) const IPV6: &str = "IPv6 is not imported from dnsmasq. Write a [[subnet6]], and keep \
-    dnsmasq for router advertisements.";
+pub(super) const IPV6: &str = "IPv6 is not imported from dnsmasq. Add a [[subnet6]], and keep dnsmasq for router \
+     advertisements.";
 
 /// Returns the weight and the advice for a line with this name.
 pub(super) fn of(name: &str) -> (Weight, &'static str) {
-    let other = (Unneeded, "This belongs to dnsmasq's name server, or to its process.");
+    let other = (Unneeded, "This setting is for dnsmasq's DNS server or its process.");
     ADVICE.iter().find(|row| name.starts_with(row.0)).map_or(other, |row| (row.1, row.2))
 }

@@ -45,7 +45,7 @@ impl HostLine {
                 Some(("tag", _)) => return Err("a host cannot depend on a tag".to_owned()),
                 Some(_) => {
                     let pattern =
-                        values::hardware(text).ok_or(format!("`{text}` is no MAC address"))?;
+                        values::hardware(text).ok_or(format!("`{text}` is not a MAC address"))?;
                     match pattern.iter().copied().collect::<Option<Vec<u8>>>() {
                         Some(mac) if mac.len() == 6 => drop(host.keys.insert((KeyKind::Mac, mac))),
                         _ => own.patterns.push(by_hardware(&pattern)),
@@ -100,7 +100,8 @@ impl Importer<'_> {
     /// Adds the hosts of `ethers`. A `dhcp-host` for the same hardware address gets their values.
     pub(super) fn read_ethers(&mut self, place: &FileLine, config: &FileLine) {
         let Some((path, text)) = self.beside(config, "ethers") else {
-            let advice = "Copy /etc/ethers beside the configuration, and import again.";
+            let advice =
+                "Copy /etc/ethers into the directory of the configuration, and import again.";
             return self.report.missing(place, "read-ethers", advice);
         };
         let keys = self.host_lines.iter().enumerate();
@@ -167,14 +168,15 @@ impl Importer<'_> {
             if host.addresses.is_empty() && !host.blocked && host.host_name.is_some() {
                 host.addresses.extend(named.get(&host.name.to_ascii_lowercase()));
                 if host.addresses.is_empty() && !is_complete {
-                    let advice = "dnsmasq gives a host without an address the one of its name in \
-                        /etc/hosts. Copy that file beside the configuration, and import again.";
+                    let advice = "For a host without an address, dnsmasq looks up its name in /etc/hosts. \
+                         Copy that file into the directory of the configuration, and import again.";
                     self.report.changed(&host.place, &format!("host {}", host.name), advice);
                 }
             }
             host.subnet = host.addresses.first().and_then(|it| Prefix::find(&prefixes, *it));
             if host.subnet.is_none() && !host.addresses.is_empty() {
-                let advice = "No range has the subnet of this address, so dnsmasq never used it.";
+                let advice =
+                    "This address is not in the subnet of any range, so dnsmasq never used it.";
                 self.report.unneeded(&host.place, &format!("host {}", host.name), advice);
                 continue;
             }

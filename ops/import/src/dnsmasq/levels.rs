@@ -72,8 +72,8 @@ impl Importer<'_> {
             let on_link = Condition::on_links([subnet.link()].into_iter());
             self.generated.ignore(on_link.and(served.not()), &subnet.place);
         } else if served != Condition::ALWAYS {
-            let advice = "dnsmasq did not answer this host if it lacked the tags of all ranges of \
-                its subnet. Here it gets its address. If it must not, block the host.";
+            let advice = "dnsmasq ignored this host if it lacked the tags of all ranges in its subnet. \
+                 Leasehold assigns its address. To prevent that, block the host.";
             let shown = format!("a host in {prefix}");
             hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
         }
@@ -259,8 +259,8 @@ impl Importer<'_> {
     fn check_subnet(&mut self, subnet: &Subnet, level: &Level, ranges: &[&Range]) {
         let shown = format!("subnet {}", subnet.prefix);
         for range in ranges.iter().filter(|range| range.is_guessed) {
-            let advice = "dnsmasq took the netmask from its interface, so it was guessed. Import \
-                again with `--address ADDRESS/LENGTH` of that interface.";
+            let advice = "dnsmasq took the netmask from its interface, so the importer had to guess it. \
+                 Import again with `--address ADDRESS/LENGTH` of that interface.";
             self.report.changed(&range.place, &shown, advice);
         }
         let has_line = |code| {
@@ -273,10 +273,10 @@ impl Importer<'_> {
             self.addresses.is_empty() && self.serves_dns && !has_line(6),
         ];
         let advice = [
-            "Without `option:router`, dnsmasq named the relay agent as the router, or else itself. \
-             Write `routers` into `options` of this subnet.",
-            "Without `option:dns-server`, dnsmasq named itself as the name server. Write \
-             `domain-name-servers` into `[options]`.",
+            "Without `option:router`, dnsmasq sent the relay agent's address or its own as the \
+             router. Set `routers` in the `options` of this subnet.",
+            "Without `option:dns-server`, dnsmasq sent its own address as the DNS server. Set \
+             `domain-name-servers` in `[options]`.",
         ];
         for (_, advice) in lacks.into_iter().zip(advice).filter(|(is_lacking, _)| *is_lacking) {
             self.report.missing(&subnet.place, &shown, advice);
@@ -286,8 +286,8 @@ impl Importer<'_> {
                 && boot.file.as_ref().is_some_and(|it| !it.is_empty())
         };
         if level.boot.iter().any(|(_, boot)| loads_from_server(boot)) {
-            let advice = "Without a server in `dhcp-boot`, dnsmasq named itself. Write the address of \
-                the TFTP server as `next_server` into `[boot]`.";
+            let advice = "Without a server in `dhcp-boot`, dnsmasq sent its own address. Set `next_server` \
+                 in `[boot]` to the address of the TFTP server.";
             self.report.missing(&subnet.place, &shown, advice);
         }
         for domain in &self.domains {
@@ -295,13 +295,13 @@ impl Importer<'_> {
             let overlaps = |own: &&RangeInclusive<_>| *own.start() <= last && first <= *own.end();
             let own = domain.addresses.as_ref().filter(overlaps);
             if own.is_some_and(|own| !own.contains(&first) || !own.contains(&last)) {
-                let advice = "This domain is for a part of a subnet. Pools that begin in it have it. \
-                    Give it to hosts by `options` in the host file.";
+                let advice = "This domain applies to part of a subnet. It was set for the pools that begin \
+                     in that part. For hosts, set it in `options` in the host file.";
                 self.report.changed(&domain.place, &format!("domain={}", domain.name), advice);
             }
         }
     }
 }
 
-const FOR_SUBNETS: &str = "`renew` and `rebind` are the same for all clients of a subnet. Write them \
-    into its `lease`.";
+const FOR_SUBNETS: &str =
+    "`renew` and `rebind` are the same for all clients of a subnet. Set them in its `lease`.";

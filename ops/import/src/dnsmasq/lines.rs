@@ -149,7 +149,7 @@ impl LineReader<'_> {
             let is_name = |c: char| c.is_ascii_alphanumeric() || c == '-';
             let fields = match value.strip_prefix('=') {
                 _ if implied.is_some() => fields(value),
-                _ if !name.chars().all(is_name) => Err("this is no option of dnsmasq".to_owned()),
+                _ if !name.chars().all(is_name) => Err("this is not a dnsmasq option".to_owned()),
                 Some(value) => fields(value),
                 None if value.is_empty() || value.starts_with('#') => Ok(Vec::new()),
                 None => Err(format!("expected `=` after `{name}`")),
@@ -187,8 +187,8 @@ impl LineReader<'_> {
         for path in paths {
             if let Err(error) = self.file(&path, implied, depth + 1)? {
                 let advice = format!(
-                    "This cannot be read ({error}). Copy it beside the configuration, and import \
-                     again."
+                    "Cannot read this file ({error}). Copy it into the directory of the \
+                     configuration, and import again."
                 );
                 self.report.missing(&line.place, &line.shown(), advice);
             }

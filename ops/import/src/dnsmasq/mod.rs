@@ -126,7 +126,7 @@ impl<'s> Importer<'s> {
                 self.report.unneeded(&line.place, &line.shown(), advice::IPV6);
             }
             "dhcp-range" if has(|text| text == "proxy") => {
-                return Err("Leasehold is no proxy for PXE, so write `[boot]`".to_owned());
+                return Err("Leasehold is not a PXE proxy, so configure `[boot]`".to_owned());
             }
             "dhcp-range" => self.ranges.push(Range::parse(line, &self.addresses)?),
             "dhcp-host" => self.host_lines.push(HostLine::parse(line)?),
@@ -148,7 +148,7 @@ impl<'s> Importer<'s> {
                 clients.set_client("always_broadcast", true)
             }
             "bootp-dynamic" if line.fields.is_empty() => clients.set_client("bootp", "automatic"),
-            "bootp-dynamic" => return Err("write `bootp` into `clients` of its subnets".to_owned()),
+            "bootp-dynamic" => return Err("set `bootp` in `clients` of its subnets".to_owned()),
             "no-ping" => drop(clients.clients.remove("ping_check")),
             "dhcp-sequential-ip" => self.is_sequential = true,
             "port" => self.serves_dns = has(|text| text == "53"),
@@ -171,11 +171,12 @@ impl<'s> Importer<'s> {
         if let Some(advice) = written_by_server(code).filter(|_| !matches!(code, 58 | 59)) {
             self.report.missing(&line.place, &line.shown(), advice);
         } else if option.names_server() && self.addresses.is_empty() {
-            let advice = "0.0.0.0 stands for the old server. Import again with its `--address`.";
+            let advice =
+                "0.0.0.0 means the address of the old server. Import again with its `--address`.";
             self.report.missing(&line.place, &line.shown(), advice);
         } else if option.is_of_vendor() {
-            let advice = "With these options, dnsmasq returned the client's option 60. If a client \
-                needs that, add `vendor-class-identifier` beside them.";
+            let advice = "With these options, dnsmasq echoed the client's option 60. If a client needs \
+                 that, add `vendor-class-identifier` to them.";
             self.report.changed(&line.place, &line.shown(), advice);
         }
         Ok(())
@@ -200,7 +201,7 @@ impl<'s> Importer<'s> {
         let mut names: BTreeMap<Ipv4Addr, String> = BTreeMap::new();
         for (place, [link, address]) in &self.shared {
             let Some(added) = Prefix::find(&prefixes, *address) else {
-                self.report.unneeded(place, "shared-network", "No range has this subnet.");
+                self.report.unneeded(place, "shared-network", "No range is in this subnet.");
                 continue;
             };
             let own = Prefix::find(&prefixes, *link);
@@ -208,8 +209,8 @@ impl<'s> Importer<'s> {
             let name = names.entry(key).or_insert_with(|| format!("link-{key}"));
             for prefix in own.into_iter().chain([added]) {
                 if *self.links.entry(prefix).or_insert_with(|| name.clone()) != *name {
-                    let advice = "A subnet is on one link only. Give all that belong together the \
-                        same `network`.";
+                    let advice = "A subnet can be on only one link. Put all subnets of a link in the same \
+                         `network`.";
                     self.report.missing(place, "shared-network", advice);
                 }
             }
@@ -229,9 +230,9 @@ impl<'s> Importer<'s> {
         self.options.report_forcing(&mut self.report);
         self.ignore();
         if self.serves_dns && !self.ranges.is_empty() {
-            let advice = "dnsmasq answered for the names of its clients. Leasehold is no name \
-                server, and sends names to one: see docs/operate/dns.md.";
-            self.report.changed(config, "names of clients in DNS", advice);
+            let advice = "dnsmasq answered DNS queries for its clients. Leasehold is not a DNS server; it \
+                 sends dynamic updates to one: see docs/operate/dns.md.";
+            self.report.changed(config, "DNS names of clients", advice);
         }
         self.levels(config);
         self.network.classes = self.tags.classes().collect();

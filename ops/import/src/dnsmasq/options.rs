@@ -124,7 +124,7 @@ impl OptionLines {
             [(); 3].map(|()| texts.next().filter(|it| !it.is_empty()));
         let address = |name: &str| {
             let found = name.parse().ok().or_else(|| sources.addresses(name).first().copied());
-            found.ok_or(format!("DNS has no address for `{name}`"))
+            found.ok_or(format!("cannot resolve `{name}`"))
         };
         let next_server = server.map(address).transpose()?.filter(|it| !it.is_unspecified());
         let (file, server_name) = (file.map(str::to_owned), server_name.map(str::to_owned));
@@ -143,8 +143,8 @@ impl OptionLines {
                 IMPLIED.contains(code) && lines.iter().all(|it| !it.filter.0.is_empty());
             let is_mixed = has_default || lines.iter().any(|line| !line.is_forced);
             for line in lines.iter().filter(|line| is_mixed && line.is_forced) {
-                let advice = "This option also has values without force. Some clients may now get \
-                    those without asking, too. Remove `send` if they must not.";
+                let advice = "This option also has values that are not forced. Some clients may now \
+                     receive those without requesting them. Remove `send` to prevent that.";
                 report.changed(&line.place, &format!("dhcp-option-force={code}"), advice);
             }
         }

@@ -24,7 +24,7 @@ impl FromStr for ServerAddress {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<ServerAddress, &'static str> {
-        let wrong = "write an address as in 192.0.2.1/24 or eth0=192.0.2.1/24";
+        let wrong = "expected an address such as 192.0.2.1/24 or eth0=192.0.2.1/24";
         let (interface, text) = text.split_once('=').map_or((None, text), |it| (Some(it.0), it.1));
         let prefix = text.contains('/').then(|| Prefix::parse(text).ok_or(wrong)).transpose()?;
         let address = text.split('/').next().and_then(|it| it.parse().ok()).ok_or(wrong)?;
@@ -64,9 +64,10 @@ impl Range {
         };
         let more: Vec<Ipv4Addr> = rest[2..].iter().map_while(address).collect();
         let time = rest.get(2 + more.len()).filter(|text| !text.is_empty());
-        let time = time.map(|text| seconds(text).ok_or(format!("`{text}` is no time")));
-        let given =
-            more.first().map(|mask| Prefix::around(first, *mask).ok_or("this is no netmask"));
+        let time = time.map(|text| seconds(text).ok_or(format!("`{text}` is not a duration")));
+        let given = more
+            .first()
+            .map(|mask| Prefix::around(first, *mask).ok_or("this is not a valid netmask"));
         let of_interface = own.iter().filter_map(|own| own.prefix).find(|it| it.contains(first));
         let prefix = given.transpose()?.or(of_interface);
         Ok(Range {
@@ -98,7 +99,7 @@ impl Domain {
         let texts: Vec<&str> = line.texts().filter(|text| *text != "local").collect();
         let whole = |prefix: Prefix| prefix.first()..=prefix.last();
         let addresses = match texts[..] {
-            ["#", ..] | [] => return Err("write the domain of the old server's resolv.conf".into()),
+            ["#", ..] | [] => return Err("use the domain from the old server's resolv.conf".into()),
             [_] => None,
             [_, text, ref rest @ ..] => Some(match text.parse() {
                 Ok(first) => {

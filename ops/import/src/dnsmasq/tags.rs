@@ -98,7 +98,9 @@ impl Tags {
             "dhcp-circuitid" => relay(1),
             "dhcp-remoteid" => relay(2),
             "dhcp-subscrid" => relay(6),
-            "dhcp-mac" => by_hardware(&values::hardware(&text).ok_or("this is no MAC address")?),
+            "dhcp-mac" => {
+                by_hardware(&values::hardware(&text).ok_or("this is not a valid MAC address")?)
+            }
             "dhcp-name-match" => by_name(&text),
             _ => by_option(&first.text, rest)?,
         };
@@ -143,17 +145,13 @@ impl Tags {
         report: &mut ImportReport,
     ) {
         let view = self.view_with(others.iter().copied(), |place| {
-            report.missing(
-                place,
-                "tag-if",
-                "It is too large for one expression. Write a [[class]].",
-            );
+            report.missing(place, "tag-if", "It is too large for one expression. Add a [[class]].");
         });
         for (place, filter) in filters.chain(self.rules.iter().map(|it| (&it.0, &it.2))) {
             let names = filter.0.iter().map(|tag| split(tag).0);
             for name in names.filter(|name| !view.has(name)) {
                 let advice = match name {
-                    "known-othernet" => "Hosts count on their own links only. Write a [[class]].",
+                    "known-othernet" => "Hosts apply only on their own links. Add a [[class]].",
                     _ => {
                         "No line sets this tag, so no client has it. If it is an interface, import \
                          again with `--address INTERFACE=ADDRESS/LENGTH`."

@@ -128,7 +128,7 @@ pub(super) fn encode(code: Option<u8>, fields: &[Word]) -> Result<OptionValue, S
             value.octets.splice(..0, is_sip.then_some(1));
             return Ok(value);
         }
-        Known::Time => seconds(&text).ok_or("this is no time")?.to_be_bytes().to_vec(),
+        Known::Time => seconds(&text).ok_or("this is not a duration")?.to_be_bytes().to_vec(),
         _ if known == Known::Domains || is_sip => {
             let names = Format::DomainList.parse_text(&texts).map_err(|it| it.to_string())?;
             is_sip.then_some(0).into_iter().chain(names).collect()
@@ -145,7 +145,7 @@ pub(super) fn encode(code: Option<u8>, fields: &[Word]) -> Result<OptionValue, S
 fn addresses(texts: &[&str]) -> Result<OptionValue, String> {
     let mut value = OptionValue { octets: Vec::new(), has_addresses: true };
     for text in texts {
-        let wrong = || format!("`{text}` is no address");
+        let wrong = || format!("`{text}` is not an address");
         let (address, len) = text.split_once('/').map_or((*text, None), |it| (it.0, Some(it.1)));
         let octets = address.parse::<Ipv4Addr>().map_err(|_| wrong())?.octets();
         let Some(len) = len else {

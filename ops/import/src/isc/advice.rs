@@ -3,26 +3,25 @@
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
 const MEMBER: &str =
-    "Addresses, interfaces and ports belong to each server: see `[dhcp]` in member.toml.";
-const FILES: &str = "Leasehold stores its state in `data_dir` of member.toml, and syncs it always.";
-const LOG: &str =
-    "Where log lines go is said in `[log]` of member.toml, and by the system's journal.";
-const FAILOVER: &str = "Leasehold needs no failover declaration. All members know all leases, and \
-    each answers when another one fails. Join the second server with `leasehold cluster token` and \
-    `leasehold cluster join`.";
-const IPV6: &str = "This statement is for `dhcpd -6`. Name its configuration with `-6`.";
+    "Addresses, interfaces and ports are set per server: see `[dhcp]` in member.toml.";
+const FILES: &str =
+    "Leasehold stores its state in `data_dir` of member.toml, and always syncs it to disk.";
+const LOG: &str = "Logging is configured in `[log]` of member.toml, and in the system journal.";
+const FAILOVER: &str = "Leasehold needs no failover declaration. Every server has all leases, and takes over when \
+     another one fails. Join the second server with `leasehold cluster token` and `leasehold \
+     cluster join`.";
+const IPV6: &str = "This statement is for `dhcpd -6`. Pass that configuration with `-6`.";
 const OMAPI: &str =
-    "The admin API replaces OMAPI. Make a token for each program with `leasehold token new`.";
-const PROGRAM: &str = "Statements cannot be executed. For leases that begin or end, use `leasehold \
-    lease watch`, `/v1/events` or a `[[hook]]`; for options by client, a [[class]].";
-const LDAP: &str = "Hosts and subnets in LDAP are not read. Write them into the host file, and \
-    import that with `leasehold host import`.";
-const DNS: &str =
-    "Leasehold updates DNS by the rules of RFC 4703 with DHCID records, and has no such switch.";
+    "The admin API replaces OMAPI. Create a token for each program with `leasehold token new`.";
+const PROGRAM: &str = "Executable statements are not supported. To act on lease events, use `leasehold lease \
+     watch`, `/v1/events` or a `[[hook]]`; to set options by client, use a [[class]].";
+const LDAP: &str = "Hosts and subnets in LDAP are not imported. Add them to the host file, and import that with \
+     `leasehold host import`.";
+const DNS: &str = "Leasehold always updates DNS according to RFC 4703, with DHCID records.";
 const OPTION_VERBS: &str =
-    "Only whole values of options can be configured. Write the complete value into `options`.";
+    "Options can only be configured as complete values. Set the complete value in `options`.";
 const ALWAYS: &str = "Leasehold always does this.";
-const NEVER: &str = "Leasehold has no such setting, and clients are served without it.";
+const NEVER: &str = "Leasehold has no such setting, and does not need it to serve clients.";
 
 /// Statements by their first word.
 const STATEMENTS: &[(&str, Weight, &str)] = &[
@@ -41,7 +40,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
         "ddns-hostname",
         Missing,
         "Names come from clients and hosts. For clients without one, `generated` in \
-         `[clients.dns]` makes a name of their address.",
+         `[clients.dns]` derives a name from the address.",
     ),
     (
         "ddns-local-address4",
@@ -53,23 +52,24 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "ddns-rev-domainname",
         Missing,
-        "Names of addresses are always in in-addr.arpa. A [[dns.zone]] says which server has them.",
+        "Reverse records are always in in-addr.arpa. A [[dns.zone]] specifies their server.",
     ),
     ("default", Missing, OPTION_VERBS),
     ("define", Missing, PROGRAM),
     ("delayed-ack", Unneeded, FILES),
-    ("dhcp-cache-threshold", Unneeded, "Each renewal is stored. It costs little."),
+    ("dhcp-cache-threshold", Unneeded, "Every renewal is stored; the cost is low."),
     ("dhcpv6-lease-file-name", Unneeded, IPV6),
     ("dhcpv6-pid-file-name", Unneeded, IPV6),
     ("dhcpv6-set-tee-times", Unneeded, IPV6),
     (
         "do-forward-updates",
         Missing,
-        "DNS gets both names and addresses. To leave out one, leave out its [[dns.zone]].",
+        "Both forward and reverse records are updated. To disable one direction, omit its \
+         [[dns.zone]].",
     ),
     ("dont-use-fsync", Unneeded, FILES),
-    ("dynamic-bootp-lease-cutoff", Missing, "BOOTP clients have their addresses for ever."),
-    ("dynamic-bootp-lease-length", Missing, "BOOTP clients have their addresses for ever."),
+    ("dynamic-bootp-lease-cutoff", Missing, "BOOTP clients keep their addresses permanently."),
+    ("dynamic-bootp-lease-length", Missing, "BOOTP clients keep their addresses permanently."),
     ("echo-client-id", Unneeded, ALWAYS),
     ("eval", Missing, PROGRAM),
     ("execute", Missing, PROGRAM),
@@ -79,19 +79,24 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "get-lease-hostnames",
         Missing,
-        "Leasehold does not ask DNS for host names. Write `hostname` for the hosts that need one.",
+        "Leasehold does not look up host names in DNS. Set `hostname` for the hosts that need one.",
     ),
     (
         "host-identifier",
         Missing,
-        "Hosts have no such key. Write a [[subnet.reservation]] with `match` for this client.",
+        "Hosts cannot have this identifier. Add a [[subnet.reservation]] with `match` for this \
+         client.",
     ),
     (
         "infinite-is-reserved",
         Missing,
-        "Add a host with an address for each client that is to keep it for ever.",
+        "Add a host reservation for each client that must keep its address permanently.",
     ),
-    ("interface", Unneeded, "Subnets are found by the addresses of relay agents and interfaces."),
+    (
+        "interface",
+        Unneeded,
+        "Subnets are selected by the addresses of relay agents and interfaces.",
+    ),
     ("lease-file-name", Unneeded, FILES),
     ("lease-id-format", Unneeded, FILES),
     ("limit-addrs-per-ia", Unneeded, IPV6),
@@ -104,27 +109,27 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "log-threshold-high",
         Missing,
-        "Write an alert on `leasehold_free_addresses`. deploy/alerts.yml has one.",
+        "Alert on `leasehold_free_addresses`. deploy/alerts.yml has a rule for it.",
     ),
     (
         "log-threshold-low",
         Missing,
-        "Write an alert on `leasehold_free_addresses`. deploy/alerts.yml has one.",
+        "Alert on `leasehold_free_addresses`. deploy/alerts.yml has a rule for it.",
     ),
     ("max-ack-delay", Unneeded, FILES),
-    ("min-secs", Missing, "All members answer at once, and share the clients among them."),
+    ("min-secs", Missing, "All servers are active, and share the clients among them."),
     ("omapi-key", Unneeded, OMAPI),
     ("omapi-port", Unneeded, OMAPI),
     ("on", Missing, PROGRAM),
     (
         "one-lease-per-client",
         Missing,
-        "A client that moves to another link keeps its old lease there until it ends. Use short \
-         lease times for clients that move.",
+        "A client that moves to another link keeps its old lease until it expires. Use short \
+         lease times for mobile clients.",
     ),
     ("parse-vendor-option", Missing, PROGRAM),
     ("persist-eui-64-leases", Unneeded, IPV6),
-    ("pid-file-name", Unneeded, "Leasehold runs as a service of systemd and has no such file."),
+    ("pid-file-name", Unneeded, "Leasehold runs as a systemd service and has no such file."),
     (
         "ping-cltt-secs",
         Unneeded,
@@ -140,31 +145,31 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ("remote-port", Unneeded, MEMBER),
     ("server-duid", Unneeded, IPV6),
     ("server-id-check", Unneeded, ALWAYS),
-    ("server-identifier", Missing, "Write this address into `server_id` of member.toml."),
+    ("server-identifier", Missing, "Set `server_id` in member.toml to this address."),
     ("set", Missing, PROGRAM),
     ("stash-agent-options", Unneeded, ALWAYS),
     ("subnet6", Missing, IPV6),
     ("supersede", Missing, OPTION_VERBS),
-    ("switch", Missing, "Write a [[when]] for each case."),
+    ("switch", Missing, "Add a [[when]] for each case."),
     ("unset", Missing, PROGRAM),
     (
         "update-conflict-detection",
         Changed,
-        "Each zone says which names a client may replace, and by default it is none. For `off`, \
-         write `take_over = \"all\"` into the [[dns.zone]] of these clients.",
+        "Each zone specifies which existing names a client may replace; by default, none. For \
+         `off`, set `take_over = \"all\"` in the [[dns.zone]] of these clients.",
     ),
-    ("update-optimization", Unneeded, "Names are written when a client starts or changes them."),
-    ("update-static-leases", Unneeded, "Names of clients with a reserved address are in DNS, too."),
+    ("update-optimization", Unneeded, "DNS is updated when a client starts or changes its name."),
+    ("update-static-leases", Unneeded, "Clients with a reserved address also get DNS updates."),
     ("use-eui-64", Unneeded, IPV6),
     (
         "use-host-decl-names",
         Missing,
-        "Write `hostname` into the host file for the hosts that need their names.",
+        "Set `hostname` in the host file for the hosts that need their names.",
     ),
     (
         "use-lease-addr-for-default-route",
         Missing,
-        "A client cannot be its own router. Write `routers`.",
+        "A client cannot be its own router. Set `routers`.",
     ),
 ];
 
@@ -173,18 +178,18 @@ const PERMITS: &[(&str, Weight, &str)] = &[
     (
         "declines",
         Missing,
-        "A client can decline four addresses, and a line sixteen. Then it is ignored.",
+        "A client may decline four addresses, and a line sixteen. Further declines are ignored.",
     ),
     (
         "duplicates",
         Missing,
-        "To tell clients apart by hardware address alone, write `ignore_client_id = true` into \
+        "To identify clients by hardware address alone, set `ignore_client_id = true` in \
          `[clients]`.",
     ),
     (
         "leasequery",
         Missing,
-        "Only listed requestors may send leasequeries. Write their addresses into `permitted` of \
+        "Only listed requestors may send leasequeries. Add their addresses to `permitted` in \
          `[leasequery]`.",
     ),
 ];
@@ -197,7 +202,8 @@ pub(super) fn statement(word: &str) -> (Weight, &'static str) {
         None if word.starts_with("ldap-") => (Missing, LDAP),
         None => (
             Missing,
-            "Leasehold has no such statement. docs/reference/configuration.md has every key of network.toml.",
+            "Leasehold has no such statement. docs/reference/configuration.md lists all keys of \
+             network.toml.",
         ),
     }
 }

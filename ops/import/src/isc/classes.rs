@@ -67,7 +67,7 @@ impl Importer<'_> {
             .partition(|statement| matches!(&statement.word(0)[..], "match" | "spawn" | "lease"));
         for rule in rules {
             if let Err(reason) = self.class_rule(position, rule) {
-                let advice = format!("{reason} Write `match` of this [[class]] by hand.");
+                let advice = format!("{reason} Set `match` of this [[class]] manually.");
                 self.report.missing(&rule.place, &rule.shown(), advice);
                 self.classes[position].condition = Some(Condition::NEVER);
             }
@@ -87,7 +87,7 @@ impl Importer<'_> {
             ("spawn", _) => draft.spawned = Some(reader(2).data()?),
             _ => {
                 let limit = rule.word(2).parse().ok().filter(|limit| *limit > 0);
-                draft.limit = Some(limit.ok_or("This is no limit.")?);
+                draft.limit = Some(limit.ok_or("This is not a valid limit.")?);
             }
         }
         Ok(())
@@ -101,7 +101,7 @@ impl Importer<'_> {
         let class = class.filter(|at| self.classes[*at].compared().is_some());
         let (Some(position), Ok(value)) = (class, value) else {
             let advice =
-                "The class before this line says no `match`. Write a [[class]] for these clients.";
+                "The class of this subclass has no `match`. Add a [[class]] for these clients.";
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         };
@@ -150,8 +150,8 @@ impl Importer<'_> {
             None => among(&subclasses.iter().collect::<Vec<_>>(), &draft.place),
         };
         if groups.is_none() {
-            let advice = "Too many subclasses have settings of their own, so all have those of the \
-                class. Add their clients as hosts.";
+            let advice = "Too many subclasses have their own settings, so all were given the settings of \
+                 the class. Add their clients as hosts.";
             self.report.missing(&draft.place, &draft.shown, advice);
         }
         own.unwrap_or(Condition::ALWAYS).and(listed)
@@ -173,8 +173,8 @@ impl Importer<'_> {
         match (key, draft.limit) {
             (Some(key), Some(limit)) => vec![(key, limit.into())],
             _ => {
-                let advice = "Clients are counted by `addresses_per_circuit_id` and \
-                    `addresses_per_remote_id`. Write one of them into the class.";
+                let advice = "Leases are limited by `addresses_per_circuit_id` and \
+                     `addresses_per_remote_id`. Set one of them in the class.";
                 self.report.missing(&draft.place, &draft.shown, advice);
                 Vec::new()
             }

@@ -132,8 +132,8 @@ impl Importer<'_> {
         for (place, shown) in
             self.hosts_of_classes.iter().filter(|_| self.uses_known || refuses_unknown)
         {
-            let advice = "The clients of this class became hosts, because they are many. So they \
-                count as known now. Add `and not member` with this class where that matters.";
+            let advice = "This class has many clients, so they were imported as hosts, and now match \
+                 `known`. Add `and not member` with this class where that matters.";
             self.report.changed(place, shown, advice);
         }
         hosts
@@ -210,8 +210,8 @@ impl Importer<'_> {
             && steps.iter().any(|step| resolver.is_composed(&step.1.values))
             && resolver.composes_within_links()
         {
-            let advice = "This host sets a part of a vendor's option, and gets the other parts \
-                whatever its pool or subnet is. Check the value in the host file.";
+            let advice = "This host sets part of a vendor option, and gets the other parts regardless of \
+                 its pool or subnet. Check the value in the host file.";
             self.report.changed(&host.place, &shown, advice);
         }
         let outer = blocks.steps(&of_lease);
@@ -228,8 +228,8 @@ impl Importer<'_> {
         let is_open =
             |verdict: &Condition| ![Condition::ALWAYS, Condition::NEVER].contains(verdict);
         if is_open(&denied) || is_open(&allowed) && exceptions.is_some() {
-            let advice = "Whether this host may boot depends on a condition. Give it a [[class]], \
-                and write another one with `member` of that class, the condition and `ignore`.";
+            let advice = "Whether this host may boot depends on a condition. Put it in a [[class]], and \
+                 add a second class with `member` of the first, the condition, and `ignore`.";
             self.report.missing(&host.place, &shown, advice);
         } else if let Some(exceptions) = exceptions.filter(|_| allowed == Condition::ALWAYS) {
             host.classes.insert(self.exception(&mut exceptions.may_boot, "may-boot", &host.place));
@@ -255,8 +255,8 @@ impl Importer<'_> {
                 parameters.options.insert(HOST_NAME, OptionSetting::NEVER);
             }
             (Some(sent), Some(name)) if sent.split('.').next() != name.split('.').next() => {
-                let advice = "A host has one name, for option 12 and for DNS. It has that of option \
-                    12 now. Change `hostname` in the host file if the other one matters more.";
+                let advice = "A host has one name for both option 12 and DNS. The name from option 12 was \
+                     used. Change `hostname` in the host file if you prefer the other one.";
                 self.report.changed(&host.place, &format!("ddns-hostname \"{name}\""), advice);
             }
             _ => {}
@@ -285,9 +285,9 @@ impl Importer<'_> {
             if first.is_some_and(|first| first != own)
                 || pools.iter().any(|pool| of(*block, *pool) != *own)
             {
-                let advice = "The subnets or pools of this link refuse different clients, and \
-                    dhcpd checked that after it had chosen an address. Say with `classes` of each \
-                    pool who gets its addresses.";
+                let advice = "The subnets or pools of this link deny different clients, and dhcpd checked \
+                     that after choosing an address. Use `classes` in each pool to restrict who \
+                     gets its addresses.";
                 self.report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
         }

@@ -85,7 +85,7 @@ impl Importer<'_> {
             address(1).zip(address(3)).and_then(|(first, mask)| Prefix::with_mask(first, mask));
         self.report_names(statement);
         let Some(prefix) = prefix else {
-            let advice = "This is no prefix. Add the subnet by hand.";
+            let advice = "This is not a valid prefix. Add the subnet manually.";
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         };
@@ -134,7 +134,7 @@ impl Importer<'_> {
         let limits = first.zip(last);
         self.report_names(statement);
         if limits.is_none() {
-            let advice = "This is no range of addresses. Add it to `pools` of the subnet.";
+            let advice = "This is not a valid range of addresses. Add it to `pools` of the subnet.";
             self.report.missing(&statement.place, &statement.shown(), advice);
         }
         // dhcpd accepts them in any order.
@@ -147,9 +147,9 @@ impl Importer<'_> {
         let first = around.network.as_ref().map(|(_, first)| *first).or(around.subnet);
         let subnets = first.map_or(&[][..], |first| &self.subnet_blocks[first..]);
         if subnets.iter().flat_map(|(_, pools)| pools).position(Option::is_none) > Some(0) {
-            let advice = "By a fault, dhcpd added this range to the last `pool` before the first range \
-                outside of pools. Now it is for everybody, as it is written. If clients rely on that \
-                pool, copy its [[subnet.pool]] for this range.";
+            let advice = "Because of a bug, dhcpd added this range to the last `pool` before the first \
+                 range outside any pool. It is now open to all clients, as written. If clients \
+                 rely on that pool, copy its [[subnet.pool]] for this range.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }
@@ -167,8 +167,8 @@ impl Importer<'_> {
         let of_network = around.network.as_ref().map_or(0, |(_, first)| *first)..subnets.len();
         let mut candidates = around.subnet.into_iter().chain(of_network);
         let Some(position) = candidates.find(|at| subnets[*at].prefix.contains(first)) else {
-            let advice =
-                "No subnet before this line has these addresses. Add the range to `pools` of one.";
+            let advice = "No earlier subnet contains these addresses. Add the range to the `pools` of a \
+                 subnet.";
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         };
@@ -195,7 +195,7 @@ impl Importer<'_> {
                 "dynamic" if is_allowed => Some(Condition::bootp()),
                 "dynamic" => {
                     let advice =
-                        "BOOTP clients get addresses of pools only with `bootp = \"automatic\"`.";
+                        "BOOTP clients get addresses from pools only with `bootp = \"automatic\"`.";
                     self.report.unneeded(&permit.place, &permit.shown(), advice);
                     continue;
                 }
@@ -205,8 +205,8 @@ impl Importer<'_> {
                 Some(who) if is_allowed => allowed.push(who),
                 Some(who) => denied.push(who.not()),
                 None => {
-                    let advice = "A pool is for everybody or for some classes. Write a [[class]] \
-                        for these clients, and name it in `classes` of the pool.";
+                    let advice = "A pool is open to all clients or restricted to classes. Add a [[class]] \
+                         for these clients, and list it in the pool's `classes`.";
                     self.report.missing(&permit.place, &permit.shown(), advice);
                 }
             }

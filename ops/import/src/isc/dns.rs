@@ -44,7 +44,8 @@ impl Importer<'_> {
         let name = statement.name(1).unwrap_or_default();
         let name = name.trim_end_matches('.').to_owned();
         if servers.is_empty() || name.is_empty() {
-            let advice = "The address of the server is not known. Write this [[dns.zone]] by hand.";
+            let advice =
+                "The address of the DNS server is unknown. Add this [[dns.zone]] manually.";
             self.report.missing(&statement.place, &statement.shown(), advice);
             return;
         }
@@ -82,7 +83,7 @@ impl Importer<'_> {
         });
         if let Some((place, shown)) = updates.filter(|_| dns.zones.is_empty()) {
             let advice =
-                "No zone could be carried over. Write [[dns.zone]] with the server of each zone.";
+                "No zone could be imported. Add a [[dns.zone]] with the server of each zone.";
             self.report.missing(&place, &shown, advice);
         }
     }

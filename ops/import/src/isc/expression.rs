@@ -111,7 +111,7 @@ impl<'t> ExpressionReader<'t> {
     pub(super) fn condition(mut self) -> Answer<Condition> {
         match (self.expression()?, self.tokens) {
             (Expression::Condition(Truth { holds, .. }), []) => holds.text().map(|_| holds),
-            _ => Err("This is no condition.".to_owned()),
+            _ => Err("This is not a condition.".to_owned()),
         }
     }
 
@@ -122,14 +122,14 @@ impl<'t> ExpressionReader<'t> {
     pub(super) fn data(mut self) -> Answer<Data> {
         match (self.expression()?, self.tokens) {
             (Expression::Data(data), []) => Ok(data),
-            _ => Err("This is no value.".to_owned()),
+            _ => Err("This is not a value.".to_owned()),
         }
     }
 
     fn expression(&mut self) -> Answer<Expression> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err("The expression is nested too deep.".to_owned());
+            return Err("The expression is nested too deeply.".to_owned());
         }
         let mut left = self.comparison()?;
         loop {
@@ -141,7 +141,7 @@ impl<'t> ExpressionReader<'t> {
             let (Expression::Condition(one), Expression::Condition(other)) =
                 (left, self.comparison()?)
             else {
-                return Err("There is a value where a condition is expected.".to_owned());
+                return Err("Expected a condition, but found a value.".to_owned());
             };
             let both = match is_and {
                 true => Truth {
@@ -171,7 +171,7 @@ impl<'t> ExpressionReader<'t> {
         };
         self.tokens = &self.tokens[relation.len()..];
         let Expression::Data(right) = self.operand()? else {
-            return Err("There is a condition where a value is expected.".to_owned());
+            return Err("Expected a value, but found a condition.".to_owned());
         };
         let (left, right) = if left.is_constant() { (right, left) } else { (left, right) };
         let condition = match relation {
@@ -186,7 +186,7 @@ impl<'t> ExpressionReader<'t> {
 
     fn operand(&mut self) -> Answer<Expression> {
         let Some((first, rest)) = self.tokens.split_first() else {
-            return Err("The expression ends too early.".to_owned());
+            return Err("The expression ends unexpectedly.".to_owned());
         };
         self.tokens = rest;
         match first {
@@ -197,7 +197,7 @@ impl<'t> ExpressionReader<'t> {
             }
             Token::Text(text) => Ok(Expression::Data(Data::Text(text.clone().into_owned()))),
             Token::Word(word) => self.word(&word.to_ascii_lowercase()),
-            Token::Sign(sign) => Err(format!("`{sign}` has no meaning here.")),
+            Token::Sign(sign) => Err(format!("Unexpected `{sign}`.")),
         }
     }
 
@@ -206,10 +206,10 @@ impl<'t> ExpressionReader<'t> {
             "not" => {
                 self.depth += 1;
                 if self.depth > DEPTH_MAX {
-                    return Err("The expression is nested too deep.".to_owned());
+                    return Err("The expression is nested too deeply.".to_owned());
                 }
                 let Expression::Condition(inner) = self.operand()? else {
-                    return Err("`not` stands before a condition.".to_owned());
+                    return Err("`not` must be followed by a condition.".to_owned());
                 };
                 self.depth -= 1;
                 let holds = inner.has_result.clone().and(inner.holds.not());
@@ -217,11 +217,13 @@ impl<'t> ExpressionReader<'t> {
             }
             "known" => self.known.clone(),
             "static" => {
-                return Err("Leasehold has no class of clients with a fixed address.".into());
+                return Err(
+                    "Leasehold has no built-in class for clients with a fixed address.".into()
+                );
             }
             "exists" => match self.field()? {
                 Data::Part(part) => Condition::Exists(part.field),
-                _ => return Err("Our expressions do not know this option.".to_owned()),
+                _ => return Err("Leasehold expressions do not support this option.".to_owned()),
             },
             _ => return self.value(word).map(Expression::Data),
         };
@@ -324,7 +326,7 @@ impl<'t> ExpressionReader<'t> {
 
     fn name(&mut self) -> Answer<String> {
         let Some((name, rest)) = self.tokens.split_first() else {
-            return Err("The expression ends too early.".to_owned());
+            return Err("The expression ends unexpectedly.".to_owned());
         };
         self.tokens = rest;
         name.name().map(|name| name.into_owned()).ok_or_else(|| "A name is missing.".to_owned())
@@ -374,7 +376,7 @@ impl Data {
             Data::Cased { inner, is_upper } => {
                 Data::Cased { inner: Box::new(inner.slice(start, len)), is_upper: *is_upper }
             }
-            _ => Data::Unknown("substring of a value that is no option".to_owned()),
+            _ => Data::Unknown("substring of a value that is not an option".to_owned()),
         }
     }
 
@@ -409,14 +411,18 @@ impl Data {
     pub(super) fn among(&self, values: &[Data]) -> Answer<Condition> {
         let octets = || {
             let octets = values.iter().map(Data::octets).collect::<Option<Vec<_>>>();
-            octets.ok_or_else(|| "Our expressions compare fields with constants only.".to_owned())
+            octets.ok_or_else(|| {
+                "Leasehold expressions compare fields with constants only.".to_owned()
+            })
         };
         match self {
             Data::Part(part) => Ok(part.clone().among(octets()?)),
             Data::Hardware { start, len } => Ok(hardware_among(*start, *len, octets()?)),
             Data::Cased { inner, is_upper } => {
                 let Data::Part(part) = &**inner else {
-                    return Err("Our expressions ignore the case of options only.".to_owned());
+                    return Err(
+                        "Leasehold expressions can ignore case only for options.".to_owned()
+                    );
                 };
                 let is_other_case =
                     if *is_upper { u8::is_ascii_lowercase } else { u8::is_ascii_uppercase };
@@ -459,16 +465,16 @@ impl Data {
                 }
                 Ok(Condition::any(any))
             }
-            Data::Unknown(name) => Err(format!("Our expressions have no `{name}`.")),
-            _ => Err("Our expressions compare fields with constants only.".to_owned()),
+            Data::Unknown(name) => Err(format!("Leasehold expressions do not support `{name}`.")),
+            _ => Err("Leasehold expressions compare fields with constants only.".to_owned()),
         }
     }
 
     /// Parses a regular expression that only tests the start, the end or a part.
     fn matches(&self, pattern: &Data, any_case: bool) -> Answer<Condition> {
         let no_patterns = || {
-            "Our expressions have no patterns. Write it with `starts-with`, `ends-with`, \
-             `contains` or a list."
+            "Leasehold expressions do not support regular expressions. Use `starts-with`, \
+             `ends-with`, `contains` or a list."
                 .to_owned()
         };
         let (Data::Part(part), Data::Text(pattern)) = (self, pattern) else {

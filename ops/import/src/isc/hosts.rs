@@ -49,8 +49,7 @@ impl Importer<'_> {
         steps.retain(|step| step.values != Values::default());
         steps.shrink_to_fit();
         if host.keys.is_empty() && !is_deleted {
-            let advice =
-                "This host has no Ethernet address and no client identifier. Add it by hand.";
+            let advice = "This host has no MAC address and no client identifier. Add it manually.";
             self.report.missing(&statement.place, &statement.shown(), advice);
         }
         // A later declaration replaces one of the same name. Without a key, it matches no client.
@@ -93,8 +92,8 @@ impl Importer<'_> {
                 host.keys.insert((KeyKind::Mac, octets));
             }
             None => {
-                let advice =
-                    "Only Ethernet addresses are keys. Use the client identifier of this client.";
+                let advice = "Only Ethernet addresses can identify a host. Use this client's client \
+                     identifier.";
                 self.report.missing(&part.place, &part.shown(), advice);
             }
         }
@@ -105,8 +104,7 @@ impl Importer<'_> {
         for name in names.filter_map(Token::name) {
             let addresses = self.addresses(&name);
             if addresses.is_empty() {
-                let advice =
-                    "DNS has no address for this name. Write the address into the host file.";
+                let advice = "Cannot resolve this name. Enter the address in the host file.";
                 self.report.missing(&part.place, &part.shown(), advice);
                 self.sources.has_asked = false;
             }

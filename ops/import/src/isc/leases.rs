@@ -39,13 +39,16 @@ pub(super) fn read(
             Ok(Some(statement)) => statement,
             Ok(None) => break,
             Err(ImportError::Syntax { place, .. }) if reader.is_at_end() && is_first => {
-                let advice = "This is no lease file of dhcpd. Name dhcpd.leases or dhcpd6.leases.";
+                let advice =
+                    "This is not a dhcpd lease file. Specify dhcpd.leases or dhcpd6.leases.";
                 report.missing(&place, "the whole file", advice);
                 break;
             }
             Err(ImportError::Syntax { place, reason }) if reader.is_at_end() => {
-                let advice =
-                    format!("The file ends here too early: {reason}. All before it was read.");
+                let advice = format!(
+                    "The file is truncated here: {reason}. Everything before this point was \
+                         read."
+                );
                 report.changed(&place, "the last statement", advice);
                 break;
             }
@@ -73,7 +76,7 @@ pub(super) fn read(
             "failover" => {}
             _ => {
                 let advice =
-                    "This is no lease of dhcpd. Copy the file again while dhcpd is stopped.";
+                    "This is not a dhcpd lease. Copy the file again while dhcpd is stopped.";
                 report.missing(&statement.place, &statement.shown(), advice);
             }
         }

@@ -13,8 +13,8 @@ use crate::parameters::Parameters;
 use crate::report::{FileLine, ImportReport};
 use std::collections::{BTreeMap, BTreeSet};
 
-const TOO_MANY_CASES: &str = "This option has too many values for different clients. Write the \
-    whole value into each [[class]] that needs it.";
+const TOO_MANY_CASES: &str = "This option has too many values for different clients. Set the complete value in each \
+     [[class]] that needs it.";
 
 /// What all levels are resolved with.
 pub(super) struct Resolver<'i> {
@@ -70,9 +70,9 @@ impl<'i> Resolver<'i> {
     ) -> Vec<Guarded<'i>> {
         let chain = self.blocks.chain(outer);
         if chain.iter().any(|at| self.is_partial(*at) && !self.blocks.0[*at].steps.is_empty()) {
-            let advice = "dhcpd gave these clients the options of the subnet or pool around this \
-                declaration, even with another address of that link. Now they get those of their \
-                own address. Write options that they need into the class or the host.";
+            let advice = "dhcpd gave these clients the options of the enclosing subnet or pool, even if \
+                 their address was in another one on that link. They now get the options of their \
+                 own address. Set the options that they need in the class or the host.";
             report.changed(place, shown, advice);
         }
         let around =

@@ -177,7 +177,7 @@ impl<'s> Importer<'s> {
     fn report_names(&mut self, statement: &Statement<'_>) {
         if std::mem::take(&mut self.sources.has_asked) {
             let advice =
-                "The name was replaced by its present address. Change it here when DNS changes.";
+                "The name was replaced by its current address. Update it here when DNS changes.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }
@@ -186,7 +186,7 @@ impl<'s> Importer<'s> {
     fn define(&mut self, definition: Definition, place: &FileLine, shown: &str) {
         if !self.network.definitions.add(definition) {
             let advice =
-                "Leasehold knows this option by itself, or its values are written by number.";
+                "This option is predefined in Leasehold, or its values are set by option code.";
             self.report.unneeded(place, shown, advice);
         }
     }
@@ -235,8 +235,8 @@ impl<'s> Importer<'s> {
         let longest = self.all_steps().filter_map(|step| step.values.parameters.lease.max);
         let lowest = longest.fold(MAX_SECONDS, u32::min);
         for (place, _) in self.minimums.iter().filter(|(_, seconds)| *seconds > lowest) {
-            let advice = "Some clients may have a longest lease time below this shortest one. They \
-                get the longest one now. Raise `max` for them if they need more.";
+            let advice = "For some clients, the maximum lease time may be below this minimum. They now get \
+                 the maximum. Raise `max` for them if they need more.";
             self.report.changed(place, "min-lease-time", advice);
         }
     }
@@ -260,7 +260,7 @@ impl<'s> Importer<'s> {
                 _ => self.report.unneeded(
                     &place,
                     &shown,
-                    "Values of this space are written as octets.",
+                    "Values of this option space are imported as raw octets.",
                 ),
             }
         }
@@ -272,8 +272,8 @@ impl<'s> Importer<'s> {
                 self.report.unneeded(
                     &place,
                     &shown,
-                    "No `vendor-option-space` or `encapsulate` names this space, so it was never \
-                     sent.",
+                    "No `vendor-option-space` or `encapsulate` refers to this option space, so it \
+                     was never sent.",
                 );
             }
         }

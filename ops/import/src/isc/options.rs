@@ -122,7 +122,7 @@ impl OptionNames {
         &mut self,
         statement: &Statement<'_>,
     ) -> Result<(String, KnownOption), String> {
-        let wrong = || "This definition cannot be read. Write an [[option_definition]].".to_owned();
+        let wrong = || "This definition cannot be read. Add an [[option_definition]].".to_owned();
         let word = statement.word(1);
         let (space, name) = word.split_once('.').unwrap_or((DHCP, &word));
         let code: u32 = statement.word(3).parse().map_err(|_| wrong())?;
@@ -143,7 +143,7 @@ impl OptionNames {
                 (DHCP, Ok(code)) => Carrier::Option(code),
                 (ENTERPRISES6, _) if self.is_ipv6 => Carrier::Enterprise(code),
                 (ENTERPRISES, _) => Carrier::Enterprise(code),
-                _ => return Err("Spaces within spaces cannot be configured.".to_owned()),
+                _ => return Err("Nested option spaces are not supported.".to_owned()),
             };
             self.carriers.insert(inner.clone(), carrier);
         }

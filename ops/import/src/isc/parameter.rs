@@ -72,7 +72,7 @@ impl Importer<'_> {
             "next-server" => {
                 let name = statement.name(1).unwrap_or_default();
                 let address = self.addresses(&name).first().copied();
-                let unknown = || format!("DNS has no address for `{name}`. Write the address.");
+                let unknown = || format!("Cannot resolve `{name}`. Enter the address.");
                 scope.parameters.boot.next_server = Some(address.ok_or_else(unknown)?);
             }
             "vendor-option-space" => {
@@ -135,7 +135,7 @@ impl Importer<'_> {
     ) -> Result<(), String> {
         match &statement.word(0)[..] {
             "ddns-update-style" if statement.word(1) == "none" => {
-                let advice = "Without the section `[dns]`, nothing is told to DNS.";
+                let advice = "Without a `[dns]` section, no DNS updates are sent.";
                 self.report.unneeded(&statement.place, &statement.shown(), advice);
             }
             "ddns-update-style" => {
@@ -150,7 +150,7 @@ impl Importer<'_> {
                 client_rules(scope, level)?.set_client("name_suffix", name.trim_end_matches('.'));
             }
             "ddns-rev-domainname" if text(statement, 255)?.trim_matches('.') == "in-addr.arpa" => {
-                let advice = "Names of addresses are always there.";
+                let advice = "Reverse records are always in this domain.";
                 self.report.unneeded(&statement.place, &statement.shown(), advice);
             }
             "ddns-ttl" => {
@@ -212,7 +212,7 @@ impl Importer<'_> {
     ) -> Result<(), String> {
         if statement.word(1) == "space" {
             self.names.define_space(statement);
-            let advice = "Spaces need no statement of their own.";
+            let advice = "Option spaces need no declaration.";
             self.report.unneeded(&statement.place, &statement.shown(), advice);
             return Ok(());
         }
@@ -225,17 +225,16 @@ impl Importer<'_> {
             return Ok(());
         }
         let name = statement.name(1).unwrap_or_default();
-        let unknown =
-            || format!("The option `{name}` is not known. Write it by number into `options`.");
+        let unknown = || format!("Unknown option `{name}`. Set it by its code in `options`.");
         let known = self.names.find(&name).ok_or_else(unknown)?;
         let octets = self.option_value(&known, statement.tokens.get(2..).unwrap_or_default())?;
         match &known.space[..] {
             DHCP => {
                 standard_option(known.code.try_into().map_err(|_| unknown())?, octets, scope, level)
             }
-            AGENT => {
-                Err("Relay agents write option 82. Hosts can be known by its parts.".to_owned())
-            }
+            AGENT => Err("Option 82 is added by relay agents. Hosts can be identified by its \
+                     sub-options."
+                .to_owned()),
             space => {
                 scope.in_spaces.insert((space.to_owned(), known.code), octets);
                 self.in_spaces.push((space.to_owned(), statement.place.clone(), statement.shown()));
@@ -261,16 +260,17 @@ impl Importer<'_> {
             }
             // dhcpd accepts texts and octets for every option with sub-options.
             if let (Some(_), [Given::Word(word)]) = (&known.encapsulates, &given[..]) {
-                return hexadecimal(word).ok_or_else(|| "These are no octets.".to_owned());
+                return hexadecimal(word)
+                    .ok_or_else(|| "This is not a sequence of octets.".to_owned());
             }
             return known.value_type.encode(&given, &mut self.sources).map_err(|reason| {
-                format!("This value cannot be carried over: {reason}. Write it into `options`.")
+                format!("This value cannot be carried over: {reason}. Set it in `options`.")
             });
         };
         let reader = ExpressionReader::new(value, &self.names, &self.network.definitions);
         let constant = reader.data().ok().and_then(|data| data.octets());
         constant.ok_or_else(|| {
-            "The value depends on the client. Write a [[class]] for each value.".to_owned()
+            "The value depends on the client. Add a [[class]] for each value.".to_owned()
         })
     }
 
@@ -338,9 +338,11 @@ fn client_rules(
 ) -> Result<&mut crate::parameters::Parameters, String> {
     match level.has_subnets() {
         true => Ok(&mut scope.parameters),
-        false => Err("Pools, classes, hosts and conditions have no such rule. If it is right for \
-            all clients of the subnet, write it into `clients` there."
-            .into()),
+        false => Err(
+            "This setting is not available for pools, classes, hosts or conditions. If it suits \
+             all clients of the subnet, set it in the subnet's `clients`."
+                .into(),
+        ),
     }
 }
 
@@ -360,14 +362,14 @@ pub(super) fn seconds(statement: &Statement<'_>) -> Result<u32, String> {
     let number =
         if word == "-1" || word == "infinite" { Some(u32::MAX) } else { word.parse().ok() };
     let number = number.filter(|_| statement.tokens.len() == 2);
-    number.ok_or_else(|| "The number depends on the client. Write a [[class]] for each.".to_owned())
+    number.ok_or_else(|| "The number depends on the client. Add a [[class]] for each.".to_owned())
 }
 
 fn flag(statement: &Statement<'_>) -> Result<bool, String> {
     match &statement.word(1)[..] {
         "true" | "on" | "" => Ok(true),
         "false" | "off" => Ok(false),
-        _ => Err("It is neither true nor false for all clients.".to_owned()),
+        _ => Err("The value depends on the client, which is not supported here.".to_owned()),
     }
 }
 
@@ -377,7 +379,7 @@ fn text(statement: &Statement<'_>, len_max: usize) -> Result<String, String> {
         [_, Token::Text(text)] | [_, Token::Sign('='), Token::Text(text)] => &text[..],
         [_, Token::Word(word)] => word.as_bytes(),
         _ => {
-            return Err("The value depends on the client. Write a [[class]] for each value.".into());
+            return Err("The value depends on the client. Add a [[class]] for each value.".into());
         }
     };
     let text = String::from_utf8_lossy(text).into_owned();

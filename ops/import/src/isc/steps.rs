@@ -79,7 +79,8 @@ impl Importer<'_> {
                 // Without it, the later branches would count for too many clients.
                 Err(reason) => {
                     let advice = format!(
-                        "{reason} Write a [[when]] for these clients, with what stands in the block."
+                        "{reason} Add a [[when]] for these clients, with the settings of the \
+                         block."
                     );
                     for left in &statements[position..] {
                         self.report.missing(&left.place, &left.shown(), &advice[..]);

@@ -70,7 +70,7 @@ fn a_hosting_provider_moves_in() {
             "vendor-specific-information = { unifi-address = \"192.0.2.80\" }",
             "hosting-customers.inc:3: host vm-102: 172.31.0.9",
             "on commit { … }",
-            "The name was replaced by its present address.",
+            "The name was replaced by its current address.",
         ],
     );
 }
@@ -387,7 +387,7 @@ fn leases_that_run_are_taken_along() {
     );
     assert_eq!(import.leases.outside(), 1);
     assert_eq!(import.hosts.len(), 1, "{:?}", import.hosts);
-    assert!(shown(&import).contains("The file ends here too early"));
+    assert!(shown(&import).contains("The file is truncated here"));
 
     // The newer record of each address counts, whatever the order of the files is.
     let macs = |leases: &[&str]| {
@@ -411,7 +411,7 @@ fn what_cannot_be_read_is_said_with_its_place() {
     check("}", "dhcpd.conf:1: there is a `}` without a `{`");
     check("a { b }", "dhcpd.conf:1: a `;` is missing before this `}`");
     check(&"a {".repeat(100), "dhcpd.conf:1: blocks are nested deeper than 64");
-    check("include \"dhcpd.conf\";", "dhcpd.conf: files include one another too often");
+    check("include \"dhcpd.conf\";", "dhcpd.conf: too many includes");
     let missing = import("include \"other.conf\";").expect("the rest counts");
     assert_eq!(missing.report.count(Weight::Missing), 1);
 }

@@ -2,31 +2,31 @@
 
 use crate::report::Weight::{self, Changed, Missing, Unneeded};
 
-const MEMBER: &str = "Addresses and interfaces belong to each server: see `[dhcp]` in member.toml.";
+const MEMBER: &str = "Addresses and interfaces are set per server: see `[dhcp]` in member.toml.";
 const STORAGE: &str = "Leasehold stores its state in `data_dir` of member.toml, and replicates it.";
-const HOSTS: &str = "Hosts in a database are not read. Export them to a CSV file with the columns \
-    of the host file, and use `leasehold host import`.";
-const CONTROL: &str = "The admin API replaces the control channel. Make a token for each program \
-    with `leasehold token new`.";
-const TUNING: &str = "Leasehold does this by itself.";
-const LOG: &str = "Where log lines go is said in `[log]` of member.toml.";
-const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not served.";
-const CACHE: &str = "Each renewal is stored. It costs little.";
+const HOSTS: &str = "Hosts in a database are not imported. Export them to a CSV file with the columns of the host \
+     file, and use `leasehold host import`.";
+const CONTROL: &str = "The admin API replaces the control channel. Create a token for each program with `leasehold \
+     token new`.";
+const TUNING: &str = "Leasehold does this automatically.";
+const LOG: &str = "Logging is configured in `[log]` of member.toml.";
+const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not supported.";
+const CACHE: &str = "Every renewal is stored; the cost is low.";
 const COMMENT: &str = "Only comments of networks, subnets, classes and reservations are carried \
     over.";
-const ORDER: &str = "Hosts are found by client identifier, hardware address, circuit-id, \
-    remote-id, subscriber-id and relay-id, in this order.";
+const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit-id, remote-id, \
+     subscriber-id and relay-id, in this order.";
 
-const UPDATES: &str = "The members do the updates themselves.";
+const UPDATES: &str = "The servers send DNS updates themselves.";
 
 /// Keys at any level.
 const KEYS: &[(&str, Weight, &str)] = &[
-    ("hostname-char-set", Unneeded, "Characters that names in DNS cannot have are replaced."),
+    ("hostname-char-set", Unneeded, "Characters that are invalid in DNS names are replaced."),
     (
         "hostname-char-replacement",
         Changed,
-        "Characters that names in DNS cannot have become `-`. With `replacement = \"\"` they are \
-         left out.",
+        "Characters that are invalid in DNS names become `-`. With `replacement = \"\"` they are \
+         dropped.",
     ),
     ("dns-server-timeout", Unneeded, UPDATES),
     ("ip-address", Unneeded, UPDATES),
@@ -49,11 +49,11 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("cache-max-age", Unneeded, CACHE),
     ("cache-threshold", Unneeded, CACHE),
     ("comment", Unneeded, COMMENT),
-    ("compatibility", Missing, "Leasehold has no switches for devices that break the standards."),
+    ("compatibility", Missing, "Leasehold has no compatibility switches for noncompliant devices."),
     (
         "config-control",
         Missing,
-        "The configuration in the database is not read. Write it into network.toml.",
+        "The configuration in the database is not imported. Add it to network.toml.",
     ),
     ("control-socket", Unneeded, CONTROL),
     ("control-sockets", Unneeded, CONTROL),
@@ -69,23 +69,27 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("host-reservation-identifiers", Changed, ORDER),
     ("hosts-database", Missing, HOSTS),
     ("hosts-databases", Missing, HOSTS),
-    ("id", Unneeded, "Subnets are named by their prefixes."),
-    ("interface", Unneeded, "Subnets are found by the addresses of relay agents and interfaces."),
+    ("id", Unneeded, "Subnets are identified by their prefixes."),
+    (
+        "interface",
+        Unneeded,
+        "Subnets are selected by the addresses of relay agents and interfaces.",
+    ),
     ("interfaces-config", Changed, MEMBER),
     (
         "ip-reservations-unique",
         Unneeded,
-        "An address belongs to one host, which may have several keys.",
+        "An address belongs to one host, which may have several identifiers.",
     ),
     ("lease-database", Unneeded, STORAGE),
     ("loggers", Unneeded, LOG),
     ("metadata", Unneeded, COMMENT),
     ("multi-threading", Unneeded, TUNING),
     ("offer-lifetime", Unneeded, TUNING),
-    ("option-def", Missing, "This definition cannot be read. Write an [[option_definition]]."),
+    ("option-def", Missing, "This definition cannot be read. Add an [[option_definition]]."),
     ("parked-packet-limit", Unneeded, TUNING),
-    ("pool-id", Unneeded, "Pools are named by their ranges."),
-    ("reservations-out-of-pool", Unneeded, "A reserved address may lie in a pool or not."),
+    ("pool-id", Unneeded, "Pools are identified by their ranges."),
+    ("reservations-out-of-pool", Unneeded, "A reserved address may be inside or outside a pool."),
     ("sanity-checks", Unneeded, TUNING),
     ("server-id", Unneeded, "Only a DHCPv6 server has a DUID."),
     (
@@ -99,26 +103,26 @@ const KEYS: &[(&str, Weight, &str)] = &[
     ("stash-agent-options", Unneeded, "Leasehold always does this."),
     ("statistic-default-sample-age", Unneeded, "Metrics are at `/metrics`."),
     ("statistic-default-sample-count", Unneeded, "Metrics are at `/metrics`."),
-    ("store-extended-info", Unneeded, "Leasehold always stores what the relay agent says."),
+    ("store-extended-info", Unneeded, "Leasehold always stores the relay agent information."),
     (
         "template-test",
         Missing,
-        "A class has one expression. To count clients by line, write `addresses_per_circuit_id` or \
-         `addresses_per_remote_id` into a [[class]].",
+        "A class has one expression. To limit leases per line, set `addresses_per_circuit_id` or \
+         `addresses_per_remote_id` in a [[class]].",
     ),
     ("user-context", Unneeded, COMMENT),
 ];
 
-const DATABASE: &str = "Leasehold needs no database. Its members replicate everything.";
-const RULES: &str = "Write a [[class]] with an expression (docs/reference/classes.md).";
+const DATABASE: &str = "Leasehold needs no external database. Its members replicate all data.";
+const RULES: &str = "Add a [[class]] with an expression (docs/reference/classes.md).";
 
 /// Hook libraries by a part of their file names.
 const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_ha",
         Unneeded,
-        "All members of Leasehold know all leases, and each answers when another one fails. Join \
-         the second server with `leasehold cluster token` and `leasehold cluster join`.",
+        "Every Leasehold server has all leases, and takes over when another one fails. Join the \
+         second server with `leasehold cluster token` and `leasehold cluster join`.",
     ),
     ("libdhcp_lease_cmds", Unneeded, "Use `leasehold lease` and `/v1/leases`."),
     ("libdhcp_host_cmds", Unneeded, "Use `leasehold host` and `/v1/hosts`."),
@@ -129,44 +133,37 @@ const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_legal_log",
         Unneeded,
-        "`leasehold lease history` says who had an address, as long as `[history] keep` says.",
+        "`leasehold lease history` shows who had an address, for the period set in `[history] \
+         keep`.",
     ),
     ("libdhcp_flex_option", Missing, RULES),
     ("libdhcp_run_script", Missing, "Use `leasehold lease watch`, `/v1/events` or a `[[hook]]`."),
-    (
-        "libdhcp_user_chk",
-        Missing,
-        "Write these clients into the host file, with classes or `blocked`.",
-    ),
-    (
-        "libdhcp_radius",
-        Missing,
-        "RADIUS servers are not asked. Write the clients into the host file.",
-    ),
+    ("libdhcp_user_chk", Missing, "Add these clients to the host file, with classes or `blocked`."),
+    ("libdhcp_radius", Missing, "RADIUS is not supported. Add the clients to the host file."),
     ("libdhcp_host_cache", Unneeded, DATABASE),
     ("libdhcp_mysql", Unneeded, DATABASE),
     ("libdhcp_pgsql", Unneeded, DATABASE),
     ("libdhcp_perfmon", Unneeded, "Metrics are at `/metrics`."),
-    ("libdhcp_rbac", Unneeded, "Tokens of the admin port have roles: `leasehold token new`."),
+    ("libdhcp_rbac", Unneeded, "API tokens have roles: see `leasehold token new`."),
     (
         "libdhcp_ddns_tuning",
         Missing,
-        "Names come from clients and hosts. Write `hostname` into the host file.",
+        "Names come from clients and hosts. Set `hostname` in the host file.",
     ),
-    ("libddns_gss_tsig", Missing, "GSS-TSIG is not supported. Make a TSIG key for these zones."),
+    ("libddns_gss_tsig", Missing, "GSS-TSIG is not supported. Create a TSIG key for these zones."),
     (
         "libdhcp_limits",
         Missing,
-        "Write `addresses` into a [[class]], and `rates` into `clients` of a subnet.",
+        "Set `addresses` in a [[class]], and `rates` in a subnet's `clients`.",
     ),
-    ("libdhcp_ping_check", Missing, "Write `ping_check` into `[clients]`."),
+    ("libdhcp_ping_check", Missing, "Set `ping_check` in `[clients]`."),
 ];
 
 /// Returns the weight and the advice for a key.
 pub(super) fn key(key: &str) -> (Weight, &'static str) {
     let own = KEYS.iter().find(|(known, ..)| *known == key);
     let unknown =
-        (Missing, "network.toml has no such key. docs/reference/configuration.md has every key.");
+        (Missing, "network.toml has no such key. docs/reference/configuration.md lists all keys.");
     own.map_or(unknown, |(_, weight, advice)| (*weight, advice))
 }
 
@@ -175,7 +172,8 @@ pub(super) fn hook(library: &str) -> (Weight, &'static str) {
     let own = HOOKS.iter().find(|(known, ..)| library.contains(known));
     let unknown = (
         Missing,
-        "This library has no counterpart. Use `/v1/events` or a `[[hook]]` to follow leases.",
+        "This hook library has no equivalent. Use `/v1/events` or a `[[hook]]` to follow lease \
+         events.",
     );
     own.map_or(unknown, |(_, weight, advice)| (*weight, advice))
 }

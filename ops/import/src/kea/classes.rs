@@ -116,8 +116,9 @@ impl Importer<'_> {
             late.extend(is_late.then_some(&class.name[..]));
         }
         for (place, name) in self.guards.iter().filter(|(_, name)| late.contains(&name[..])) {
-            let advice = "Kea chose the subnet before it knew the host, so hosts did not bring a \
-                client into this class. Now they do. Remove the class from hosts that must not.";
+            let advice = "Kea chose the subnet before it looked up the host, so a host's membership in \
+                 this class had no effect on that. Now it does. Remove the class from hosts for \
+                 which that is wrong.";
             self.report.changed(place, &format!("\"client-class\": {name:?}"), advice);
         }
         let positions: BTreeMap<&str, (usize, Turn)> = classes
@@ -129,8 +130,8 @@ impl Importer<'_> {
             let found = names.iter().filter_map(|name| positions.get(&name[..]));
             if !found.filter(|(_, turn)| matches!(turn, Turn::Requested | Turn::OfHost)).is_sorted()
             {
-                let advice = "If two of these classes set the same, the first one in network.toml \
-                    counts now, and not the first one of this list.";
+                let advice = "If two of these classes set the same value, the first one in network.toml \
+                     now takes precedence, not the first one in this list.";
                 self.report.changed(place, &names.join(", "), advice);
             }
         }
@@ -152,9 +153,8 @@ impl Importer<'_> {
         let read = if is_ipv6 { reader.for_ipv6() } else { reader }.condition();
         let read = read.and_then(|condition| condition.text().map(|_| condition));
         read.unwrap_or_else(|reason| {
-            let advice = format!(
-                "{reason} Write `match` of this [[class]] by hand. Until then it is empty."
-            );
+            let advice =
+                format!("{reason} Set `match` of this [[class]] manually. Until then it is empty.");
             self.report.missing(&node.place, &format!("{name}: {text}"), advice);
             Condition::Nobody
         })

@@ -14,7 +14,7 @@ impl Importer<'_> {
         if client.boolean("enable-updates") == Some(true) {
             self.updates_dns = Some(client.place.clone());
         } else {
-            let advice = "Updates are off, so nothing was told to DNS.";
+            let advice = "Updates were disabled, so no DNS updates were sent.";
             self.report.unneeded(&client.place, "\"dhcp-ddns\"", advice);
         }
         name_rules(&mut client, "", &mut self.network.parameters);
@@ -62,7 +62,7 @@ impl Importer<'_> {
         let place = zone.place.clone();
         zone.finish(&mut self.report);
         if servers.is_empty() || name.is_empty() {
-            let advice = "The zone has no server. Write this [[dns.zone]] by hand.";
+            let advice = "The zone has no server. Add this [[dns.zone]] manually.";
             self.report.missing(&place, &format!("the zone {name}"), advice);
         } else {
             self.network.dns.zones.push(DnsZone { name, servers, key, place });
@@ -85,7 +85,7 @@ impl Importer<'_> {
             Some(place) if dns.zones.is_empty() => self.report.missing(
                 &place,
                 "\"enable-updates\": true",
-                "Keys and zones stand in kea-dhcp-ddns.conf. Name that file in the command, too.",
+                "Keys and zones are in kea-dhcp-ddns.conf. Pass that file to the command as well.",
             ),
             None if !dns.zones.is_empty() => {
                 for zone in dns.zones.drain(..) {

@@ -59,7 +59,7 @@ impl<'t> ExpressionReader<'t> {
         let condition = self.any()?;
         match self.rest.trim() {
             "" => Ok(condition),
-            rest => Err(format!("`{}` has no meaning here.", start(rest))),
+            rest => Err(format!("Unexpected `{}`.", start(rest))),
         }
     }
 
@@ -69,7 +69,11 @@ impl<'t> ExpressionReader<'t> {
     /// Our language has no equivalent. The text has the reason.
     pub(super) fn data(mut self) -> Answer<Data> {
         let data = self.operand()?;
-        if self.rest.trim().is_empty() { Ok(data) } else { Err("This is no single value.".into()) }
+        if self.rest.trim().is_empty() {
+            Ok(data)
+        } else {
+            Err("This is not a single value.".into())
+        }
     }
 
     fn any(&mut self) -> Answer<Condition> {
@@ -91,7 +95,7 @@ impl<'t> ExpressionReader<'t> {
     fn one(&mut self) -> Answer<Condition> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err("The expression is nested too deep.".to_owned());
+            return Err("The expression is nested too deeply.".to_owned());
         }
         let condition = if self.takes_word("not") {
             self.one()?.not()
@@ -129,10 +133,10 @@ impl<'t> ExpressionReader<'t> {
             (Data::Hexadecimal(part, separator), Data::Constant(text))
             | (Data::Constant(text), Data::Hexadecimal(part, separator)) => {
                 let text = String::from_utf8_lossy(&text).replace(&separator, "");
-                let octets = hexadecimal(&text).ok_or("These are no octets.")?;
+                let octets = hexadecimal(&text).ok_or("This is not a sequence of octets.")?;
                 Ok(part.among(vec![octets]))
             }
-            _ => Err("Our expressions compare fields with constants only.".to_owned()),
+            _ => Err("Leasehold expressions compare fields with constants only.".to_owned()),
         }
     }
 
@@ -152,7 +156,7 @@ impl<'t> ExpressionReader<'t> {
     fn operand(&mut self) -> Answer<Data> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err("The expression is nested too deep.".to_owned());
+            return Err("The expression is nested too deeply.".to_owned());
         }
         let data = self.single()?;
         self.depth -= 1;
@@ -161,7 +165,7 @@ impl<'t> ExpressionReader<'t> {
                 (Data::Constant(one), Data::Constant(other)) => {
                     Ok(Data::Constant([one, other].concat()))
                 }
-                _ => Err("Our expressions cannot join values.".to_owned()),
+                _ => Err("Leasehold expressions cannot concatenate values.".to_owned()),
             };
         }
         Ok(data)
@@ -176,30 +180,33 @@ impl<'t> ExpressionReader<'t> {
             let is_first_text = self.is_ipv6 && (self.takes(".data[0]") || self.takes(".data"));
             if is_first_text && self.takes("[") {
                 return Err(
-                    "Only the first text of a vendor class has a fixed position.".to_owned()
+                    "Only the first string of a vendor class has a fixed position.".to_owned()
                 );
             }
             if is_first_text || self.takes(".hex") || self.takes(".text") {
                 return Ok(Data::Part(field.whole()));
             }
-            return Err("Our expressions read whole options only.".to_owned());
+            return Err("Leasehold expressions read whole options only.".to_owned());
         }
         if self.takes("substring(") {
             let inner = self.operand()?;
             self.need(",")?;
-            let start =
-                self.word().parse().map_err(|_| "A part counted from the end has no form here.")?;
+            let start = self
+                .word()
+                .parse()
+                .map_err(|_| "A substring with a negative offset is not supported here.")?;
             self.need(",")?;
-            let len = match self.word() {
-                "all" => None,
-                number => {
-                    Some(number.parse().map_err(|_| "A part before a place has no form here.")?)
-                }
-            };
+            let len =
+                match self.word() {
+                    "all" => None,
+                    number => Some(number.parse().map_err(
+                        |_| "A substring with a negative length is not supported here.",
+                    )?),
+                };
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Part(part.slice(start, len))),
-                _ => Err("Our expressions take parts of fields only.".to_owned()),
+                _ => Err("Leasehold expressions take substrings of fields only.".to_owned()),
             };
         }
         if self.takes("hexstring(") {
@@ -209,7 +216,7 @@ impl<'t> ExpressionReader<'t> {
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Hexadecimal(part, separator)),
-                _ => Err("Our expressions take fields only.".to_owned()),
+                _ => Err("Leasehold expressions take fields only.".to_owned()),
             };
         }
         if self.is_ipv6
@@ -235,7 +242,7 @@ impl<'t> ExpressionReader<'t> {
         }
         Err(match word {
             "" => "A value is missing.".to_owned(),
-            word => format!("Our expressions have no `{}`.", start(word)),
+            word => format!("Leasehold expressions do not support `{}`.", start(word)),
         })
     }
 
@@ -311,7 +318,7 @@ impl<'t> ExpressionReader<'t> {
     fn inner_option(&mut self) -> Answer<Option<u8>> {
         match self.takes(".option[") {
             true => {
-                self.index()?.parse().map(Some).map_err(|_| "Write sub-options by number.".into())
+                self.index()?.parse().map(Some).map_err(|_| "Specify sub-options by code.".into())
             }
             false => Ok(None),
         }
@@ -325,8 +332,8 @@ impl<'t> ExpressionReader<'t> {
 
     fn quoted(&mut self) -> Answer<String> {
         let rest =
-            self.rest.trim_start().strip_prefix('\'').ok_or("A text in quotes is missing.")?;
-        let (text, rest) = rest.split_once('\'').ok_or("A text has no end.")?;
+            self.rest.trim_start().strip_prefix('\'').ok_or("A quoted string is missing.")?;
+        let (text, rest) = rest.split_once('\'').ok_or("A string is not terminated.")?;
         self.rest = rest;
         Ok(text.to_owned())
     }

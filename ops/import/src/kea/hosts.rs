@@ -25,13 +25,14 @@ impl Importer<'_> {
         let Some(host) = self.host(section, prefix) else { return };
         let shown = format!("the reservation {}", host.name);
         if is_divided.is_some() && !host.classes.is_empty() {
-            let advice = "In a shared network, Kea gave a host its classes after it had chosen the \
-                address, and they counted last. Now they count for pools and other classes, too.";
+            let advice = "In a shared network, Kea applied a host's classes after choosing the address, \
+                 with the lowest precedence. They now also affect pool selection and other \
+                 classes.";
             self.report.changed(&host.place, &shown, advice);
         }
         if is_divided == Some(true) && host.addresses.is_empty() {
-            let advice = "This host counts in all subnets of its network now. Give it an address \
-                if it needs this subnet.";
+            let advice = "This host now applies in all subnets of its shared network. Give it an address \
+                 if it needs this subnet.";
             self.report.changed(&host.place, &shown, advice);
         }
         self.hosts.push(host);
@@ -51,16 +52,16 @@ impl Importer<'_> {
         let shown = format!("the reservation {}", host.name);
         let (subnets, own) = (&self.network.subnets, &self.global_hosts_in);
         if !host.addresses.is_empty() && subnets.len() > 1 {
-            let advice = "This host gets its address only on the link that has it. Elsewhere it \
-                gets one of a pool, where Kea before 2.4 gave it this one.";
+            let advice = "This host gets its reserved address only on the link of that address. Elsewhere \
+                 it gets an address from a pool, whereas Kea before 2.4 assigned the reserved one.";
             self.report.changed(&host.place, &shown, advice);
         }
         if own.len() == subnets.len() {
             return self.hosts.push(host);
         }
         if own.len() > COPIES_MAX || subnets.iter().any(|subnet| subnet.network.is_some()) {
-            let advice = "This host counts in all subnets now, also in those without \
-                `reservations-global`. Give it a `subnet` in the host file if it must not.";
+            let advice = "This host now applies in all subnets, including those without \
+                 `reservations-global`. To restrict it, set `subnet` in the host file.";
             self.report.changed(&host.place, &shown, advice);
             return self.hosts.push(host);
         }
@@ -90,8 +91,8 @@ impl Importer<'_> {
             let suffix = host.subnet.and_then(|prefix| subnets.get(&prefix)).unwrap_or(&global);
             name.make_ascii_lowercase();
             if host.subnet.is_none() && !is_uniform && !name.ends_with('.') {
-                let advice = "Kea added the suffix of each subnet to this name. It has the global \
-                    one now. Make one host for each subnet if that matters.";
+                let advice = "Kea appended the suffix of each subnet to this name. It now has the global \
+                     suffix. Create one host per subnet if that matters.";
                 self.report.changed(&host.place, name, advice);
             }
             qualify(name, suffix.as_deref());
@@ -121,9 +122,9 @@ impl Importer<'_> {
             if let Some(host) =
                 host.filter(|it| (has_both || has_client_id) && reported.insert(&it.place))
             {
-                let advice = "A client that fits several hosts is now found by its client \
-                    identifier first, then by its hardware address, then by its line. Remove the \
-                    host that must not count.";
+                let advice = "A client that matches several hosts is now matched by client identifier \
+                     first, then by hardware address, then by line. Remove the host that should \
+                     not apply.";
                 self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
             }
         }
@@ -192,9 +193,9 @@ impl Importer<'_> {
         let room = subnet.filter(|subnet| subnet.reservations.len() < EXPRESSION_RESERVATIONS_MAX);
         let address = host.addresses.first().copied();
         let (Some(expression), Some(subnet), Some(address)) = (expression, room, address) else {
-            let advice = "This host has no key that Leasehold knows. Add it with another one: \
-                `leasehold host add` takes hardware addresses and client identifiers. For others, \
-                write a [[subnet.reservation]] with `match`.";
+            let advice = "This host has no supported identifier. Add it with a hardware address or client \
+                 identifier, using `leasehold host add`. For other identifiers, add a \
+                 [[subnet.reservation]] with `match`.";
             self.report.missing(&host.place, "a reservation", advice);
             return;
         };

@@ -44,7 +44,7 @@ pub(super) fn read(path: &str, sources: &mut dyn Sources) -> Result<Node, Import
     let node = parser.value(0)?;
     match parser.tokens.next() {
         None => Ok(node),
-        Some((_, place)) => Err(syntax(&place, "there is something behind the last `}`")),
+        Some((_, place)) => Err(syntax(&place, "unexpected text after the last `}`")),
     }
 }
 
@@ -83,7 +83,7 @@ impl TokenReader<'_> {
                 '/' if rest.starts_with("//") => rest.find('\n').unwrap_or(rest.len()),
                 '/' if rest.starts_with("/*") => {
                     let end =
-                        rest.find("*/").ok_or_else(|| syntax(&place, "this comment has no end"))?;
+                        rest.find("*/").ok_or_else(|| syntax(&place, "unterminated comment"))?;
                     end + 2
                 }
                 '<' => {
@@ -91,19 +91,21 @@ impl TokenReader<'_> {
                     let name = rest[..end].split('"').nth(1);
                     let is_include = rest.starts_with("<?include");
                     let name = name.filter(|_| is_include);
-                    let name =
-                        name.ok_or_else(|| syntax(&place, "only `<?include \"FILE\"?>` is known"))?;
+                    let name = name.ok_or_else(|| {
+                        syntax(&place, "only `<?include \"FILE\"?>` is supported")
+                    })?;
                     self.read(name, depth + 1)?;
                     end + 2
                 }
                 '"' => {
                     let len =
-                        text_len(rest).ok_or_else(|| syntax(&place, "this text has no end"))?;
+                        text_len(rest).ok_or_else(|| syntax(&place, "unterminated string"))?;
                     // Some files have unescaped line ends in their texts.
                     let plain =
                         rest[..len].replace('\n', "\\n").replace('\t', "\\t").replace('\r', "\\r");
                     let read = serde_json::from_str(&plain);
-                    let text = read.map_err(|_| syntax(&place, "this text has a wrong escape"))?;
+                    let text =
+                        read.map_err(|_| syntax(&place, "invalid escape sequence in this string"))?;
                     self.tokens.push((Token::Text(text), place));
                     len
                 }
@@ -115,7 +117,7 @@ impl TokenReader<'_> {
                     let is_inside = |c: char| c.is_alphanumeric() || "+-.".contains(c);
                     let len = rest.find(|c| !is_inside(c)).unwrap_or(rest.len());
                     if len == 0 {
-                        return Err(syntax(&place, &format!("`{first}` has no meaning here")));
+                        return Err(syntax(&place, &format!("unexpected `{first}`")));
                     }
                     self.tokens.push((Token::Word(rest[..len].to_owned()), place));
                     len
@@ -151,7 +153,7 @@ struct Parser {
 impl Parser {
     fn next(&mut self) -> Result<Token, ImportError> {
         let Some((token, place)) = self.tokens.next() else {
-            return Err(syntax(&self.place, "the file ends here too early"));
+            return Err(syntax(&self.place, "unexpected end of file"));
         };
         self.place = place;
         Ok(token)

@@ -21,7 +21,7 @@ impl<'n> KeaObject<'n> {
         for (key, value) in object {
             if let Some((_, first)) = entries.iter_mut().find(|(known, _)| known == key) {
                 let shown = format!("\"{key}\": {}", first.shown());
-                report.unneeded(&first.place, &shown, "A later line says the same key again.");
+                report.unneeded(&first.place, &shown, "A later line sets the same key again.");
                 *first = value;
             } else {
                 entries.push((key, value));

@@ -73,7 +73,7 @@ impl Importer<'_> {
         let encapsulates = section.text("encapsulate").map(str::to_owned);
         let shown = format!("the definition of {name}");
         let (Some(value_type), Some(code)) = (value_type, code) else {
-            let advice = "This definition cannot be read. Write an [[option_definition]].";
+            let advice = "This definition cannot be read. Add an [[option_definition]].";
             self.report.missing(&section.place, &shown, advice);
             return;
         };
@@ -89,7 +89,7 @@ impl Importer<'_> {
             });
         if !added {
             let advice =
-                "Leasehold knows this option by itself, or its values are written by number.";
+                "This option is predefined in Leasehold, or its values are set by option code.";
             self.report.unneeded(&place, &shown, advice);
         }
     }
@@ -129,7 +129,7 @@ impl Importer<'_> {
                 }
                 _ => {
                     let advice =
-                        "No option holds the options of this space. Write them into `options`.";
+                        "No option encapsulates this option space. Set its options in `options`.";
                     self.report.missing(&section.place, &format!("options of {space}"), advice);
                 }
             }
@@ -164,7 +164,7 @@ impl Importer<'_> {
         option.finish(&mut self.report);
         let fault = |advice: String| (format!("{shown}: {data}"), advice);
         let Some(code) = code.or_else(|| self.names.by_name(&space, name)) else {
-            let advice = "This option is not known. Write it by number into `options`.";
+            let advice = "Unknown option. Set it by its code in `options`.";
             return Err(fault(advice.to_owned()));
         };
         if let Some(advice) = written_by_server(code).filter(|_| space == DHCP4) {
@@ -175,7 +175,7 @@ impl Importer<'_> {
             let holds = code == 43 || self.names.carriers.values().any(|carrier| *carrier == code);
             let value_type = self.names.by_code(&space, code);
             if holds || !value_type.is_some_and(|value_type| value_type.atoms.is_empty()) {
-                self.report.unneeded(&place, &shown, "The options inside of it are enough.");
+                self.report.unneeded(&place, &shown, "Its sub-options are sufficient.");
                 return Ok(None);
             }
         }
@@ -187,7 +187,7 @@ impl Importer<'_> {
             None => binary(data),
         };
         let octets = octets.map_err(|reason| {
-            fault(format!("This value cannot be carried over: {reason}. Write it into `options`."))
+            fault(format!("This value cannot be carried over: {reason}. Set it in `options`."))
         })?;
         Ok(Some((space, code, octets, sending)))
     }
@@ -211,7 +211,7 @@ impl Importer<'_> {
             }
             // There is only the enterprise number. The options are in its space.
             Some(Format::VendorData) if code == 125 => {
-                let number: u32 = data.parse().map_err(|_| "this is no enterprise number")?;
+                let number: u32 = data.parse().map_err(|_| "this is not an enterprise number")?;
                 return Ok([&number.to_be_bytes()[..], &[0]].concat());
             }
             _ => {}
@@ -258,7 +258,7 @@ pub(super) fn binary(data: &str) -> Result<Vec<u8>, String> {
     let text = data.trim().strip_prefix('\'').and_then(|text| text.strip_suffix('\''));
     text.map(Vec::from)
         .or_else(|| hexadecimal(data.trim()))
-        .ok_or_else(|| "these are no octets".to_owned())
+        .ok_or_else(|| "this is not a sequence of octets".to_owned())
 }
 
 /// Splits values at commas. A comma within a text has a backslash before it.

@@ -99,9 +99,9 @@ impl Importer<'_> {
         if is_global && (is_off || mode.is_some_and(|mode| mode.starts_with("no-check"))) {
             self.network.dns.take_over = Some("all");
         } else if is_off || mode.is_some() {
-            let advice = "Each zone says which names a client may replace, and by default it is \
-                none. Write `take_over` into the [[dns.zone]] of these clients.";
-            self.report.changed(&section.place, "the conflict resolution of DNS", advice);
+            let advice = "Each zone specifies which existing names a client may replace; by default, none. \
+                 Set `take_over` in the [[dns.zone]] of these clients.";
+            self.report.changed(&section.place, "DNS conflict resolution", advice);
         }
         self.network.dns.updates_on_renew |= section.boolean("ddns-update-on-renew") == Some(true);
     }

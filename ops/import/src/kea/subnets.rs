@@ -43,8 +43,9 @@ impl Importer<'_> {
             ignores_hosts |= self.subnet(subnet, &inherited, Some(&outer));
         }
         for host in self.hosts[first_host..].iter().filter(|_| ignores_hosts) {
-            let advice = "Kea did not find this host if it began with a subnet of the network that \
-                has no `reservations-in-subnet`. Now it always counts. Remove it if it must not.";
+            let advice = "Kea missed this host if it started with a subnet of the shared network that \
+                 lacks `reservations-in-subnet`. It now always applies. Remove it if that is \
+                 wrong.";
             self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
         }
         section.finish(&mut self.report);
@@ -59,7 +60,7 @@ impl Importer<'_> {
     ) -> bool {
         let written = section.text("subnet").unwrap_or_default();
         let Some(prefix) = Prefix::parse(written) else {
-            let advice = "This is no IPv4 prefix. Add the subnet by hand.";
+            let advice = "This is not a valid IPv4 prefix. Add the subnet manually.";
             self.report.missing(&section.place, &format!("subnet {written}"), advice);
             return false;
         };
@@ -76,8 +77,9 @@ impl Importer<'_> {
         let is_divided = outer.is_some_and(|outer| outer.is_divided);
         let own_required = required(&mut section);
         if is_divided && !own_required.is_empty() {
-            let advice = "The classes that this subnet requests count in its whole network now. \
-                Move their options into a [[subnet.when]] if the other subnets must not have them.";
+            let advice = "The classes that this subnet requires now apply in its whole shared network. \
+                 Move their options into a [[subnet.when]] if the other subnets must not have \
+                 them.";
             self.report.changed(&place, &shown, advice);
         }
         let of_network = outer.into_iter().flat_map(|outer| outer.required.iter().cloned());
@@ -100,8 +102,8 @@ impl Importer<'_> {
         let has_hosts =
             own.uses_global_hosts || !(own.ignores_own_hosts || reservations.is_empty());
         if is_divided && !levels.is_empty() && (has_hosts || relays.is_empty()) {
-            let advice = "The class of this subnet now limits only its pools. Hosts get their \
-                addresses without it, and other clients those of the other subnets.";
+            let advice = "The class of this subnet now restricts only its pools. Hosts get their addresses \
+                 regardless of it, and other clients get addresses from the other subnets.";
             self.report.changed(&place, &shown, advice);
         } else if has_hosts {
             self.generated.ignore(link.and(admitted(&levels).not()), &place);
@@ -143,22 +145,22 @@ impl Importer<'_> {
         };
         let place = section.place.clone();
         let Some((first, last)) = range else {
-            let advice = "This is no range of addresses. Add it to `pools` of the subnet.";
+            let advice = "This is not a valid range of addresses. Add it to `pools` of the subnet.";
             self.report.missing(&place, &format!("pool {written}"), advice);
             return None;
         };
         let own = self.parameters(&mut section, inherited, Level::Link).parameters;
         if !own.clients.is_empty() {
             let advice =
-                "Pools have no rules for clients. Write them into `clients` of the subnet.";
+                "Client settings are not available for pools. Set them in the subnet's `clients`.";
             self.report.missing(&place, &format!("pool {written}"), advice);
         }
         let mut levels = levels.to_vec();
         levels.extend(guards(&mut section));
         let classes = self.generated.for_pool(admitted(&levels), &place);
         if !required(&mut section).is_empty() {
-            let advice = "A class cannot be limited to a pool. Write its condition and its options \
-                into a [[subnet.pool.when]].";
+            let advice = "A class cannot be limited to a pool. Put its condition and options in a \
+                 [[subnet.pool.when]].";
             self.report.missing(&place, &format!("classes of the pool {written}"), advice);
         }
         section.finish(&mut self.report);

@@ -258,8 +258,8 @@ fn what_cannot_stand_in_one_configuration_is_reported() {
              "reservations": [{"hw-address": "00:16:3e:00:00:02", "ip-address": "10.0.0.9"}]}
           ]}}"#,
         &[
-            "The subnet of this host was left out.",
-            "This address lies in another subnet than the host.",
+            "The subnet of this host was skipped.",
+            "This address is in a different subnet from its host.",
             "{\"name\":\"00:16:3e:00:00:02\",\"subnet\":\"11.0.0.0/8\",\"mac\":[\"00:16:3e:00:00:02\"]}",
             "kea.conf:3: subnet 10.1.0.0/16",
             "This relay agent also belongs to subnet 10.0.0.0/8.",
@@ -340,13 +340,13 @@ fn what_cannot_be_read_is_said_with_its_place() {
         let error = import(text).expect_err("not valid").to_string();
         assert!(error.starts_with(expected), "{error}");
     };
-    check("{\n\"a\": ", "kea.conf:2: the file ends here too early");
+    check("{\n\"a\": ", "kea.conf:2: unexpected end of file");
     check("{\n\"a\" 1}", "kea.conf:2: a `:` is expected after the key");
     check("{ a: 1}", "kea.conf:1: a key in quotes is expected");
-    check("{} {}", "kea.conf:1: there is something behind the last `}`");
-    check("{ \"a\": \"b }", "kea.conf:1: this text has no end");
-    check("{ /* }", "kea.conf:1: this comment has no end");
-    check("<?include \"kea.conf\"?>", "kea.conf: files include one another too often");
+    check("{} {}", "kea.conf:1: unexpected text after the last `}`");
+    check("{ \"a\": \"b }", "kea.conf:1: unterminated string");
+    check("{ /* }", "kea.conf:1: unterminated comment");
+    check("<?include \"kea.conf\"?>", "kea.conf: too many includes");
     check(&"[".repeat(100), "kea.conf:1: values are nested deeper than 64");
 }
 

@@ -106,12 +106,12 @@ pub(super) fn check_leases(
         leases.retain(|lease| {
             let around = Subnet6::find(subnets, lease.address).filter(|_| lease.is_address());
             let advice = if lease.is_address() && around.is_none() {
-                "This address lies in no [[subnet6]]. Add the subnet, or correct the address."
+                "This address is not in any [[subnet6]]. Add the subnet, or correct the address."
             } else if !lease.is_address() && !PrefixPool::LENGTHS.contains(&lease.len) {
                 LENGTHS
             } else if !lease.is_address() && has_link(lease) {
-                "This prefix has the addresses of a [[subnet6]]. Remove that subnet, or reserve \
-                 another prefix."
+                "This prefix overlaps a [[subnet6]]. Remove that subnet, or reserve another \
+                 prefix."
             } else if overlapping(&reserved, *lease).next().is_some() {
                 "This overlaps an earlier reservation. Correct one of them."
             } else if !seen.insert(around) {
@@ -143,8 +143,8 @@ pub(super) fn join(
             host.keys.iter().filter_map(|key| by_key.get(key)).flatten().copied().collect();
         let blocks_everywhere = |twin: &Host| twin.blocked && twin.subnet.is_none();
         if !host.blocked && twins.iter().any(|twin| blocks_everywhere(&hosts[*twin])) {
-            let advice = "The IPv4 host with this key is blocked, which counts for both families. \
-                To serve it IPv6, unblock it, and write a [[class]] that ignores it in IPv4.";
+            let advice = "The IPv4 host with this identifier is blocked, which applies to both families. \
+                 To serve it over IPv6, unblock it, and add a [[class]] that ignores it in IPv4.";
             report.missing(&host.place, &format!("host {}", host.name), advice);
         }
         let is_unique = is_unique(&host, &by_key6);
@@ -193,7 +193,7 @@ fn absorb(ipv4: &mut Host, mut ipv6: Host, report: &mut ImportReport) {
     if let Some((own, other)) = ipv4.host_name.as_ref().zip(ipv6.host_name.as_ref())
         && !own.eq_ignore_ascii_case(other)
     {
-        let advice = "A host has one name for both families. It is that of IPv4 now.";
+        let advice = "A host has one name for both families. The IPv4 name was used.";
         report.changed(&ipv6.place, other, advice);
     }
     ipv4.keys.append(&mut ipv6.keys);
@@ -203,8 +203,8 @@ fn absorb(ipv4: &mut Host, mut ipv6: Host, report: &mut ImportReport) {
     match ipv6.ipv6.as_deref_mut().filter(|own| own.own_subnet().is_some()) {
         Some(own) if ipv4.subnet.is_none() => {
             own.is_of_one_link = false;
-            let advice = "This host has no IPv4 subnet, so its IPv6 prefix and settings count on all \
-                links now. To limit them, give it `subnet` and `ipv6.subnet` in the host file.";
+            let advice = "This host has no IPv4 subnet, so its IPv6 prefix and settings now apply on all \
+                 links. To restrict them, set `subnet` and `ipv6.subnet` in the host file.";
             report.changed(&ipv6.place, &format!("host {}", ipv4.name), advice);
         }
         Some(_) => {}
@@ -230,16 +230,17 @@ fn reserve(
     let link = |subnet: &Subnet6| subnet.network.clone().ok_or(subnet.prefix);
     let Some(subnet) = subnet.filter(|it| seen.insert((host.keys.first().cloned(), link(it))))
     else {
-        let advice = "This host shares its key with another one, or needs a subnet. Make one host of \
-            both in the host file, or write a [[subnet6.reservation]].";
+        let advice = "This host shares its identifier with another one, or needs a subnet. Merge the two \
+             hosts in the host file, or add a [[subnet6.reservation]].";
         return report.missing(&host.place, &shown, advice);
     };
     let len = own.leases.len();
     own.leases.retain(|lease| !lease.is_address() || subnet.prefix.covers(lease));
     let has_more = own.leases.len() < len || own.valid.is_some();
     if has_more || host.keys.len() > 1 || !host.classes.is_empty() || host.blocked {
-        let advice = "This host has become a [[subnet6.reservation]], which has one key, one address, \
-            no lifetime and no classes. Write a [[class]] or another reservation for the rest.";
+        let advice = "This host was imported as a [[subnet6.reservation]], which has one identifier, one \
+             address, no lifetime and no classes. Add a [[class]] or another reservation for the \
+             rest.";
         report.missing(&host.place, &shown, advice);
     }
     subnet.reservations.push(host);

@@ -12,11 +12,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The advice for temporary addresses.
-pub(crate) const TEMPORARY: &str = "RFC 9915 has removed temporary addresses (IA_TA), and they are \
-    not served. Clients keep theirs until they expire.";
+pub(crate) const TEMPORARY: &str = "Temporary addresses (IA_TA) are not supported; RFC 9915 removed them. Clients keep theirs \
+     until they expire.";
 /// The advice for a prefix of a length that is not delegated.
 pub(super) const LENGTHS: &str =
-    "Only prefixes from /16 to /64 are delegated. Give these clients one of such a length.";
+    "Only prefixes from /16 to /64 are delegated. Give these clients a prefix in that range.";
 
 /// The kind of an IA.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,8 +71,8 @@ pub(crate) fn leave_out(leases: &mut Leases6, now: i64, report: &mut ImportRepor
     let running = std::mem::take(leases).into_values().filter(|it| it.common.runs_at(now));
     let places: Vec<FileLine> = running.map(|lease| lease.place).collect();
     if let Some(first) = places.iter().min() {
-        let advice = "IPv6 leases need their configuration. Name kea-dhcp6.conf too, or that of \
-            dhcpd after `-6`.";
+        let advice = "IPv6 leases need their configuration. Also pass kea-dhcp6.conf, or the dhcpd \
+             configuration after `-6`.";
         report.missing(first, &format!("{} IPv6 leases", places.len()), advice);
     }
     places.len()

@@ -31,8 +31,8 @@ const OLD_NAMES: &[(&str, u16)] = &[
     ("v6-captive-portal", 103),
 ];
 
-const NOT_CONFIGURABLE: &str =
-    "This option cannot be configured as it is here. docs/reference/options.md has those that can.";
+const NOT_CONFIGURABLE: &str = "This option cannot be configured in this form. docs/reference/options.md lists the supported \
+     options.";
 
 /// Returns the option with this name in another server.
 pub(crate) fn option_code(name: &str) -> Option<u16> {
@@ -44,8 +44,9 @@ pub(crate) fn option_code(name: &str) -> Option<u16> {
 pub(crate) fn protocol_advice(option: OptionCode) -> Option<&'static str> {
     (!option.is_configurable()).then_some(match option {
         OptionCode::UNICAST => {
-            "Server Unicast is obsolete. Clients that have this option get no answer until they \
-             rebind at T2. Remove it from the old server, and let them renew there before the move."
+            "Server Unicast is obsolete. Clients that have this option get no reply until they \
+             rebind at T2. Remove it from the old server, and let them renew there before the \
+             cutover."
         }
         OptionCode::RAPID_COMMIT => "Set `rapid_commit = true` in `[clients6]`.",
         OptionCode::RECONFIGURE_ACCEPT => "Set `reconfigure = true` in `[clients6]`.",
@@ -102,11 +103,11 @@ impl Options6 {
             option.definition().is_some_and(|known| plain(known.format, &octets).is_none());
         match enterprise {
             None if is_refused => Err(NOT_CONFIGURABLE.to_owned()),
-            None if has_no_form && sending != Sending::Never => {
-                Err(format!("This is no valid value of `{option}`. Write one into `options6`."))
-            }
+            None if has_no_form && sending != Sending::Never => Err(format!(
+                "This is not a valid value for `{option}`. Set a valid one in `options6`."
+            )),
             Some(_) if sending == Sending::Never || octets.is_empty() => {
-                Err("Write `vendor-opts` with the values that these clients need.".to_owned())
+                Err("Set `vendor-opts` to the values that these clients need.".to_owned())
             }
             _ => {
                 self.0.insert((enterprise, code), (octets, sending));

@@ -50,7 +50,8 @@ impl Parameters6 {
         let valid = old.clamp(1, SECONDS_MAX);
         if valid != old {
             let advice = format!(
-                "This valid lifetime has become {}. Set `valid` if clients need another one.",
+                "This valid lifetime was changed to {}. Set `valid` if clients need a different \
+                 one.",
                 display_duration(valid.into())
             );
             report.changed(place, &format!("a lifetime of {old} s"), advice);

@@ -96,12 +96,13 @@ impl Network6 {
         }
         let advice = if of_prefixes.iter_mut().fold(false, |is_new, it| it.exclude(lease) | is_new)
         {
-            "This lease lies in a pool of another length. Its client gets a new prefix when it \
-             renews. The old one is in `exclude`: apply this network.toml, and remove that entry \
-             when the lease has expired."
+            "This lease is in a pool with a different prefix length. Its client gets a new prefix \
+             when it renews. The old one is in `exclude`: apply this network.toml, and remove \
+             that entry when the lease has expired."
         } else {
-            "No pool or host has this lease, so its client gets another one. To keep it, add a \
-             pool or a reservation to the old configuration, and import again."
+            "This lease is not in any pool or reservation, so its client will get a different \
+             one. To keep it, add a pool or a reservation to the old configuration, and import \
+             again."
         };
         report.missing(place, &format!("the lease {lease}"), advice);
         false
@@ -112,14 +113,14 @@ impl Network6 {
         self.server_duids
             .retain(|duid| server_wire::v6::duid::is_valid(duid) && seen.insert(duid.clone()));
         if self.server_duids.is_empty() {
-            let advice = "Without the old DUID, clients are answered only when they rebind. Import \
-                again: for Kea with the file kea-dhcp6-serverid beside the lease file or the \
-                configuration, for dhcpd with `--leases dhcpd6.leases`.";
+            let advice = "Without the old server's DUID, clients get a reply only when they rebind. Import \
+                 again: for Kea, with the file kea-dhcp6-serverid next to the lease file or the \
+                 configuration; for dhcpd, with `--leases dhcpd6.leases`.";
             report.missing(&self.place, "the DUID of the server", advice);
         } else if self.server_duids.len() < lease_files_len {
-            let advice = "There are more lease files than DUIDs of servers. If another server has \
-                its own DUID, add it to `former_server_duids`, or its clients are answered only \
-                when they rebind. Kea keeps it in kea-dhcp6-serverid.";
+            let advice = "There are more lease files than server DUIDs. If another server has its own \
+                 DUID, add it to `former_server_duids`, or its clients get a reply only when they \
+                 rebind. Kea stores it in kea-dhcp6-serverid.";
             report.changed(&self.place, "the DUIDs of the servers", advice);
         }
     }
@@ -165,7 +166,8 @@ impl Network6 {
                 let network = &subnets[at].network;
                 if other != at && (network.is_none() || *network != subnets[other].network) {
                     let advice = format!(
-                        "This also selects {}. Give both subnets the same `network` if they are one link.",
+                        "This also selects {}. Put both in the same `network` if they are on one \
+                         link.",
                         subnets[other].prefix
                     );
                     report.missing(&subnets[at].place, &shown, advice);
@@ -185,7 +187,8 @@ impl Network6 {
         for class in &mut self.classes {
             class.condition = vendor::rewrite(&class.condition, vendor::by_enterprise);
             if !is_for_ipv6(&class.condition) {
-                let advice = "Our expressions have no such field for DHCPv6. Write `match` by hand. Until then the class is empty.";
+                let advice = "Leasehold expressions do not support this field for DHCPv6. Set `match` \
+                     manually. Until then the class is empty.";
                 report.missing(&class.place, &class.name, advice);
                 class.condition = Condition::Nobody;
             }
@@ -267,7 +270,8 @@ impl Subnet6 {
         for pool in all {
             let range = room.and_then(|room| room.intersection(&pool.range));
             if range != Some(pool.range) {
-                let advice = "A part of this range lies outside the subnet or in another pool. That part was left out.";
+                let advice = "Part of this range is outside the subnet or in another pool. That part was \
+                     skipped.";
                 report.changed(&pool.place, &pool.text(), advice);
             }
             let Some(range) = range else { continue };
@@ -278,7 +282,8 @@ impl Subnet6 {
                 leased.map(|(it, _)| Prefix6::new(it.address, 64)).collect();
             parts.extend(parts.is_empty().then_some(Prefix6::new(range.first, 64)));
             if range.enclosing_prefix().len < 64 {
-                let advice = "A pool of addresses lies in one /64. This one was cut to the /64s that have leases, or else to the first.";
+                let advice = "An address pool must be inside one /64. This one was reduced to the /64s \
+                     that have leases, or to the first /64 if none has.";
                 report.changed(&pool.place, &pool.text(), advice);
             }
             let ranges = parts.iter().filter_map(|part| part.range().intersection(&range));

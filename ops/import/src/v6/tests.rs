@@ -78,7 +78,10 @@ fn kea_hands_over_its_duid_and_the_relay_agents_of_its_leases() {
     let own =
         r#"{"Dhcp6": {"server-id": {"type": "EN", "enterprise-id": 9, "identifier": "AB01"}}}"#;
     check(kea(own, ""), &["server_duid = \"00:02:00:00:00:09:ab:01\""]);
-    check(Texts::new([("kea.conf", KEA)]).kea(&[]), &["!server_duid", "Without the old DUID"]);
+    check(
+        Texts::new([("kea.conf", KEA)]).kea(&[]),
+        &["!server_duid", "Without the old server's DUID"],
+    );
 }
 
 #[test]
@@ -122,7 +125,7 @@ fn leases_that_cannot_be_imported_are_named_and_kept_from_others() {
             r#""prefix":"2001:db8:101::/56""#,
             "gets another.\n  a/leases:3: the lease 2001:db8:101:10::/60",
             r#"exclude = ["2001:db8:102::/48", "#,
-            "such a length.\n  a/leases:5",
+            "a prefix in that range.\n  a/leases:5",
             "!2001:db8:104::",
             r#""state":"declined""#,
         ],
@@ -143,8 +146,8 @@ fn pools_are_cut_divided_and_shared() {
             "pools = [\"2001:db8:2::/64\"]",
             "exclude = [\"2001:db8:2::/64\"]",
             "prefix = \"2001:db8:a2::/47\"",
-            "too.\n  6:4: 2001:db8:a2::/56",
-            "This valid lifetime has become",
+            "instead.\n  6:4: 2001:db8:a2::/56",
+            "This valid lifetime was changed to",
         ],
     );
 }
@@ -268,8 +271,8 @@ fn conditions_about_vendors_compare_the_octets_of_their_options() {
         ("member('VENDOR_CLASS_ab')", "option6.vendor-class[4..] starts-with 0x00026162"),
         ("relay6[0].linkaddr == 2001:db8::1", "link-address = 2001:db8::1"),
         ("vendor[4491].option[2].exists", "the class is empty"),
-        ("vendor-class[9].data[1] == 'ab'", "Only the first text"),
-        ("pkt6.msgtype == 5", "have no `pkt6.msgtype`"),
+        ("vendor-class[9].data[1] == 'ab'", "Only the first string"),
+        ("pkt6.msgtype == 5", "do not support `pkt6.msgtype`"),
     ] {
         let config =
             serde_json::json!({"Dhcp6": {"client-classes": [{"name": "a", "test": test}]}});
@@ -346,7 +349,7 @@ fn a_host_of_one_link_takes_nothing_to_others() {
         check(import, &["2001:db8:1::7", &format!("!{limited}")]);
     }
     let ipv4 = "host lp { hardware ethernet 2:0:0:0:0:2; }";
-    check(dhcpd(Some(ipv4), DHCPD, ["", ""]), &["count on all links now", &format!("!{limited}")]);
+    check(dhcpd(Some(ipv4), DHCPD, ["", ""]), &["now apply on all links", &format!("!{limited}")]);
     let both = r#"{"Dhcp4": {"subnet4": [{"subnet": "10.0.0.0/8", "reservations": [
         {"hw-address": "02:00:00:00:00:02", "ip-address": "10.0.0.2"}]}]},"#;
     check(kea(&KEA.replacen('{', both, 1), ""), &[r#""subnet":"10.0.0.0/8""#, limited]);
@@ -360,7 +363,7 @@ fn a_block_that_reaches_ipv6_is_reported() {
 
 #[test]
 fn a_second_server_without_a_duid_is_reported() {
-    let advice = "more lease files than DUIDs";
+    let advice = "more lease files than server DUIDs";
     let without = PARTNER_LEASES.replace("server-duid", "# server-duid");
     check(dhcpd(None, DHCPD, [DHCPD_LEASES, &without]), &[advice]);
     check(dhcpd(None, DHCPD, [DHCPD_LEASES, PARTNER_LEASES]), &[&format!("!{advice}")]);
@@ -378,7 +381,10 @@ fn the_report_names_leases_that_no_configuration_has() {
         2001:db8:500::,0:3:2,9,1800000001,9,2,1,56,0\n";
     check(kea(KEA, leases), &["a/leases:2: the lease 2001:db8:1::200", "a/leases:3: the lease"]);
     check(kea(r#"{"Dhcp4": {}}"#, leases), &["a/leases:2: 2 IPv6 leases"]);
-    check(dhcpd(None, DHCPD, [leases, ""]), &["no lease file of dhcpd", "!All before it"]);
+    check(
+        dhcpd(None, DHCPD, [leases, ""]),
+        &["not a dhcpd lease file", "!Everything before this point"],
+    );
 }
 
 #[test]
@@ -391,7 +397,7 @@ fn options_of_the_protocol_get_advice_that_fits() {
         let option = serde_json::json!({"Dhcp6": {"option-data": [{"name": name, "data": data}]}});
         let statement = format!("option dhcp6.{name} {data};");
         for import in [kea(&option.to_string(), ""), dhcpd(None, &statement, ["", ""])] {
-            check(import, &[advice, "!into `options6`"]);
+            check(import, &[advice, "!in `options6`"]);
         }
     }
 }

@@ -52,6 +52,6 @@ impl Element {
     /// The value is no address.
     pub(super) fn address(&self, name: &str) -> Result<Ipv4Addr, String> {
         let text = self.value(name);
-        text.parse().map_err(|_| format!("`{text}` is no address for {name}"))
+        text.parse().map_err(|_| format!("`{text}` is not a valid address for {name}"))
     }
 }

@@ -52,7 +52,7 @@ pub(crate) fn import(
                 report.missing(
                     &own.place,
                     "IPv6",
-                    "IPv6 is not imported from Windows. Write a [[subnet6]] for each scope.",
+                    "IPv6 is not imported from Windows. Add a [[subnet6]] for each scope.",
                 );
             }
             server.children.extend(own.children.into_iter().filter(|_| is_config));
@@ -132,16 +132,16 @@ impl Importer<'_> {
         }
         self.reservations(server, None, &[&values]);
         for partner in server.list("failovers") {
-            let advice = "All members of a cluster know all leases.";
+            let advice = "Every server of a cluster has all leases.";
             self.report.unneeded(
                 &partner.place,
                 &format!("failover {}", partner.value("name")),
                 advice,
             );
         }
-        let advice = "Windows updates DNS with Kerberos, which Leasehold cannot do. Clients of a \
-            domain register themselves. For all others, see docs/operate/dns.md.";
-        self.report.changed(&server.place, "names of clients in DNS", advice);
+        let advice = "Windows updates DNS with Kerberos, which Leasehold does not support. Domain members \
+             register their own names. For other clients, see docs/operate/dns.md.";
+        self.report.changed(&server.place, "DNS names of clients", advice);
     }
 
     /// Makes classes of the lists of hardware addresses. The list `Deny` counts first.
@@ -159,13 +159,11 @@ impl Importer<'_> {
                 (_, Err(reason)) => self.report.missing(&filter.place, text, format!("{reason}.")),
                 // The row of a table has the name of its list.
                 (None, _) if filter.name == "filters" => {
-                    let advice = "A table does not say whether its list is switched on. Import the \
-                        file of `Export-DhcpServer`.";
+                    let advice = "A CSV table does not show whether its list is enabled. Import the file \
+                         from `Export-DhcpServer`.";
                     self.report.missing(&filter.place, text, advice);
                 }
-                (None, _) => {
-                    self.report.unneeded(&filter.place, text, "This list is switched off.")
-                }
+                (None, _) => self.report.unneeded(&filter.place, text, "This list is disabled."),
             }
         }
         let place = server.named("filters").next().map_or(&server.place, |filters| &filters.place);

@@ -67,7 +67,7 @@ impl Importer<'_> {
     ) -> Result<(), String> {
         let left_out = |reason: String| format!("This option was left out: {reason}.");
         let code: u8 =
-            option.value("optionid").parse().map_err(|_| left_out("it has no such code".into()))?;
+            option.value("optionid").parse().map_err(|_| left_out("its code is invalid".into()))?;
         for field in
             ["userclass", "vendorclass"].into_iter().filter(|it| !option.value(it).is_empty())
         {
@@ -124,7 +124,7 @@ impl Importer<'_> {
         let standard = OptionCode(code).definition().filter(|_| vendor.is_empty());
         let value_type = own.map(|atom| ValueType { atoms: vec![atom], repeat: Repeat::All });
         let value_type = value_type.or(standard.map(|known| ValueType::of_format(known.format)));
-        let value_type = value_type.ok_or("no file has its type")?;
+        let value_type = value_type.ok_or("none of the files defines its type")?;
         let is_text = matches!(value_type.atoms[..], [Atom::Text]);
         let texts = option.named("value").map(|value| &value.text[..]);
         if option.value("value") == "System.String[]" {
@@ -171,7 +171,7 @@ impl Importer<'_> {
             }
             None => {
                 let advice =
-                    "Too many vendor classes have options. Write a [[vendor_class]] for each.";
+                    "Too many vendor classes have options. Add a [[vendor_class]] for each.";
                 self.report.missing(place, "option 43", advice);
             }
         }

@@ -59,7 +59,7 @@ impl Importer<'_> {
         for policy in policies {
             let shown = format!("policy {}", policy.value("name"));
             if object.is("activatepolicies", "false") || policy.is("enabled", "false") {
-                self.report.unneeded(&policy.place, &shown, "This policy is switched off.");
+                self.report.unneeded(&policy.place, &shown, "This policy is disabled.");
                 continue;
             }
             match self.classes.of_policy(policy) {
@@ -68,7 +68,7 @@ impl Importer<'_> {
                     active.push((policy, clients));
                 }
                 Err(reason) => {
-                    let advice = format!("This policy was left out: {reason}. Write a [[class]].");
+                    let advice = format!("This policy was left out: {reason}. Add a [[class]].");
                     self.report.missing(&policy.place, &shown, advice);
                 }
             }
@@ -81,7 +81,7 @@ impl Importer<'_> {
     /// It lacks an address.
     pub(super) fn scope(&mut self, scope: &Element, server: &Values) -> Result<(), String> {
         let prefix = Prefix::with_mask(scope.address("scopeid")?, scope.address("subnetmask")?);
-        let mut subnet = Subnet::new(prefix.ok_or("its netmask does not fit")?, &scope.place);
+        let mut subnet = Subnet::new(prefix.ok_or("its netmask does not match")?, &scope.place);
         let (values, policies) = self.with_policies(scope);
         subnet.pools = self.pools(scope, &policies)?;
         subnet.network = Some(scope.value("superscopename").to_owned()).filter(|it| !it.is_empty());
@@ -93,8 +93,8 @@ impl Importer<'_> {
         }
         for step in server.steps.iter().filter(|step| step.condition != Condition::ALWAYS) {
             if step.parameters.beside(&subnet.parameters) != step.parameters {
-                let advice = "A scope has this option, too, and counts before the server's policy or \
-                    class. If it should not, move the [[when]] into that subnet.";
+                let advice = "A scope also sets this option, and takes precedence over the server's policy \
+                     or class. If it should not, move the [[when]] into that subnet.";
                 self.report.changed(
                     &step.place,
                     &format!("an option in scope {}", subnet.prefix),

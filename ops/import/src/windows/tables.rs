@@ -73,15 +73,15 @@ pub(super) fn insert(server: &mut Element, rows: Vec<Element>, report: &mut Impo
             (Some(scope), _) => scope.add(&row.name.clone(), row),
             (None, "") => own.push(row),
             (None, id) => {
-                let advice =
-                    "No file has this scope. Also name the table of `Get-DhcpServerv4Scope`.";
+                let advice = "None of the files defines this scope. Also pass the table from \
+                     `Get-DhcpServerv4Scope`.";
                 report.missing(&row.place, &format!("scope {id}"), advice);
             }
         }
     }
     for row in own {
         if row.name == "optionvalues" && row.named("scopeid").next().is_none() {
-            let advice = "This table has no column `ScopeId`, so its options count for all scopes.";
+            let advice = "This table has no column `ScopeId`, so its options apply to all scopes.";
             report.changed(&row.place, &format!("option {}", row.value("optionid")), advice);
         }
         server.add(&row.name.clone(), row);

@@ -43,7 +43,7 @@ fn an_office_moves_in() {
             r#""mac":"00:16:3e:00:00:02","client_id":null,"hostname":"desk.example.com","expires":2113804800"#,
             r#"{"ip":"10.0.10.51","vpn":null,"state":"declined","mac":null"#,
             "!{\"ip\":\"10.0.10.20\"",
-            "expressions have no `fqdn`. Write a [[class]].\n  f1:64: policy by name",
+            "expressions do not support `fqdn`. Add a [[class]].\n  f1:64: policy by name",
             "scope 10.0.30.0",
             "!10.0.30.0/24",
         ],
@@ -113,7 +113,7 @@ fn what_cannot_be_read_is_said_with_its_place() {
     check("<DHCPServer>\n<IPv4>", "f1:2: the file ends inside of `ipv4`");
     check("<a>\n\n</b>", "f1:3: ");
     check("<a/>", "f1:1: this is no file of `Export-DhcpServer`");
-    check(&"<a>".repeat(100), "f1:1: elements are more than 64 deep");
+    check(&"<a>".repeat(100), "f1:1: elements are nested more than 64 deep");
     check("<!DOCTYPE a [<!ENTITY b SYSTEM 'file'>]><a>&b;</a>", "f1:1: `&b;` is not known");
     check("name,mac\na,b", "f1:1: this is neither XML nor a table");
 }

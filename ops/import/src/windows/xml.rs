@@ -34,7 +34,7 @@ pub(super) fn read(
         let Some(inner) = open.last_mut() else { break };
         match event.map_err(|error| syntax(error.to_string()))? {
             Event::Start(_) if depth > DEPTH_MAX => {
-                return Err(syntax(format!("elements are more than {DEPTH_MAX} deep")));
+                return Err(syntax(format!("elements are nested more than {DEPTH_MAX} deep")));
             }
             Event::Start(start) => {
                 // The spaces between the parts of an object mean nothing.

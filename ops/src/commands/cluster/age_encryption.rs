@@ -24,9 +24,7 @@ pub(crate) enum AgeError {
     WrongPassword,
     #[error("the file is truncated or damaged")]
     Damaged,
-    #[error(
-        "it is encrypted for a key, not with a password; decrypt it with `age --decrypt` first"
-    )]
+    #[error("it is encrypted with a key, not a password; decrypt it with `age --decrypt` first")]
     NoPassword,
     #[error(
         "its password has the scrypt work factor {0}, and the limit is {WORK_FACTOR_MAX}; if you \

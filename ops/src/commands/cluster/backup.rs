@@ -21,29 +21,29 @@ use storage::{BackupSummary, check_backup};
 
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArguments {
-    /// The file that `cluster backup` wrote, or the data directories of stopped members of format 5
+    /// A file written by `cluster backup`, or the data directories of stopped format 5 members
     #[arg(value_name = "PATH", required = true)]
     pub(crate) paths: Vec<PathBuf>,
-    /// File with the password of the backup. Default: ask on the terminal if it has one
+    /// File that contains the backup's password. Default: prompt if the backup is encrypted
     #[arg(long, value_name = "FILE")]
     pub(crate) password_file: Option<PathBuf>,
     /// member.toml of the new member, with an empty data directory
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     pub(crate) config: Option<PathBuf>,
-    /// The id of the new member, which the cluster never had. Default: that in member.toml, else the
-    /// command chooses
+    /// The id of the new member, which must never have been used in the cluster. Default: the one
+    /// in member.toml, or else chosen automatically
     #[arg(long, value_name = "ID")]
     pub(crate) id: Option<NonZeroU32>,
-    /// Only read the file and show its contents
+    /// Only verify the backup and show its contents
     #[arg(long)]
     pub(crate) check: bool,
-    /// The longest lease that was configured after the backup, if that is longer than in the backup
+    /// The longest lease time configured after the backup, if it exceeds the longest in the backup
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration)]
     pub(crate) longest_lease: u32,
-    /// Renew the leases in the backup. Only safe if no client has given up its lease since
+    /// Renew the leases in the backup. Safe only if no client has released its lease since
     #[arg(long)]
     pub(crate) renew_known_leases: bool,
-    /// Serve all clients at once, as after `cluster resume`
+    /// Serve all clients immediately, as after `cluster resume`
     #[arg(long)]
     pub(crate) resume: bool,
     /// Do not ask for confirmation
@@ -54,7 +54,7 @@ pub(crate) struct RestoreArguments {
 impl RestoreArguments {
     /// Returns what the operator states. On a terminal, this asks whether to resume.
     pub(super) fn statements(&self, may_wait: bool) -> Result<Statements> {
-        let question = format!("{RISK}\nServe all clients at once?");
+        let question = format!("{RISK}\nServe all clients immediately?");
         let resume = self.resume || may_wait && !self.yes && ask(&question)?;
         let (lease_seconds_max, renew_known) = (self.longest_lease, self.renew_known_leases);
         Ok(Statements { lease_seconds_max, renew_known, resume: resume && may_wait })
@@ -92,7 +92,8 @@ pub(super) fn describe(summary: &BackupSummary) -> String {
     let origin = &summary.origin;
     let taken = date(origin.taken_at_seconds);
     format!(
-        "cluster {:032x} by member {} on {taken}, up to log entry {}, {} records, version {}",
+        "cluster {:032x}, taken by member {} on {taken}, up to log entry {}, {} records, data \
+         format {}",
         origin.cluster, origin.member, summary.index, summary.records, origin.program
     )
 }
@@ -105,7 +106,7 @@ pub(crate) fn date(seconds: u64) -> String {
 pub(crate) fn restore(arguments: &RestoreArguments) -> Result<()> {
     make_member(arguments)?;
     if let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) {
-        println!("next: `leasehold serve --config {}`, and let new members join", path.display());
+        println!("next: run `leasehold serve --config {}`, then join new members", path.display());
     }
     Ok(())
 }
@@ -131,7 +132,7 @@ pub(super) fn new_member(
     known: MemberId,
 ) -> Result<Option<MemberConfig>> {
     let Some(path) = arguments.config.as_ref().filter(|_| !arguments.check) else {
-        println!("it is whole");
+        println!("backup verified");
         return Ok(None);
     };
     let text = std::fs::read_to_string(path)
@@ -168,14 +169,14 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
     };
     let wait = wait_after(&restored).unwrap_or_else(|| "it serves all clients".to_owned());
     let (id, epoch) = (config.id, restored.epoch);
-    println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
+    println!("member {id} is now the only member of the cluster, in epoch {epoch}; {wait}");
     if arguments.resume {
         println!("{RISK}");
     }
     if summary.origin.keys.is_none() {
         println!(
-            "the backup lacks the keys of the cluster: never start a former member again, and \
-             apply network.toml again if it has secrets"
+            "the backup does not contain the cluster's keys: never start a former member again, \
+             and apply network.toml again if it has secrets"
         );
     }
     Ok(())
@@ -184,14 +185,17 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
 /// Says whether known leases are renewed during the wait.
 pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
     match arguments.renew_known_leases {
-        _ if arguments.resume => "With --resume it does not wait, at the risk of a conflict.",
+        _ if arguments.resume => {
+            "With --resume it serves immediately, at the risk of duplicate addresses."
+        }
         false => {
-            "Until then it renews nothing either: an address may have been given up and given to \
-             somebody else since.\nTo serve clients before then, use `--resume` or `leasehold cluster resume`."
+            "Until then it does not renew leases either: an address may have been reassigned \
+             since the backup.\nTo serve clients sooner, use `--resume` or `leasehold cluster \
+             resume`."
         }
         true => {
-            "It renews the leases in the backup. If one of their addresses got another client \
-             since the backup,\nboth will have it."
+            "It renews the leases in the backup. If one of their addresses was reassigned since \
+             the backup,\ntwo clients will have it."
         }
     }
 }
@@ -199,11 +203,14 @@ pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
 fn consequences(config: &MemberConfig, arguments: &RestoreArguments) -> String {
     let (id, data_dir, leases) = (config.id, config.data_dir.display(), renewals(arguments));
     format!(
-        "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. LOST is \
-         everything since the backup:\nleases, releases and changes of the configuration. All \
-         other members are removed: those that start again\nstop once this one serves, and need \
-         `cluster rejoin`. If one of them still runs, DO NOT RESTORE: use it, or\n`cluster partner-down`.\n\
-         Leases that the backup never saw are waited for: until the longest configured lease has \
-         passed no client gets a new\naddress. {leases}"
+        "Member {id} becomes the only member of a new epoch of the cluster, in {data_dir}. \
+         Everything since the backup is LOST:\n\
+         leases, releases and configuration changes. All other members are removed: if they start \
+         again, they\nstop once this one is serving, and need `cluster rejoin`. If one of them is \
+         still running, DO NOT RESTORE: use it, or\n\
+         `cluster partner-down`.\n\
+         Leases granted after the backup are unknown, so no client gets a new address until the \
+         longest configured lease\n\
+         time has passed. {leases}"
     )
 }

@@ -30,7 +30,7 @@ impl Encryption {
         if version >= AGE_SINCE_VERSION {
             return Ok(Encryption::Age { password });
         }
-        let salt = SystemClock.draw().context("the system has no random numbers")?;
+        let salt = SystemClock.draw().context("cannot get random numbers from the system")?;
         Ok(Encryption::Format6(PasswordKey::new(&password, salt)))
     }
 }

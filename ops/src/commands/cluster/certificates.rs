@@ -13,10 +13,10 @@ use std::io;
 
 #[derive(Debug, Args)]
 pub(crate) struct CertificatesArguments {
-    /// Print the authority that browsers and Prometheus must trust, as PEM
+    /// Print the CA certificate that browsers and Prometheus must trust, in PEM format
     #[arg(long, conflicts_with = "output")]
     authority: bool,
-    /// Let the authority sign for this DNS name too. May be repeated
+    /// Permit the CA to sign certificates for this DNS name. Can be repeated
     #[arg(long, value_name = "NAME", conflicts_with_all = ["output", "authority"])]
     add_name: Vec<String>,
     #[command(flatten)]
@@ -43,13 +43,13 @@ pub(crate) fn run(arguments: &CertificatesArguments) -> Result<()> {
 fn add_names(api: &AdminClient, names: Vec<String>) -> Result<()> {
     let before: AuthorityNames = api.get(AUTHORITY_NAMES_PATH)?;
     if names.iter().all(|name| before.added.contains(&name.to_ascii_lowercase())) {
-        println!("unchanged: the authority already permits {}", names.join(", "));
+        println!("unchanged: the CA already permits {}", names.join(", "));
         return Ok(());
     }
     let after: AuthorityNames = api.post(AUTHORITY_NAMES_PATH, &NewAuthorityNames { names })?;
     println!(
-        "Added names: {}.\nCallers that use them need the new output of `leasehold cluster \
-         certificates --authority`.",
+        "Added names: {}.\nClients that use these names must trust the new output of `leasehold \
+         cluster certificates --authority`.",
         after.added.join(", ")
     );
     Ok(())
@@ -61,7 +61,7 @@ pub(super) fn note_lacking_names(api: &AdminClient) {
     let Ok(AuthorityNames { lacking, .. }) = api.get(AUTHORITY_NAMES_PATH) else { return };
     if !lacking.is_empty() {
         eprintln!(
-            "note: the cluster's CA does not permit this machine's host name. To call it over \
+            "note: the cluster's CA does not permit this machine's host name. To connect over \
              HTTPS by name, run `leasehold cluster certificates --add-name {}`",
             lacking.join(" --add-name ")
         );

@@ -50,7 +50,8 @@ impl MemberArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct DrainArguments {
-    /// The longest wait until it can be stopped. With 0s the command ends, and the drain continues
+    /// How long to wait until the server can be stopped. With 0s, return immediately and let the
+    /// drain continue
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = duration)]
     wait: u32,
     /// End the drain when the server has restarted and caught up
@@ -77,13 +78,14 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let until_restart = arguments.until_restart;
     let way_back = match until_restart {
         true => "it returns to service after its restart".to_owned(),
-        false => format!("`cluster undrain {id}` brings it back"),
+        false => format!("`cluster undrain {id}` returns it to service"),
     };
     explain(
         arguments.member.yes,
         &format!(
             "The other servers take over the clients, the free addresses and the leadership of \
-             member {id}.\nA pair has no failover until the drain ends: {way_back}."
+             member {id}.\nWarning: with two servers, there is no failover until the drain ends: \
+             {way_back}."
         ),
     )?;
     let body = DrainRequest { member: Some(id), until_restart, force: arguments.force };
@@ -104,13 +106,15 @@ pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
     explain(
         arguments.member.yes,
         &format!(
-            "Member {id} votes again when it has caught up, and gets its share of the clients and \
-             of the free addresses."
+            "Member {id} becomes a voter again when it has caught up, and gets its share of the \
+             clients and free addresses."
         ),
     )?;
     let body = TargetMember { member: Some(id) };
     let _: Cluster = api.post(UNDRAIN_PATH, &body)?;
-    println!("member {id} is back; clients and free addresses move to it by themselves");
+    println!(
+        "member {id} is back in service; clients and free addresses are rebalanced automatically"
+    );
     Ok(())
 }
 
@@ -142,8 +146,8 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
         if Instant::now() >= until {
             let waited = display_duration(timeout.as_secs());
             bail!(
-                "member {id} cannot be stopped yet after {waited}: {text}; the drain continues by \
-                 itself, `cluster status` shows how far it is"
+                "member {id} cannot be stopped yet after {waited}: {text}; the drain continues in \
+                 the background, and `cluster status` shows its progress"
             );
         }
         if text != printed && progress.is_none() {
@@ -155,13 +159,13 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
 }
 
 const DONE: &str = "done";
-const VOTE_NEEDED: &str = "no quorum without it yet";
+const VOTE_NEEDED: &str = "the other members have no quorum without it yet";
 
 /// The drain has ended before it was complete.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "member {0} is no longer drained: an operator brought it back, or no other server was left; \
-     its log and the leader's have the reason"
+    "member {0} is no longer drained: an operator undrained it, or no other server was available; \
+     see its log and the leader's"
 )]
 struct GivenUp(u64);
 
@@ -181,11 +185,20 @@ fn progress_of(cluster: &Cluster, id: u64) -> Result<String> {
 /// Returns the next condition of a drain, as a text for the operator.
 pub(crate) fn text(drain: &Drain) -> String {
     let waits = [
-        (drain.leads, "it still leads".to_owned()),
-        (drain.buckets > 0, format!("{} of 256 shares of clients to move", drain.buckets)),
-        (drain.owned_addresses > 0, format!("{} addresses to let go", drain.owned_addresses)),
-        (drain.moving_addresses > 0, format!("{} addresses on their way", drain.moving_addresses)),
-        (drain.unsettled_members > 0, format!("{} members to settle", drain.unsettled_members)),
+        (drain.leads, "it is still the leader".to_owned()),
+        (drain.buckets > 0, format!("transferring {} of 256 client buckets", drain.buckets)),
+        (
+            drain.owned_addresses > 0,
+            format!("releasing {} free addresses and prefixes", drain.owned_addresses),
+        ),
+        (
+            drain.moving_addresses > 0,
+            format!("transferring {} free addresses and prefixes", drain.moving_addresses),
+        ),
+        (
+            drain.unsettled_members > 0,
+            format!("waiting for {} members to confirm", drain.unsettled_members),
+        ),
         (drain.vote_needed, VOTE_NEEDED.to_owned()),
     ];
     let first = waits.into_iter().find(|(waits, _)| *waits).map(|(_, text)| text);
@@ -209,14 +222,23 @@ mod tests {
         };
         let check = |drain: Drain, expected: &str| assert_eq!(text(&drain), expected);
         check(done, "done");
-        check(Drain { vote_needed: true, ..done }, "no quorum without it yet");
-        check(Drain { unsettled_members: 1, ..done }, "1 members to settle");
-        check(Drain { moving_addresses: 2, vote_needed: true, ..done }, "2 addresses on their way");
-        check(Drain { owned_addresses: 3, moving_addresses: 2, ..done }, "3 addresses to let go");
+        check(
+            Drain { vote_needed: true, ..done },
+            "the other members have no quorum without it yet",
+        );
+        check(Drain { unsettled_members: 1, ..done }, "waiting for 1 members to confirm");
+        check(
+            Drain { moving_addresses: 2, vote_needed: true, ..done },
+            "transferring 2 free addresses and prefixes",
+        );
+        check(
+            Drain { owned_addresses: 3, moving_addresses: 2, ..done },
+            "releasing 3 free addresses and prefixes",
+        );
         check(
             Drain { buckets: 4, owned_addresses: 3, ..done },
-            "4 of 256 shares of clients to move",
+            "transferring 4 of 256 client buckets",
         );
-        check(Drain { leads: true, buckets: 4, ..done }, "it still leads");
+        check(Drain { leads: true, buckets: 4, ..done }, "it is still the leader");
     }
 }

@@ -19,7 +19,7 @@ pub(crate) struct InitArguments {
     /// Succeed without a change if this member already belongs to a cluster
     #[arg(long)]
     if_needed: bool,
-    /// Create the cluster even if members of an existing one are calling this member
+    /// Create the cluster even if members of an existing one are connecting to this member
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -96,8 +96,11 @@ pub(super) fn init(arguments: &InitArguments) -> Result<()> {
         }
         created => created?,
     };
-    println!("member {} is now cluster {}", cluster.member, cluster.cluster.unwrap_or_default());
-    println!("next: `leasehold cluster token` here, `leasehold cluster join` elsewhere");
+    println!("member {} created cluster {}", cluster.member, cluster.cluster.unwrap_or_default());
+    println!(
+        "next: run `leasehold cluster token` here, then `leasehold cluster join` on another \
+         machine"
+    );
     exit_code.conclude(true)
 }
 
@@ -163,8 +166,8 @@ pub(crate) fn join_once(target: &AdminTarget, peer: String, token: String) -> Re
     match joined.handed_over {
         None => report_joined(&api, &joined.cluster),
         Some(handed) => println!(
-            "The cluster went on without member {}. It handed over {} promises, of which {} could \
-             not stand\n(`lease conflicts` shows them). Now run `leasehold cluster rejoin --peer \
+            "The cluster has continued without member {}. It transferred {} leases, of which {} \
+             are in conflict\n(see `lease conflicts`). Now run `leasehold cluster rejoin --peer \
              {peer}` with the same token.",
             joined.cluster.member, handed.records, handed.conflicts
         ),

@@ -9,9 +9,9 @@ use ops_api::leases::Lease;
 use ops_api::old_names::use_hexadecimal_ids;
 
 /// The text for the operator of a cluster with legacy output.
-pub(super) const IS_ON: &str = "legacy output is on, for programs written for commit 9961a72: the \
-    JSON of leases has hexadecimal IDs, /v1/subnets is an array, and `config show` prints secrets \
-    to administrators. `leasehold cluster legacy-output off` ends it";
+pub(super) const IS_ON: &str = "legacy output is on, for programs written for commit 9961a72: lease JSON has hexadecimal \
+     IDs, /v1/subnets is an array, and `config show` prints secrets to administrators. Disable it \
+     with `leasehold cluster legacy-output off`";
 
 #[derive(Debug, Args)]
 pub(crate) struct LegacyOutputArguments {

@@ -16,8 +16,9 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     if let Err(invalid) = ops_config::network("network.toml", migration.configuration().1) {
         // The text is not needed to serve clients, so the outage does not wait for the operator.
         println!(
-            "the configuration is carried over, but `config apply` refuses its text until this is \
-             corrected (if it has `auto_partner_down`, that is off until then):\n{invalid}"
+            "the configuration was migrated, but `config apply` will reject its text until this \
+             is corrected (if it has `auto_partner_down`, that is disabled until then):\n\
+             {invalid}"
         );
     }
     let Some(config) = backup::new_member(arguments, migration.highest_id())? else {
@@ -29,13 +30,13 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     let is_complete = migration.is_complete();
     let restored = restore::migrate(&config, migration, arguments.statements(!is_complete)?)?;
     let wait = backup::wait_after(&restored).unwrap_or_else(|| match is_complete {
-        true => "no lease is missing, so it serves all clients at once".to_owned(),
+        true => "no lease is missing, so it serves all clients immediately".to_owned(),
         false => "it serves all clients".to_owned(),
     });
     let (id, epoch) = (config.id, restored.epoch);
-    println!("member {id} is now the cluster's only one, in epoch {epoch}; {wait}");
+    println!("member {id} is now the only member of the cluster, in epoch {epoch}; {wait}");
     println!("{}", legacy_output::IS_ON);
-    println!("never start a former member again: it would lease the same addresses");
+    println!("never start a former member again: it would assign the same addresses");
     Ok(())
 }
 
@@ -59,7 +60,8 @@ fn describe(migration: &Migration) -> String {
     if !missing.is_empty() {
         text += &format!(
             "\nno current data directory of {}: leases may be missing, so the restored member \
-             waits as after a backup. With the directories of all members it does not wait",
+             waits as it would after a restore from a backup. With the directories of all \
+             members, it does not wait",
             list(missing)
         );
     }
@@ -77,8 +79,9 @@ fn consequences(
     arguments: &RestoreArguments,
 ) -> String {
     let beginning = format!(
-        "Member {} becomes the only member of a new epoch of the cluster, in {}.\nThe former \
-         members are not told. All of them must be stopped, and must never start again.",
+        "Member {} becomes the only member of a new epoch of the cluster, in {}.\n\
+         The former members are not notified. All of them must be stopped, and must never start \
+         again.",
         config.id,
         config.data_dir.display()
     );
@@ -88,8 +91,9 @@ fn consequences(
         MigrationSource::Directories { .. } => "everything that only the missing members have",
     };
     format!(
-        "{beginning}\nLOST is {lost}. Until the longest configured lease has passed, no client \
-         gets a new address.\n{}",
+        "{beginning}\nLOST: {lost}. No client gets a new address until the longest configured \
+         lease time has passed.\n\
+         {}",
         backup::renewals(arguments)
     )
 }
@@ -101,8 +105,8 @@ fn refuse_overlap(data_dir: &Path, old: &[PathBuf]) -> Result<()> {
         let old = resolved(path)?;
         if new.starts_with(&old) || old.starts_with(&new) {
             bail!(
-                "`member.data_dir` ({}) overlaps {}, which must stay as it is; move that to \
-                 another place, or set `member.data_dir` to a new directory",
+                "`member.data_dir` ({}) overlaps {}, which must remain unchanged; move it \
+                 elsewhere, or set `member.data_dir` to a new directory",
                 data_dir.display(),
                 path.display()
             );

@@ -51,53 +51,50 @@ use witness_secret::WitnessSecretArguments;
 pub(crate) enum Command {
     /// Create a cluster with this member
     Init(InitArguments),
-    /// Print a token with which one member may join, once
+    /// Print a one-time join token
     Token(AdminTarget),
     /// Join this member to a cluster. Reads the token from standard input
     Join(JoinArguments),
-    /// Bring this member back under a new id, after it was replaced, removed or set back. Reads the
+    /// Rejoin under a new id, after this member was replaced, removed or rolled back. Reads the
     /// token from standard input
     Rejoin(RejoinArguments),
-    /// Print a secret for the bootstrap of a witness, which admits no other member
+    /// Print a bootstrap secret that admits only one witness
     WitnessSecret(WitnessSecretArguments),
     /// Show the members
     Status(StatusArguments),
-    /// Check whether a member can be stopped without effect on clients. Exit status 1 if not
+    /// Check whether a member can be stopped without affecting clients. Exits with status 1 if not
     CanStop(CanStopArguments),
     /// List the relay agents, and the servers that they reach
     Relays(RelaysArguments),
-    /// Move clients and addresses away from a server, so that it can be stopped without effect on
-    /// clients
+    /// Move clients and addresses away from a server before maintenance
     Drain(DrainArguments),
-    /// Continue with this member alone, because the others are lost for ever
+    /// Continue with this member alone, because the others are permanently lost
     PartnerDown(PartnerDownArguments),
-    /// Serve all clients without waiting for what lost servers may have promised, also after a
-    /// restore
+    /// Release the addresses that are held after a lost server or a restore, and serve all clients
     Resume(ResumeArguments),
-    /// Bring a drained server back
+    /// Return a drained server to service
     Undrain(UndrainArguments),
-    /// Make another member the leader
+    /// Transfer the leadership to another member
     Transfer(TransferArguments),
-    /// Remove a member from the cluster for ever
+    /// Remove a member permanently
     Remove(RemoveArguments),
-    /// Remove a lost member, and print how a new one replaces it
+    /// Remove a lost member, and print the steps to replace it
     Replace(ReplaceArguments),
-    /// Set the address of another member, after all members have moved at the same time
+    /// Set the address of another member, after all members have changed addresses at once
     Address(AddressArguments),
-    /// Show the keys and certificates of the members, and when they end
+    /// Show the members' keys and certificates, and when they expire
     Certificates(CertificatesArguments),
     /// Write a backup of all leases, hosts, settings and tokens to a file
     Backup(BackupArguments),
     /// Create a cluster with one member from a backup, when no member is left
     Restore(RestoreArguments),
-    /// Turn the output for programs of commit 9961a72 on or off. A migration from format 5 turns it
-    /// on
+    /// Enable or disable the legacy output format. A migration from format 5 enables it
     LegacyOutput(LegacyOutputArguments),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct StatusArguments {
-    /// Show it again every second, until Ctrl-C
+    /// Refresh every second, until Ctrl-C
     #[arg(long)]
     watch: bool,
     #[command(flatten)]
@@ -172,15 +169,12 @@ pub(crate) fn run(command: Command) -> Result<()> {
                 None => None,
             };
             let heir = match to {
-                Some(id) => format!("Member {id} orders"),
-                None => "Another member, which the cluster chooses, orders".to_owned(),
+                Some(id) => format!("Member {id} becomes"),
+                None => "Another member, chosen by the cluster, becomes".to_owned(),
             };
             explain(
                 arguments.yes,
-                &format!(
-                    "{heir} the log from now on. Clients that send a message now are answered \
-                     slightly later. Nothing is lost."
-                ),
+                &format!("{heir} the leader. Replies may be delayed briefly; no leases are lost."),
             )?;
             let body = TargetMember { member: to };
             let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
@@ -201,7 +195,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let body = NewAddress { member: id, address };
             let cluster: Cluster = api.post(ADDRESS_PATH, &body)?;
             let (member, address) = (cluster.member, body.address);
-            println!("member {member} reaches member {id} at {address}");
+            println!("member {member} now connects to member {id} at {address}");
             println!("next: `leasehold cluster status`; the members record all new addresses");
         }
         Command::Certificates(arguments) => certificates::run(&arguments)?,
@@ -239,7 +233,7 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> Strin
         (
             MemberRole::Witness,
             "--witness",
-            "only votes and stores, so that a pair can lose a server",
+            "only votes and stores data, so that a pair keeps its quorum when a server fails",
         ),
     ];
     let own = cluster.members.iter().find(|member| member.id == cluster.member);
@@ -256,9 +250,10 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> Strin
         })
         .collect();
     format!(
-        "On the new machine, install the package and run\n\n{commands}    # or on a former member \
-         that comes back\n    leasehold cluster rejoin --peer {address}{id}\n\nIt reads this token, \
-         which works once:"
+        "On the new machine, install the package and run\n\
+         \n{commands}    # or, on a former member that is returning\n    leasehold cluster rejoin \
+         --peer {address}{id}\n\
+         \nThe command asks for this one-time token:"
     )
 }
 
@@ -279,7 +274,7 @@ fn remove(arguments: &RemoveArguments) -> Result<()> {
     confirm(arguments.yes, &consequences_of_removing(&cluster, id))?;
     let body = TargetMember { member: Some(id) };
     let _: Cluster = api.post(REMOVE_PATH, &body)?;
-    println!("member {id} is removed");
+    println!("member {id} was removed");
     Ok(())
 }
 
@@ -298,8 +293,8 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
         }
         if Instant::now() >= until {
             return match own.filter(|own| !own.unreached_from.is_empty()) {
-                Some(own) => format!("it does not vote yet: {}", unreached(&cluster, own)),
-                None => "it votes when it has the whole log; `leasehold cluster status` shows it"
+                Some(own) => format!("it is not a voter yet: {}", unreached(&cluster, own)),
+                None => "it becomes a voter when it has caught up; see `leasehold cluster status`"
                     .to_owned(),
             };
         }
@@ -310,9 +305,8 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
 /// Returns the consequences of a removal, as a text for the operator.
 pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let mut text = format!(
-        "Member {id} leaves the cluster for good: its id is never used again, its data directory \
-         is of no more use,\nand what it may still have promised is waited for before others get \
-         it."
+        "Member {id} is removed permanently: its id cannot be reused, and its data directory is \
+         no longer usable.\nAny addresses that it may have leased are held until those leases have expired."
     );
     let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
     if member.role == MemberRole::Server {
@@ -321,8 +315,8 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let serves = member.role == MemberRole::Server && member.mode == Some(MemberMode::Quorum);
     if serves && member.contact && member.drain.is_none() {
         text.push_str(&format!(
-            "\nIt serves clients now. `cluster drain {id}` first moves these and its addresses \
-             to the others."
+            "\nIt is serving clients now. Run `cluster drain {id}` first to move its clients and \
+             addresses to the other servers."
         ));
     }
     let others: Vec<_> =
@@ -342,7 +336,8 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         return Ok(());
     }
     if format == OutputFormat::Table {
-        let name = cluster.cluster.as_deref().unwrap_or("none; `cluster init` or `cluster join`");
+        let name =
+            cluster.cluster.as_deref().unwrap_or("none; run `cluster init` or `cluster join`");
         let reason = cluster.reason.as_ref().map(|reason| format!(" ({reason})"));
         let leader = cluster.leader.map_or("none".to_owned(), |id| id.to_string());
         println!("cluster    {name}");
@@ -360,15 +355,16 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         println!("free       {}", cluster.free_addresses);
         println!("version    {}{}", cluster.version, waits_for(cluster));
         if cluster.legacy_output {
-            println!("output     legacy; `leasehold cluster legacy-output off` ends it");
+            println!("output     legacy; disable with `leasehold cluster legacy-output off`");
         }
         if cluster.rebuilding {
             println!(
-                "repair     files were damaged; it serves once all other voters have answered"
+                "repair     files were damaged; it resumes service when all other voters have \
+                 responded"
             );
         }
         if let Some(until) = cluster.keeps_back_until.map(backup::date) {
-            println!("repair     leases were lost; their addresses are kept back until {until}");
+            println!("repair     leases were lost; their addresses are held until {until}");
         }
         if cluster.conflicts > 0 {
             println!("conflicts  {}; `leasehold lease conflicts` lists them", cluster.conflicts);
@@ -405,8 +401,8 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
 fn beyond_limits(member: &Member) -> impl Iterator<Item = String> + use<> {
     let slow = member.slow_link_bits_per_second.map(|pace| {
         format!(
-            "a large message of {} has arrived at {} kbit/s, and a cluster is made for at least \
-             1 Mbit/s; check the rate and the packet loss of the link",
+            "a large message from {} arrived at {} kbit/s, but a cluster needs at least 1 Mbit/s; \
+             check the link's bandwidth and packet loss",
             member.name,
             pace / 1000
         )
@@ -419,8 +415,8 @@ fn far_away(member: &Member) -> Option<String> {
     let millis = (member.round_trip_seconds.filter(|_| member.contact)? * 1000.0) as i64;
     (millis > replication_member::limits::ROUND_TRIP_WARNING_MILLIS).then(|| {
         format!(
-            "the round trip to {} takes {millis} ms, and a cluster is made for at most 200 ms; \
-             if it is near, check its load and the link",
+            "the round-trip time to {} is {millis} ms, but a cluster supports at most 200 ms; if \
+             it is nearby, check its load and the link",
             member.name
         )
     })
@@ -432,9 +428,12 @@ fn unreached(cluster: &Cluster, member: &Member) -> String {
     let from: Vec<&str> = from.map(|from| from.name.as_str()).collect();
     let (from, name, address) = (from.join(" and "), &member.name, &member.address);
     let next = match (member.contact, member.voter || member.drain.is_some()) {
-        (false, _) => "check that it runs, and the network",
+        (false, _) => "check that it is running, and check the network",
         (true, true) => "check its `peer.advertise` and the firewall",
-        (true, false) => "it gets no vote before; check its `peer.advertise` and the firewall",
+        (true, false) => {
+            "it cannot become a voter until this is fixed; check its `peer.advertise` and the \
+             firewall"
+        }
     };
     format!("{from} cannot connect to {name} at {address}; {next}")
 }
@@ -444,8 +443,8 @@ fn contact(member: &Member) -> String {
     let name = &member.name;
     match (member.contact, member.heard, member.hears) {
         (false, _, _) => "no".to_owned(),
-        (true, true, false) => format!("gets messages of {name}, but cannot send any"),
-        (true, false, true) => format!("can send to {name}, but gets no messages"),
+        (true, true, false) => format!("receives messages from {name}, but cannot send to it"),
+        (true, false, true) => format!("can send to {name}, but receives no messages from it"),
         (true, _, _) => "yes".to_owned(),
     }
 }
@@ -490,7 +489,7 @@ fn waits_for(cluster: &Cluster) -> String {
     let older = cluster.members.iter().filter(|member| reads(member) < newest);
     let names: Vec<&str> = older.map(|member| member.name.as_str()).collect();
     match newest > cluster.version && !names.is_empty() {
-        true => format!("; {newest} when {} can read it too", names.join(" and ")),
+        true => format!("; {newest} as soon as {} can read it", names.join(" and ")),
         false => String::new(),
     }
 }
@@ -547,8 +546,8 @@ mod tests {
             assert_eq!(waits_for(&cluster), expected);
         };
         check([Some(4), Some(4)], "");
-        check([Some(5), Some(4)], "; 5 when m2 can read it too");
-        check([Some(5), None], "; 5 when m2 can read it too");
+        check([Some(5), Some(4)], "; 5 as soon as m2 can read it");
+        check([Some(5), None], "; 5 as soon as m2 can read it");
         check([Some(5), Some(5)], "");
     }
 
@@ -558,13 +557,13 @@ mod tests {
             far_away(&Member { round_trip_seconds: Some(seconds), ..member(2, contact) })
         };
         assert_eq!([at(0.21, true), at(0.4, false)], [None, None]);
-        assert!(at(0.3, true).is_some_and(|text| text.contains("m2 takes 300 ms")));
+        assert!(at(0.3, true).is_some_and(|text| text.contains("m2 is 300 ms")));
     }
 
     #[test]
     fn a_member_behind_a_slow_link_is_named() {
         let slow = Member { slow_link_bits_per_second: Some(120_000), ..member(2, true) };
-        assert!(beyond_limits(&slow).any(|text| text.contains("m2 has arrived at 120 kbit/s")));
+        assert!(beyond_limits(&slow).any(|text| text.contains("m2 arrived at 120 kbit/s")));
         assert_eq!(beyond_limits(&member(2, true)).count(), 0);
     }
 
@@ -574,8 +573,8 @@ mod tests {
             assert_eq!(contact(&Member { heard, hears, ..member(2, is_up) }), expected);
         };
         check(true, true, true, "yes");
-        check(true, true, false, "gets messages of m2, but cannot send any");
-        check(true, false, true, "can send to m2, but gets no messages");
+        check(true, true, false, "receives messages from m2, but cannot send to it");
+        check(true, false, true, "can send to m2, but receives no messages from it");
         check(false, false, false, "no");
     }
 
@@ -592,9 +591,13 @@ mod tests {
                 format!("m1 and m2 cannot connect to m3 at 192.0.2.3:6747; {expected}")
             );
         };
-        check(true, false, "it gets no vote before; check its `peer.advertise` and the firewall");
+        check(
+            true,
+            false,
+            "it cannot become a voter until this is fixed; check its `peer.advertise` and the firewall",
+        );
         check(true, true, "check its `peer.advertise` and the firewall");
-        check(false, true, "check that it runs, and the network");
+        check(false, true, "check that it is running, and check the network");
     }
 
     #[test]
@@ -613,11 +616,11 @@ mod tests {
         check(
             [true, true, true],
             2,
-            &["for good", "7 free addresses of member 2 stay locked until", "drain 2"],
+            &["permanently", "7 free addresses of member 2 are held until", "drain 2"],
             &["QUORUM"],
         );
-        check([true, true, false], 3, &["for good"], &["drain 3", "QUORUM"]);
+        check([true, true, false], 3, &["permanently"], &["drain 3", "QUORUM"]);
         check([true, false, false], 2, &["WITHOUT IT THERE IS NO QUORUM"], &[]);
-        check([true, true, true], 9, &["for good"], &["free addresses", "QUORUM"]);
+        check([true, true, true], 9, &["permanently"], &["free addresses", "QUORUM"]);
     }
 }

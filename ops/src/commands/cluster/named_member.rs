@@ -28,7 +28,7 @@ impl NamedMember {
         match found[..] {
             [member] => Ok(member.id),
             [] if cluster.members.is_empty() => {
-                bail!("there is no member `{name}`: this member belongs to no cluster")
+                bail!("there is no member `{name}`: this member does not belong to a cluster")
             }
             [] => {
                 let all = cluster.members.iter().map(|it| format!("{} ({})", it.name, it.id));
@@ -37,7 +37,7 @@ impl NamedMember {
             }
             _ => {
                 let ids: Vec<String> = found.iter().map(|member| member.id.to_string()).collect();
-                bail!("members {} are called `{name}`; name one by its id", ids.join(" and "))
+                bail!("members {} are all named `{name}`; specify one by its id", ids.join(" and "))
             }
         }
     }
@@ -61,7 +61,7 @@ mod tests {
         check("a", Ok(1));
         check("1", Ok(1));
         check("9", Ok(9));
-        check("b", Err("members 3 and 4 are called `b`; name one by its id"));
+        check("b", Err("members 3 and 4 are all named `b`; specify one by its id"));
         check("c", Err("there is no member `c`; the members are a (1), 1 (2), b (3), b (4)"));
     }
 }

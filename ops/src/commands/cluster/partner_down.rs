@@ -13,8 +13,8 @@ pub(crate) struct PartnerDownArguments {
     /// Only show the consequences
     #[arg(long)]
     check: bool,
-    /// Renew known leases although this member was cut off for longer than `cluster.mclt`. Only
-    /// safe if the others gave no address to another client since
+    /// Renew known leases even though this member was isolated for longer than `cluster.mclt`. Safe
+    /// only if the others have not reassigned any address since
     #[arg(long)]
     renew_known_leases: bool,
     /// Do not ask for confirmation
@@ -28,7 +28,7 @@ pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if cluster.mode == MemberMode::Sole {
-        println!("member {} is already the only one: nothing to do", cluster.member);
+        println!("member {} is already the only member: nothing to do", cluster.member);
         return Ok(());
     }
     let case: PartnerDownCase = api.get(PARTNER_DOWN_PATH)?;
@@ -41,8 +41,8 @@ pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     confirm(arguments.yes, &consequences)?;
     assert(&api, &case, renew_known_leases)?;
     println!(
-        "member {} starts again and begins epoch {} alone; `cluster status` shows mode sole when it \
-         serves",
+        "member {} is restarting as the only member, in epoch {}; `cluster status` shows the mode \
+         `sole` when it is serving",
         cluster.member, case.epoch
     );
     Ok(())
@@ -69,38 +69,42 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
     let mut wait = display_duration(case.wait_seconds);
     wait.extend(case.ipv6_wait_seconds.map(|it| format!(" (IPv6: {})", display_duration(it))));
     let mut text = format!(
-        "You assert that {names} will not serve anybody any more: SWITCHED OFF, not only out of \
-         reach. Member {me} begins\nepoch {} as the only voter and serves in full. What the others \
-         owned or may have extended stays unused for {wait}.\nIf one of them still serves, two \
-         clients can get one address; the conflict is shown when it comes back.\nThe others can \
-         not come back as they are: each needs `cluster rejoin`.",
+        "You confirm that {names} will not serve clients again: POWERED OFF, not just \
+         unreachable. Member {me} begins\n\
+         epoch {} as the only voter, with normal lease times. Addresses that the others owned or \
+         may have renewed are held for {wait}.\n\
+         If one of them is still serving, two clients can get the same address; the conflict is \
+         reported when it returns.\n\
+         The other members cannot simply restart: each needs `cluster rejoin`.",
         case.epoch
     );
     if !case.lossy {
         text.push_str(
-            "\nDo not start the lost server where it reaches clients but not this one: it would serve \
-             them.",
+            "\nDo not start the lost server where it can reach clients but not this server: it \
+             would serve them.",
         );
     }
     if case.lossy {
         text.push_str(&format!(
-            "\nLOSSY: this was more than a pair, so the others may have promised what member {me} \
-             never saw. It was last known to\nbe {} log entries behind. Until the wait is over an \
-             address whose lease has ended goes to nobody, not even its last client.",
+            "\nLOSSY: the cluster had more than two members, so the others may have granted \
+             leases that member {me} never saw. It was last known to\n\
+             be {} log entries behind. Until the wait ends, an address whose lease has expired is \
+             not assigned, even to its last client.",
             case.entries_behind
         ));
     }
     if case.authority_over && renews_known {
         text.push_str(&format!(
-            "\nThe authority of member {me} had run out, and you ask it to renew the leases that it \
-             knows. If the others gave one of\nthese addresses to another client since, both will \
-             have it."
+            "\nMember {me} had exceeded its time limit without a quorum, and you are asking it to \
+             renew the leases that it knows. If the others\n\
+             have reassigned one of these addresses, two clients will have it."
         ));
     } else if case.authority_over {
         text.push_str(&format!(
-            "\nThe authority of member {me} had run out: until the wait is over it renews only what \
-             it promises from now on, and gives\nno new client an address. To serve all clients \
-             before then, use `leasehold cluster resume`."
+            "\nMember {me} had exceeded its time limit without a quorum. Until the wait ends, \
+             existing leases are not renewed, and\n\
+             new clients are not served. To serve all clients sooner, use `leasehold cluster \
+             resume`."
         ));
     }
     text
@@ -127,13 +131,13 @@ mod tests {
             words.iter().for_each(|word| assert!(text.contains(word), "{word}: {text}"));
             absent.iter().for_each(|word| assert!(!text.contains(word), "{word}: {text}"));
         };
-        let plain = ["member 2 (last message 70 s ago)", "epoch 3", "SWITCHED OFF"];
-        check(&case, &plain, &["LOSSY", "authority"]);
+        let plain = ["member 2 (last message 70 s ago)", "epoch 3", "POWERED OFF"];
+        check(&case, &plain, &["LOSSY", "time limit"]);
         let lossy = PartnerDownCase { lossy: true, entries_behind: 17, ..case.clone() };
-        check(&lossy, &["LOSSY", "17 log entries behind"], &["authority", "IPv6"]);
+        check(&lossy, &["LOSSY", "17 log entries behind"], &["time limit", "IPv6"]);
         let longer = PartnerDownCase { ipv6_wait_seconds: Some(7200), ..lossy.clone() };
         check(&longer, &["(IPv6: 2"], &[]);
         let over = PartnerDownCase { authority_over: true, ..lossy };
-        check(&over, &["LOSSY", "authority of member 1 had run out"], &[]);
+        check(&over, &["LOSSY", "Member 1 had exceeded its time limit"], &[]);
     }
 }

@@ -62,7 +62,10 @@ pub(super) fn can_stop(arguments: &CanStopArguments) -> Result<()> {
 fn check(arguments: &CanStopArguments) -> Result<StopCheck> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
-    ensure!(cluster.cluster.is_some(), "this member belongs to no cluster; see `leasehold status`");
+    ensure!(
+        cluster.cluster.is_some(),
+        "this member does not belong to a cluster; see `leasehold status`"
+    );
     let id = arguments.named.as_ref().map_or(Ok(cluster.member), |named| named.id_in(&cluster))?;
     check_of(&api, id)
 }

@@ -26,10 +26,10 @@ const STEPS_MAX: usize = 8;
 
 #[derive(Debug, Args)]
 pub(crate) struct RejoinArguments {
-    /// Peer address of the server that made the token
+    /// Peer address of the server that issued the token
     #[arg(long, value_name = "HOST:PORT")]
     peer: String,
-    /// The new id, which no member has or had. Default: the cluster chooses
+    /// The new id, which must never have been used. Default: chosen by the cluster
     #[arg(long, value_name = "ID")]
     id: Option<NonZeroU32>,
     /// Do not ask for confirmation
@@ -49,13 +49,13 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
     let member = before.member;
     if has_quorum(&before) {
         refuse_beside_second_cluster(target)?;
-        println!("member {member} takes part in its cluster; there is nothing to do");
+        println!("member {member} is an active member of its cluster; there is nothing to do");
         return Ok(());
     }
     if !is_clear(&before) && before.mode != MemberMode::Silent {
         bail!(
-            "member {member} has the mode {} and has not heard that it was replaced, so nothing was \
-             changed. Bring it into contact with the others; `leasehold cluster status` shows them",
+            "member {member} is in mode {} and has not been told that it was replaced, so nothing \
+             was changed. Reconnect it to the other members; `leasehold cluster status` lists them",
             before.mode
         );
     }
@@ -63,8 +63,9 @@ pub(super) fn run(arguments: &RejoinArguments) -> Result<()> {
         explain(
             arguments.yes,
             &format!(
-                "Member {member} hands over its leases, and its id is removed from the cluster. It \
-                 sets its data aside,\nstarts again, and joins under a new id."
+                "Member {member} transfers its leases, and its id is removed from the cluster. It \
+                 moves its old data aside,\n\
+                 restarts, and joins under a new id."
             ),
         )?;
     }
@@ -96,23 +97,24 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
         }
         if let Some(HandedOver { records, conflicts }) = step.handed_over {
             println!(
-                "member {} handed over {records} changes of leases, with {conflicts} conflicts \
-                 (`leasehold lease conflicts`)\nits data is set aside in {}",
+                "member {} transferred {records} lease changes, with {conflicts} conflicts \
+                 (`leasehold lease conflicts`)\n\
+                 its old data was moved to {}",
                 before.member,
                 step.old_data.unwrap_or_default()
             );
         }
-        println!("this machine is member {} from now on; member.toml needs no change", step.member);
+        println!("this machine is now member {}; member.toml needs no change", step.member);
         let has_id = |cluster: &Cluster| cluster.member == step.member;
         let started = wait_for(target, START_TIMEOUT, has_id).context(
-            "the member does not answer after its restart. Check its log, and repeat this command \
-             on its machine with the same token",
+            "the member is not responding after its restart. Check its log, and repeat this \
+             command on its machine with the same token",
         )?;
         if !has_id(&started) {
-            bail!("the member has not started again; restart it, and repeat this command");
+            bail!("the member has not restarted; restart it, and repeat this command");
         }
     }
-    bail!("other new members took each id that the cluster chose; repeat this command")
+    bail!("other new members took every id that the cluster chose; repeat this command")
 }
 
 /// The cluster removes the former id of an empty member only if its name and address are the same.
@@ -121,7 +123,7 @@ fn name_lost_id(before: &Cluster, after: &Cluster) {
     let is_lost = after.members.iter().any(|member| member.id == id && !member.contact);
     if is_lost && before.cluster.is_none() && !before.needs_id {
         println!(
-            "member {id} is still listed, without contact. If that was this machine, run \
+            "member {id} is still listed, but unreachable. If that was this machine, run \
              `leasehold cluster remove {id}`"
         );
     }

@@ -45,7 +45,7 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     let text = match &case {
         None => consequences_of_removing(&cluster, id),
         Some(case) => format!(
-            "Without member {id} there is no quorum, so member {} has to go on alone.\n{}\n{}",
+            "There is no quorum without member {id}, so member {} must continue alone.\n{}\n{}",
             cluster.member,
             locked(lost, case.wait_seconds),
             partner_down::consequences(cluster.member, case, false)
@@ -69,7 +69,7 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
             wait_until_sole(&arguments.target)?;
         }
     }
-    println!("member {id} is removed");
+    println!("member {id} was removed");
     // The member may have started again with another address.
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
@@ -87,8 +87,8 @@ fn lost_member(cluster: &Cluster, id: u64) -> Result<&Member> {
     })?;
     if member.contact || id == cluster.member {
         bail!(
-            "member {id} is not lost: it answers. To replace it all the same, let the new member \
-             join first, then `leasehold cluster drain {id}` and `leasehold cluster remove {id}`"
+            "member {id} is not lost: it is reachable. To replace it anyway, join the new member \
+             first, then run `leasehold cluster drain {id}` and `leasehold cluster remove {id}`"
         );
     }
     Ok(member)
@@ -101,7 +101,7 @@ pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
     let until = until.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M %Z on %F");
     match member.free_addresses {
         0 => format!("Member {} has no free addresses.", member.id),
-        free => format!("{free} free addresses of member {} stay locked until {until}.", member.id),
+        free => format!("{free} free addresses of member {} are held until {until}.", member.id),
     }
 }
 
@@ -113,10 +113,7 @@ fn wait_until_sole(target: &AdminTarget) -> Result<()> {
         match cluster {
             Ok(cluster) if cluster.mode == MemberMode::Sole => return Ok(()),
             Ok(_) if Instant::now() >= until => {
-                bail!(
-                    "the member does not serve clients yet; `leasehold cluster status` shows the \
-                       reason"
-                )
+                bail!("the member is not serving clients yet; `leasehold cluster status` shows why")
             }
             Err(error) if Instant::now() >= until => return Err(error),
             _ => std::thread::sleep(LOOK_EVERY),
@@ -148,7 +145,7 @@ mod tests {
     fn locked_addresses_are_counted_with_their_end() {
         let member = Member { id: 2, free_addresses: 7, ..Member::default() };
         let text = locked(&member, 3600);
-        assert!(text.starts_with("7 free addresses of member 2 stay locked until "), "{text}");
+        assert!(text.starts_with("7 free addresses of member 2 are held until "), "{text}");
         let none = Member { free_addresses: 0, ..member };
         assert_eq!(locked(&none, 3600), "Member 2 has no free addresses.");
     }

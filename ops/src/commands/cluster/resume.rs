@@ -10,11 +10,13 @@ use ops_api::waits::{RESUME_COMMAND, RESUME_PATH, Resume, WaitPage};
 use std::collections::BTreeSet;
 
 /// What a resumption does, and what the operator risks.
-pub(super) const RISK: &str = "Without the wait, clients that renew keep their addresses, and new \
-    clients get addresses at which no host answers a ping.\nA device that sleeps, or answers no \
-    ping, may have a lease that this cluster lacks. Two clients may then have one address.\n\
-    IPv6 addresses and prefixes are not probed. If one gets a second client, the first loses it at \
-    its next Renew,\nand `leasehold lease conflicts` shows both.";
+pub(super) const RISK: &str = "Once the wait is ended, renewing clients keep their addresses, and new clients get addresses \
+     that do not answer a ping.\n\
+     A device that is asleep or ignores pings may have a lease that this cluster does not know. \
+     Two clients may then have the same address.\n\
+     IPv6 addresses and prefixes are not probed. If one is assigned to a second client, the first \
+     loses it at its next Renew,\n\
+     and `leasehold lease conflicts` shows both.";
 
 #[derive(Debug, Args)]
 pub(crate) struct ResumeArguments {
@@ -32,16 +34,16 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if let Some(first) = cluster.waits.iter().find(|wait| wait.command != RESUME_COMMAND) {
-        bail!("this needs a quorum, and another wait comes first:\n{}", wait::text(first));
+        bail!("this requires a quorum, and another wait must end first:\n{}", wait::text(first));
     }
     if cluster.waits.is_empty() {
         println!(
-            "member {} waits for no server and for no lost lease: nothing to do",
+            "member {} is not holding addresses for a lost server or lost leases: nothing to do",
             cluster.member
         );
         return Ok(());
     }
-    let stated = cluster.waits.iter().map(|wait| format!("You state that {}.\n", wait.statement));
+    let stated = cluster.waits.iter().map(|wait| format!("You confirm that {}.\n", wait.statement));
     let consequences = String::from_iter(BTreeSet::from_iter(stated)) + RISK;
     if arguments.check {
         cluster.waits.iter().for_each(|wait| println!("{}", wait::text(wait)));
@@ -51,8 +53,8 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     confirm(arguments.yes, &consequences)?;
     let left: WaitPage = api.post(RESUME_PATH, &Resume { applied_index: cluster.applied_index })?;
     match &left.items[..] {
-        [] => println!("the waits are over; `leasehold lease conflicts` shows what comes of that"),
-        [first, ..] => bail!("a wait has begun meanwhile:\n{}", wait::text(first)),
+        [] => println!("service resumed; check for duplicates with `leasehold lease conflicts`"),
+        [first, ..] => bail!("a new wait has started in the meantime:\n{}", wait::text(first)),
     }
     Ok(())
 }

@@ -20,20 +20,20 @@ pub(crate) struct BackupArguments {
     /// The file to write, which must not exist yet, or `-` for standard output
     #[arg(required_unless_present = "into")]
     file: Option<PathBuf>,
-    /// Write a file with the cluster ID and the time in its name to this folder
+    /// Write to this directory, with the cluster ID and the time in the file name
     #[arg(long, value_name = "DIR", conflicts_with = "file")]
     into: Option<PathBuf>,
-    /// With --into: afterwards delete all but the newest N backups of this cluster there
+    /// With --into: keep only the newest N backups of this cluster in the directory
     #[arg(long, value_name = "N", conflicts_with = "file")]
     keep: Option<NonZeroUsize>,
-    /// File with the password that encrypts the backup. Default: ask on the terminal
+    /// File that contains the password for encrypting the backup. Default: prompt
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// Do not encrypt, and leave out the keys of the cluster: a restore then lacks all secrets of
-    /// the configuration
+    /// Do not encrypt, and omit the cluster's keys. A restore then lacks all secrets of the
+    /// configuration
     #[arg(long, conflicts_with = "password_file")]
     no_password: bool,
-    /// Leave out ended leases, see `lease history`
+    /// Omit the lease history
     #[arg(long)]
     without_history: bool,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub(crate) fn run(arguments: &BackupArguments) -> Result<()> {
 
 fn to_folder(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Result<()> {
     let cluster = api.get::<Status>(CLUSTER_PATH)?.cluster;
-    let cluster = cluster.context("the member belongs to no cluster yet")?;
+    let cluster = cluster.context("the member does not belong to a cluster yet")?;
     let folder = BackupFolder::open(path, &cluster)?;
     let file = folder.file_at(jiff::Timestamp::now());
     to_file(api, arguments, &file)?;
@@ -77,9 +77,9 @@ fn to_folder(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Res
 
 fn to_file(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Result<()> {
     if path.is_dir() {
-        bail!("{0} is a folder; name a new file, or use --into {0}", path.display());
+        bail!("{0} is a directory; specify a new file, or use --into {0}", path.display());
     } else if path.exists() {
-        bail!("{} is there already; name a new file", path.display());
+        bail!("{} already exists; specify a new file", path.display());
     }
     let mut part = path.as_os_str().to_owned();
     part.push(PART_SUFFIX);
@@ -103,7 +103,7 @@ fn to_file(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Resul
 /// The backup passes through a temporary file, so that nothing is written before it is verified.
 fn to_standard_output(api: &AdminClient, arguments: &BackupArguments) -> Result<()> {
     if io::stdout().is_terminal() {
-        bail!("a backup is binary data; redirect standard output, or name a file");
+        bail!("a backup is binary data; redirect standard output, or specify a file");
     }
     let folder = tempfile::tempdir().context("cannot create a temporary folder; set TMPDIR")?;
     let part = folder.path().join("backup");
@@ -124,7 +124,7 @@ fn download(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Resu
         false => {
             let file = arguments.password_file.as_deref();
             let password = secret_input::new_password("--password-file", file).context(
-                "a backup has the keys of the cluster and needs a password, or --no-password",
+                "a backup contains the cluster's keys and needs a password, or --no-password",
             )?;
             Encryption::for_version(api.get::<Status>(CLUSTER_PATH)?.version, password)?
         }
@@ -137,10 +137,10 @@ fn download(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Resu
 
 fn keys_note(arguments: &BackupArguments) -> &'static str {
     match arguments.no_password {
-        false => "it is encrypted: without the password nobody can restore it",
+        false => "it is encrypted, and cannot be restored without the password",
         true => {
-            "it lacks the keys of the cluster: after a restore, secrets must be applied again, and \
-             former members get no notice"
+            "it does not contain the cluster's keys: after a restore, secrets must be applied \
+             again, and former members are not notified"
         }
     }
 }

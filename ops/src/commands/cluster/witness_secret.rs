@@ -21,7 +21,10 @@ pub(super) fn run(
     let text =
         std::fs::read_to_string(secret_file).with_context(|| format!("cannot read {path}"))?;
     let secret = BootstrapSecret::parse(&text).map_err(|reason| anyhow!("{path}: {reason}"))?;
-    ensure!(!secret.is_derived(), "{path} has the secret of a witness; use the file of a server");
+    ensure!(
+        !secret.is_derived(),
+        "{path} contains a witness secret; use the secret file of a server"
+    );
     println!("{}", secret.key_of(name));
     Ok(())
 }

@@ -57,7 +57,7 @@ fn files_of(folder: &Path) -> Result<Vec<PathBuf>> {
         }
     }
     if files.is_empty() {
-        bail!("{} has no file whose name ends in .toml", folder.display());
+        bail!("{} contains no .toml files", folder.display());
     }
     files.sort();
     Ok(files)

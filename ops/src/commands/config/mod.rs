@@ -31,30 +31,30 @@ const ANY: &str = "any";
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Check files, without a member
+    /// Validate configuration files offline
     Check {
-        /// network.toml, several files, or a folder; a member.toml with --member
+        /// network.toml, several files, or a directory; a member.toml with --member
         #[arg(required = true)]
         files: Vec<PathBuf>,
         /// The file is a member.toml
         #[arg(long)]
         member: bool,
     },
-    /// Show what files would change
+    /// Show what a configuration would change
     Diff(DiffArguments),
-    /// Put files in force on all members
+    /// Apply a configuration to the cluster
     Apply(ApplyArguments),
-    /// Print the file that is in force, or an earlier revision
+    /// Print the active configuration, or an earlier revision
     Show(ShowArguments),
-    /// List the revisions, the newest first, or show what one of them changed
+    /// List the revisions, newest first, or show what one of them changed
     History(HistoryArguments),
-    /// Put an earlier revision in force again
+    /// Roll back to an earlier revision
     Rollback(RollbackArguments),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct DiffArguments {
-    /// network.toml, several files, or a folder
+    /// network.toml, several files, or a directory
     #[arg(required = true)]
     files: Vec<PathBuf>,
     #[command(flatten)]
@@ -65,11 +65,11 @@ pub(crate) struct DiffArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ApplyArguments {
-    /// network.toml, several files, or a folder with files *.toml
+    /// network.toml, several files, or a directory of *.toml files
     #[arg(required = true)]
     files: Vec<PathBuf>,
-    /// The revision from which the files were made, or `any` to replace whatever is in force.
-    /// Default: the one in the first line, as `config show` writes it
+    /// The revision that the files are based on, or `any` to replace whichever is active. Default:
+    /// the one in the first line, as written by `config show`
     #[arg(long, value_name = "REVISION")]
     replaces: Option<String>,
     /// Only show the effect on clients
@@ -85,7 +85,7 @@ pub(crate) struct ApplyArguments {
 
 #[derive(Debug, Args)]
 struct ChangeArguments {
-    /// The reason for the change, for the history
+    /// A description of the change, for the history
     #[arg(long, short, value_name = "TEXT", default_value = "")]
     message: String,
     /// Do not ask for confirmation
@@ -95,10 +95,11 @@ struct ChangeArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// Print secrets too. Default: "…" in their place, which `config apply` reads as "unchanged"
+    /// Also print secrets. By default they are shown as "…", which `config apply` reads as
+    /// "unchanged"
     #[arg(long)]
     secrets: bool,
-    /// Hide secrets, also if the cluster has legacy output
+    /// Hide secrets, even if legacy output is enabled
     #[arg(long, conflicts_with = "secrets")]
     no_secrets: bool,
     /// Print this revision
@@ -120,7 +121,7 @@ pub(crate) struct HistoryArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RollbackArguments {
-    /// The revision to put in force again
+    /// The revision to roll back to
     revision: u64,
     #[command(flatten)]
     change: ChangeArguments,
@@ -256,7 +257,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         Some(named) if is_same => named,
         Some(named) => {
             let since = since(&api, named, &running)?;
-            bail!("{files}: made from revision {named}, and changed by others since:{since}");
+            bail!("{files}: based on revision {named}, which others have changed since:{since}");
         }
         None if is_same || arguments.check => &running.tag,
         None => {
@@ -284,7 +285,7 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
     {
         applied::remember(&made.tag, &arguments.files);
     }
-    println!("{files}: in force as revision {}", outcome.revision);
+    println!("{files}: applied as revision {}", outcome.revision);
     let is_changed = outcome.revision != running.entry.revision;
     if !is_changed {
         eprintln!("{files}: unchanged");
@@ -304,9 +305,9 @@ fn confirm_replacement(arguments: &ApplyArguments, text: &str, running: &Config)
             return Ok(());
         }
         bail!(
-            "{files}: does not name the revision from which it was made, so nothing was changed. \
-             In force is revision {in_force}. Start with the file of `leasehold config show`, or \
-             add --replaces {}, or --replaces {ANY}",
+            "{files}: does not state the revision that it is based on, so nothing was changed. \
+             The active revision is {in_force}. Start from the output of `leasehold config show`, \
+             or add --replaces {}, or --replaces {ANY}",
             entry.revision
         );
     }
@@ -332,18 +333,18 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
         prefixes_wait_seconds,
     } = effect;
     let mut text = match leases_ended + leases_not_renewed {
-        0 => "No active lease ends.".to_owned(),
+        0 => "No active leases are affected.".to_owned(),
         _ => format!(
-            "{leases_ended} ACTIVE LEASES END: their clients lose their addresses at the next \
-             renewal.\n{leases_not_renewed} more are not renewed, because their addresses are now \
-             reserved for other clients."
+            "{leases_ended} ACTIVE LEASES WILL BE LOST: their clients lose their addresses at the \
+             next renewal.\n{leases_not_renewed} more will not be renewed, because their \
+             addresses are now reserved for other clients."
         ),
     };
     for pool in pools.iter().chain(pools6) {
         let vpn = pool.vpn.as_ref().map(|vpn| format!(" of VPN {vpn}")).unwrap_or_default();
         let range = pool.pool.as_deref().unwrap_or("reserved addresses outside pools");
         text.push_str(&format!(
-            "\n  {range} in {}{vpn}: {} end, {} are not renewed",
+            "\n  {range} in {}{vpn}: {} lost, {} not renewed",
             pool.subnet, pool.leases_ended, pool.leases_not_renewed
         ));
     }
@@ -352,8 +353,8 @@ pub(super) fn describe_effect(effect: &ConfigEffect) -> String {
     }
     if let Some(seconds) = prefixes_wait_seconds {
         text.push_str(&format!(
-            "\nNew prefixes that overlap a lease of another length wait until it expires, the last \
-             one in {}.",
+            "\nNew prefixes that overlap a lease of a different length are blocked until it \
+             expires, at the latest in {}.",
             ops_config::value::display_duration((*seconds).into())
         ));
     }
@@ -376,7 +377,9 @@ fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
     if let Some(base) = base {
         text.push_str(&format!("\n\n{}", diff(&base.source, &running.source)));
     }
-    text.push_str("\nNothing was done. Repeat your change in the file of `leasehold config show`");
+    text.push_str(
+        "\nNothing was changed. Repeat your change on the output of `leasehold config show`",
+    );
     Ok(text)
 }
 
@@ -416,10 +419,10 @@ fn rollback(arguments: &RollbackArguments) -> Result<()> {
     let path = &format!("{CONFIG_ROLLBACK_PATH}?dry_run=true");
     let ConfigOutcome { effect, .. } = api.post(path, &body)?;
     let effect = describe_effect(&effect);
-    let said = format!("{difference}\nRevision {number} comes into force again. {effect}");
+    let said = format!("{difference}\nThis rolls back to revision {number}. {effect}");
     confirm(change.yes, &said)?;
     let outcome: ConfigOutcome = api.post(CONFIG_ROLLBACK_PATH, &body)?;
-    println!("revision {number}: in force as revision {}", outcome.revision);
+    println!("revision {number}: applied as revision {}", outcome.revision);
     Ok(())
 }
 
@@ -452,8 +455,8 @@ fn warn_of_members(settings: &Settings, members: impl IntoIterator<Item = (Strin
     for (name, address) in members {
         if settings.in_pool(VpnAddress::global(address)) {
             eprintln!(
-                "warning: a pool has {address}, the address of the member {name}, which no client \
-                 gets; write exclude = [\"{address}\"] in its subnet"
+                "warning: a pool includes {address}, the address of member {name}, which is never \
+                 assigned; add exclude = [\"{address}\"] to its subnet"
             );
         }
     }

@@ -18,7 +18,7 @@ pub(crate) struct ImportArguments {
     /// Replace hosts that exist and differ
     #[arg(long)]
     replace: bool,
-    /// What spaces in a circuit-id cell mean. Default: decide for each cell, and warn if it is
+    /// How to read spaces in a circuit-id cell. Default: decide for each cell, and warn if it is
     /// ambiguous
     #[arg(long, value_enum, value_name = "MODE")]
     circuit_id_spaces: Option<Spaces>,
@@ -36,7 +36,7 @@ enum Spaces {
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// The form of the file
+    /// The file format
     #[arg(long, value_enum, default_value_t)]
     format: FileFormat,
     #[command(flatten)]
@@ -88,8 +88,8 @@ pub(super) fn import(arguments: &ImportArguments) -> Result<()> {
 fn advice_after(error: &anyhow::Error, first_line: u64) -> String {
     match error.is::<RequestRefused>() {
         true => format!(
-            "none of the hosts from line {first_line} on was imported, those before were; remove \
-             the cause and import the file again"
+            "the hosts before line {first_line} were imported, and the rest were not; fix the \
+             cause and import the file again"
         ),
         false => format!(
             "the hosts before line {first_line} were imported, and later ones may be missing; \
@@ -112,7 +112,10 @@ pub(super) fn export(arguments: &ExportArguments) -> Result<()> {
         let new = || CommandProgress::count("exporting hosts", page.total);
         progress.get_or_insert_with(new).add(page.items.len() as u64);
         for host in page.items {
-            ensure!(has_ipv6 || host.ipv6().is_none(), "a host got IPv6 meanwhile; export again");
+            ensure!(
+                has_ipv6 || host.ipv6().is_none(),
+                "a host was given IPv6 settings during the export; export again"
+            );
             // Only this cluster knows the version.
             file.write(&HostEntry { version: None, ..host })?;
         }

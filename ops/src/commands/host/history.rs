@@ -56,7 +56,7 @@ pub(crate) fn rollback(arguments: &RollbackArguments) -> Result<()> {
     super::warn_of(&outcome);
     match outcome.changed {
         0 => println!("{name}: unchanged"),
-        _ => println!("{name}: is as in revision {revision} again"),
+        _ => println!("{name}: rolled back to revision {revision}"),
     }
     Ok(())
 }

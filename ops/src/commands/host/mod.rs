@@ -22,13 +22,13 @@ const PAGE_LEN: usize = 5000;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Add a host
+    /// Add a host reservation
     Add(ChangeArguments),
-    /// Change a host. Other values stay, and `""` removes a value
+    /// Change a host. Other values are kept, and `""` removes a value
     Set {
         #[command(flatten)]
         arguments: ChangeArguments,
-        /// Free its addresses at once, because the old device no longer uses them
+        /// Free its addresses immediately, because the old device no longer uses them
         #[arg(long)]
         now: bool,
     },
@@ -36,11 +36,11 @@ pub(crate) enum Command {
     Show(ShowArguments),
     /// List hosts
     List(ListArguments),
-    /// Remove a host. Its client uses its address until it renews
+    /// Remove a host. Its client keeps its address until it renews
     Remove {
         #[command(flatten)]
         arguments: NameArguments,
-        /// Free its addresses at once, because the device no longer uses them
+        /// Free its addresses immediately, because the device no longer uses them
         #[arg(long)]
         now: bool,
     },
@@ -48,7 +48,7 @@ pub(crate) enum Command {
     History(HistoryArguments),
     /// Restore an earlier revision of a host
     Rollback(RollbackArguments),
-    /// Add the hosts of a file. A file that is imported again changes nothing
+    /// Import hosts from a file. Importing the same file again changes nothing
     Import(ImportArguments),
     /// Print all hosts as a file for `host import`
     Export(ExportArguments),
@@ -66,7 +66,7 @@ pub(crate) struct NameArguments {
 pub(crate) struct ShowArguments {
     /// The name of the host
     name: String,
-    /// Show this revision of `host history`. Default: the host as it is now
+    /// Show this revision from `host history`. Default: the current one
     #[arg(long, value_name = "NUMBER")]
     revision: Option<u64>,
     #[command(flatten)]
@@ -82,26 +82,26 @@ pub(crate) struct ChangeArguments {
     /// The name of its VPN in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// The subnet on whose link the host counts, such as 10.20.0.0/16. Default: everywhere
+    /// The subnet on whose link the host applies, such as 10.20.0.0/16. Default: all links
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// The IPv6 subnet on whose link the host counts. --subnet also takes it
+    /// The IPv6 subnet on whose link the host applies. --subnet also accepts one
     #[arg(long, value_name = "PREFIX")]
     subnet6: Option<String>,
-    /// An address that is reserved for the host; several are allowed, one in each subnet. Those of
-    /// the other family stay. `""` removes those of IPv4, and `::` those of IPv6
+    /// An address to reserve, at most one per subnet. Can be repeated. Addresses of the other
+    /// family are kept. `""` removes the IPv4 addresses, and `::` the IPv6 addresses
     #[arg(long, value_name = "ADDRESS")]
     address: Vec<String>,
-    /// An IPv6 prefix that is delegated to the host; several are allowed
+    /// An IPv6 prefix that is delegated to the host. Can be repeated
     #[arg(long)]
     prefix: Vec<String>,
-    /// Option 12, and the name in DNS
+    /// The host name, for option 12 and DNS
     #[arg(long, value_name = "NAME")]
     hostname: Option<String>,
     /// The boot file
     #[arg(long, value_name = "FILE")]
     boot_file: Option<String>,
-    /// The boot file for iPXE, which the firmware has loaded as the boot file
+    /// The boot file for iPXE, when the firmware has chain-loaded it
     #[arg(long, value_name = "URL")]
     boot_script: Option<String>,
     /// The lease time, such as 7d or infinite
@@ -113,23 +113,23 @@ pub(crate) struct ChangeArguments {
     /// The address of the boot server
     #[arg(long, value_name = "ADDRESS")]
     next_server: Option<String>,
-    /// An option with the name and value of network.toml, such as domain-name=example.net or
-    /// routers=["10.0.0.1"]; several are allowed
+    /// An option as in network.toml, such as domain-name=example.net or routers=["10.0.0.1"]. Can
+    /// be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
-    /// A DHCPv6 option, such as aftr-name=aftr.example.net; several are allowed
+    /// A DHCPv6 option, such as aftr-name=aftr.example.net. Can be repeated
     #[arg(long = "option6", value_name = "NAME=VALUE")]
     options6: Vec<String>,
-    /// A class that the host is in; several are allowed
+    /// A class that the host is in. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
-    /// Whether the host is refused an address
+    /// Whether the host is denied an address
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     blocked: Option<bool>,
-    /// A text for people
+    /// A free-form note
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// A label; several are allowed
+    /// A label. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
     #[command(flatten)]

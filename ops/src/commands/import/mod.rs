@@ -26,7 +26,7 @@ pub(crate) enum Command {
         #[command(flatten)]
         arguments: Arguments,
     },
-    /// Import the configurations and the lease files of Kea
+    /// Import Kea's configuration and lease files
     Kea {
         /// kea-dhcp4.conf, kea-dhcp6.conf or both, and kea-dhcp-ddns.conf if Kea updates DNS
         #[arg(required = true)]
@@ -36,11 +36,11 @@ pub(crate) enum Command {
     },
     /// Import the DHCP settings and the lease file of dnsmasq
     Dnsmasq {
-        /// dnsmasq.conf, and the files that only its command line names
+        /// dnsmasq.conf, and any files that are named only on its command line
         #[arg(required = true)]
         configs: Vec<PathBuf>,
-        /// Address of the old server, which dnsmasq gave as router, name server and TFTP server.
-        /// Give it once for each interface, and first the one to which relay agents send
+        /// Address of the old server, which dnsmasq sent as router, DNS server and TFTP server.
+        /// Specify it once per interface, starting with the one that relay agents use
         #[arg(long, value_name = "[INTERFACE=]ADDRESS/LENGTH")]
         address: Vec<ServerAddress>,
         #[command(flatten)]
@@ -48,7 +48,7 @@ pub(crate) enum Command {
     },
     /// Import the scopes, reservations and leases of a Windows server
     Windows {
-        /// The XML of Export-DhcpServer, or CSV files of its PowerShell commands
+        /// The XML file from Export-DhcpServer, or CSV files from the PowerShell cmdlets
         #[arg(required = true)]
         configs: Vec<PathBuf>,
         #[command(flatten)]
@@ -58,10 +58,10 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Lease file. Give it once for each family and each server of a pair: the newer record counts
+    /// A lease file. Specify one for each family and each server of a pair; the newest record wins
     #[arg(long, value_name = "FILE")]
     leases: Vec<PathBuf>,
-    /// Folder for network.toml, hosts.jsonl, leases.jsonl, leases6.jsonl and review.txt
+    /// Directory for network.toml, hosts.jsonl, leases.jsonl, leases6.jsonl and review.txt
     #[arg(long, value_name = "FOLDER")]
     into: PathBuf,
     /// Fail if a statement or a lease is left out. The files are written anyway
@@ -126,18 +126,20 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
     write_new(&review, [import.report.to_string()])?;
 
     println!("{}: {} hosts", hosts.display(), import.hosts.len());
-    println!("{}: {} leases that run", leases.display(), import.leases.len());
+    println!("{}: {} active leases", leases.display(), import.leases.len());
     if import.has_ipv6 {
-        println!("{}: {} IPv6 leases that run", leases6.display(), import.leases.lines6().len());
+        println!("{}: {} active IPv6 leases", leases6.display(), import.leases.lines6().len());
     }
     if import.leases.outside() > 0 {
         let count = import.leases.outside();
         let place = if import.has_ipv6 { "subnet or IPv6 pool" } else { "subnet" };
-        println!("  {count} more have addresses in no {place} of network.toml and are left out");
+        println!(
+            "  {count} more have addresses outside every {place} of network.toml and are left out"
+        );
     }
     let count = |weight| import.report.count(weight);
     println!(
-        "{}: {} statements were not carried over, {} have another effect, {} are not needed",
+        "{}: {} statements were not carried over, {} behave differently, {} are not needed",
         review.display(),
         count(Weight::Missing),
         count(Weight::Changed),
@@ -150,7 +152,7 @@ fn write(import: &Import, folder: &Path) -> Result<()> {
             settings.subnets.len() + settings.ipv6.subnets.len()
         ),
         Err(error) => {
-            bail!("{error}\ncorrect this by hand, then run `leasehold config check {name}`")
+            bail!("{error}\ncorrect this manually, then run `leasehold config check {name}`")
         }
     }
     Ok(())
@@ -164,7 +166,10 @@ fn write_leases(path: &Path, lines: impl ExactSizeIterator<Item = String>) -> Re
 /// Writes a file that must not exist yet.
 fn write_new<T: AsRef<str>>(path: &Path, texts: impl IntoIterator<Item = T>) -> Result<()> {
     let file = File::create_new(path).with_context(|| {
-        format!("cannot write {}; name a folder without files of an earlier import", path.display())
+        format!(
+            "cannot write {}; specify a directory that has no files from an earlier import",
+            path.display()
+        )
     })?;
     let mut file = BufWriter::new(file);
     let written = texts.into_iter().try_for_each(|text| file.write_all(text.as_ref().as_bytes()));
@@ -227,6 +232,6 @@ mod tests {
         let text = fs::read_to_string(into.join("network.toml")).expect("it was written");
         assert!(text.contains("10.0.0.0/8"), "{text}");
         let error = import().expect_err("the files are there").to_string();
-        assert!(error.contains("network.toml; name a folder"), "{error}");
+        assert!(error.contains("network.toml; specify a directory that has no"), "{error}");
     }
 }

@@ -35,10 +35,10 @@ pub(crate) struct ImportArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArguments {
-    /// The form of the file
+    /// The file format
     #[arg(long, value_enum, default_value_t)]
     format: FileFormat,
-    /// The address family. A file has only one
+    /// The address family. A file contains only one
     #[arg(long, value_enum, default_value_t)]
     family: FileFamily,
     #[command(flatten)]

@@ -20,7 +20,7 @@ use std::net::Ipv6Addr;
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("key").required(true))]
 pub(crate) struct Arguments {
-    /// The clients that had this address, or a delegated prefix around it
+    /// Clients that had this address, or a delegated prefix that contains it
     #[arg(long, group = "key")]
     ip: Option<Leased>,
     /// The leases of this hardware address
@@ -41,8 +41,8 @@ pub(crate) struct Arguments {
     /// The leases of clients with this name
     #[arg(long, value_name = "NAME", group = "key")]
     hostname: Option<String>,
-    /// Only leases at this time, such as "2026-12-16 15:00", "2026-12-16 14:00:00 UTC", a mail date
-    /// or Unix time
+    /// Only leases active at this time, such as "2026-12-16 15:00", "2026-12-16 14:00:00 UTC", an
+    /// email date or a Unix timestamp
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<Timestamp>,
     /// The VPN of the address. Default: the global one

@@ -30,18 +30,18 @@ pub(crate) enum Command {
     List(Box<ListArguments>),
     /// Show one lease
     Show(OneArguments),
-    /// Show the clients that an address had, or the addresses that a client had
+    /// Show who had an address, or which addresses a client had
     History(Box<history::Arguments>),
-    /// Print events as they happen: leases that begin and end, hosts, members, the configuration
+    /// Stream events: leases, hosts, members and configuration changes
     Watch(Box<watch::Arguments>),
-    /// List addresses that were promised to two clients, newest first
+    /// List addresses that were assigned to two clients, newest first
     Conflicts(ConflictsArguments),
     /// Import the leases of another DHCP server
     Import(file::ImportArguments),
     /// Print the active and declined leases as a file for `lease import`
     Export(file::ExportArguments),
-    /// End a lease or a quarantine. Without --now, the address stays unused until the lease would
-    /// have ended
+    /// Release a lease or end a quarantine. Without --now, the address is held until the lease
+    /// would have expired
     Release(release::Arguments),
     /// Tell DHCPv6 clients to renew now
     Reconfigure(reconfigure::Arguments),
@@ -52,7 +52,7 @@ pub(crate) struct ListArguments {
     /// Only addresses of this VPN ("" is the global one). Default: all VPNs
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
-    /// This address, or the delegated prefix around it
+    /// This address, or the delegated prefix that contains it
     #[arg(long)]
     ip: Option<Leased>,
     /// This hardware address
@@ -76,7 +76,7 @@ pub(crate) struct ListArguments {
     /// With this relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// With this host name, or one that begins with it
+    /// With this host name, or one that starts with it
     #[arg(long, value_name = "NAME")]
     hostname: Option<String>,
     /// In this prefix, or in the subnet with this name

@@ -5,8 +5,8 @@ use jiff::fmt::rfc2822;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 
-const FORMS: &str = "write for example \"2026-12-16 15:00\", \"2026-12-16 14:00:00 UTC\" or \
-                     \"2026-12-16 15:00:00 +0100\". Other zone names are ambiguous";
+const FORMS: &str = "for example, \"2026-12-16 15:00\", \"2026-12-16 14:00:00 UTC\" or \"2026-12-16 15:00:00 \
+     +0100\". Other zone names are ambiguous";
 /// Fewer digits are a date such as 20261216, and more are not seconds.
 const UNIX_TIME_DIGITS: std::ops::RangeInclusive<usize> = 9..=10;
 
@@ -20,8 +20,8 @@ pub(super) fn moment(text: &str) -> Result<Timestamp, String> {
         (Err(_), None) => TimeZone::UTC,
         (Err(_), Some(name)) => {
             return Err(format!(
-                "TZ={} is no zone that this machine knows; install tzdata, or write a time such as \
-                 2026-12-16T14:00:00Z",
+                "TZ={} is not a time zone known to this machine; install tzdata, or use a time \
+                 such as 2026-12-16T14:00:00Z",
                 name.display()
             ));
         }

@@ -18,7 +18,7 @@ pub(crate) struct Arguments {
     /// The VPN of the address. Default: the global one
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
-    /// Free the address at once, because the device no longer uses it
+    /// Free the address immediately, because the device no longer uses it
     #[arg(long)]
     now: bool,
     /// Do not ask for confirmation
@@ -53,21 +53,24 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
     let of = if vpn.is_empty() { ip.to_string() } else { format!("{ip} in VPN {vpn}") };
     match &lease {
         Some(lease) if lease.state == LeaseState::Declined => {
-            confirm(*yes, &format!("You state that no host without a lease uses {of} any more."))?;
+            confirm(
+                *yes,
+                &format!("You confirm that {of} is no longer used by a host without a lease."),
+            )?;
             api.delete(&ip.path(vpn))?;
-            println!("the quarantine of {of} is over");
+            println!("the quarantine of {of} has ended");
             return report_free(&api, lease);
         }
         Some(lease) if *now => {
             let client = &lease.client;
             let risk = "If it does, two clients may have the address.";
-            confirm(*yes, &format!("You state that {client} no longer uses {of}. {risk}"))?;
+            confirm(*yes, &format!("You confirm that {client} no longer uses {of}. {risk}"))?;
             return vacate(&api, lease);
         }
         _ => {}
     }
-    let risk = "It uses the address until it renews.";
-    confirm(*yes, &format!("The client of {of} gets no message. {risk}"))?;
+    let risk = "It keeps using the address until it tries to renew.";
+    confirm(*yes, &format!("The client of {of} is not notified. {risk}"))?;
     let deleted = api.delete(&ip.path(vpn));
     match lease.and_then(|lease| lease.wait) {
         Some(wait) if wait.is_of_one_lease() => {
@@ -129,7 +132,9 @@ fn report_free(api: &AdminClient, ended: &Shown) -> Result<()> {
         match lease.filter(|lease| !matches!(lease.state, LeaseState::Free | LeaseState::Active)) {
             None => println!("{ip} is free"),
             Some(Shown { wait: Some(wait), .. }) => println!("{ip} waits; {}", wait::text(&wait)),
-            Some(_) if Instant::now() >= until => println!("{ip} is free once every server knows"),
+            Some(_) if Instant::now() >= until => {
+                println!("{ip} will be free when all servers have confirmed")
+            }
             Some(_) => {
                 std::thread::sleep(LOOK_EVERY);
                 continue;

@@ -19,7 +19,7 @@ const ID: &str = "id: ";
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// Start after the event with this id. Default: with new events
+    /// Start after the event with this id. Default: only new events
     #[arg(long, value_name = "ID")]
     after: Option<String>,
     /// Only these kinds, such as lease_began,lease_ended

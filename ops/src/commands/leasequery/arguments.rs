@@ -25,7 +25,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 #[command(group(ArgGroup::new("asked_for").multiple(true).required(true).args(
     ["ip", "mac", "client_id", "duid", "remote_id", "relay_id", "link", "all", "active"])))]
 pub(crate) struct Arguments {
-    /// A server to query; several are allowed. IPv6 addresses choose DHCPv6
+    /// A server to query. Can be repeated. An IPv6 address selects DHCPv6
     #[arg(long, value_name = "A[:PORT]", required = true, value_parser = server)]
     server: Vec<SocketAddr>,
     /// By address; in DHCPv6 also any address of a delegated prefix
@@ -49,13 +49,15 @@ pub(crate) struct Arguments {
     /// By relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// DHCPv6: the clients on the link with this address. With another key, only that link counts
+    /// DHCPv6: the clients on the link that has this address. With another key, limits the query to
+    /// that link
     #[arg(long, value_name = "ADDRESS")]
     link: Option<Ipv6Addr>,
     /// All configured addresses; in DHCPv6 all leases
     #[arg(long)]
     all: bool,
-    /// Print changes as they happen (RFC 7724, 7653). With --all, all present bindings come first
+    /// Stream changes (active leasequery, RFC 7724 and 7653). With --all, the current leases come
+    /// first
     #[arg(long, alias = "follow")]
     active: bool,
     /// Over UDP; the default for --ip, --mac, --client-id, --duid, and --remote-id in DHCPv4
@@ -64,34 +66,34 @@ pub(crate) struct Arguments {
     /// Over TCP; the default for the others
     #[arg(long)]
     tcp: bool,
-    /// The family of documents that the servers use
+    /// The leasequery dialect that the servers use
     #[arg(long, value_enum, default_value_t)]
     dialect: DialectName,
-    /// Numbers that the drafts leave open, such as lease-data=230,status-code=234
+    /// Code points that the drafts leave unassigned, such as lease-data=230,status-code=234
     #[arg(long, value_name = "NAME=N,...", value_parser = numbers)]
     numbers: Option<CodePoints>,
-    /// UDP: our address, to which servers answer. With 0.0.0.0 they answer to the source of the
+    /// UDP: the local address to which servers reply. With 0.0.0.0 they reply to the source of the
     /// query
     #[arg(long, value_name = "ADDRESS")]
     giaddr: Option<Ipv4Addr>,
-    /// UDP: our port if it is not 67 or 546, for servers that answer to it (RFC 8357); 0 is any
+    /// UDP: a local port other than 67 or 546, for servers that reply to it (RFC 8357); 0 means any
     #[arg(long, value_name = "PORT")]
     source_port: Option<u16>,
-    /// UDP: file with a secret of RFC 3118, text or hexadecimal after "0x"; a configuration token
-    /// without --secret-id
+    /// UDP: file with an RFC 3118 secret, as text or as hexadecimal after "0x". Without
+    /// --secret-id, it is a configuration token
     #[arg(long, value_name = "FILE")]
     secret_file: Option<PathBuf>,
-    /// UDP: the number of the secret, for delayed authentication
+    /// UDP: the secret ID, for delayed authentication
     #[arg(long, value_name = "N", requires = "secret_file")]
     secret_id: Option<u32>,
     /// UDP, draft: answers may come from reservations
     #[arg(long)]
     reservations: bool,
-    /// TCP: only changes since then: RFC 3339, seconds since 1970, or a duration before now such as
-    /// 1h
+    /// TCP: only changes since this time: RFC 3339, a Unix timestamp, or a duration before now such
+    /// as 1h
     #[arg(long, value_name = "TIME", value_parser = time)]
     start_time: Option<UnixSeconds>,
-    /// TCP: only changes until then
+    /// TCP: only changes until this time
     #[arg(long, value_name = "TIME", value_parser = time)]
     end_time: Option<UnixSeconds>,
     /// The VPN; over TCP also "all"
@@ -100,20 +102,20 @@ pub(crate) struct Arguments {
     /// Also request these options, by name or number
     #[arg(long, value_name = "OPTION,...", value_delimiter = ',', value_parser = option)]
     request: Vec<RequestedOption>,
-    /// The timeout for a server. Default: 60s over UDP (20s in DHCPv6), the timeouts of the
-    /// documents over TCP
+    /// The timeout per server. Default: 60s over UDP (20s in DHCPv6), and the protocol's timeouts
+    /// over TCP
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     timeout: Option<Duration>,
-    /// TCP: attempts for one server, with growing pauses
+    /// TCP: the number of attempts per server, with backoff
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = clap::value_parser!(u32).range(1..))]
     attempts: u32,
-    /// TCP: secure the connection, after DHCPTLS or STARTTLS, or from the start
+    /// TCP: use TLS, either after DHCPTLS or STARTTLS, or from the start
     #[arg(long, value_enum, value_name = "WHEN", num_args = 0..=1, default_missing_value = "upgrade", requires = "ca")]
     tls: Option<TlsWhen>,
-    /// PEM file of the authority that signed the servers' certificates
+    /// PEM file of the CA that signed the servers' certificates
     #[arg(long, value_name = "FILE", requires = "tls")]
     ca: Option<PathBuf>,
-    /// PEM file of our certificate
+    /// PEM file of the client certificate
     #[arg(long, value_name = "FILE", requires_all = ["tls", "private_key"])]
     certificate: Option<PathBuf>,
     /// PEM file of its key
@@ -171,7 +173,7 @@ impl Arguments {
     ) -> Result<Vec<C>> {
         let code = |option: &RequestedOption| {
             code(option)
-                .with_context(|| format!("--request: `{}` is no option of {protocol}", option.text))
+                .with_context(|| format!("--request: `{}` is not a {protocol} option", option.text))
         };
         self.request.iter().map(code).collect()
     }
@@ -183,7 +185,7 @@ fn server(text: &str) -> Result<SocketAddr, String> {
         (Ok(IpAddr::V6(address)), _) => Ok((address, PORT_SERVER).into()),
         (_, Ok(address @ SocketAddr::V6(_))) => Ok(address),
         _ if text.matches(':').count() > 1 => Err(format!(
-            "`{text}` is no server; write 2001:db8::1, or [2001:db8::1]:547 with a port"
+            "`{text}` is not a server address; use 2001:db8::1, or [2001:db8::1]:547 with a port"
         )),
         _ => value::socket_v4(text).map(SocketAddr::V4),
     }
@@ -203,8 +205,8 @@ fn time_before(text: &str, now: UnixSeconds) -> Result<UnixSeconds, String> {
     }
     let ago = value::duration(text).map_err(|_| {
         format!(
-            "`{text}` is not a time; write for example \"2026-05-01T12:00:00Z\", seconds since \
-             1970, or \"1h\" for an hour ago"
+            "`{text}` is not a time; use a form such as \"2026-05-01T12:00:00Z\", a Unix \
+             timestamp, or \"1h\" for an hour ago"
         )
     })?;
     Ok(now.plus(-i64::from(ago)))
@@ -219,7 +221,7 @@ fn option(text: &str) -> Result<RequestedOption, String> {
     let v6 = text.parse().ok().map(OptionCode6).or_else(|| OptionCode6::by_name(text));
     let is_known = v4.is_some() || v6.is_some();
     is_known.then(|| RequestedOption { text: text.to_owned(), v4, v6 }).ok_or_else(|| {
-        format!("`{text}` is no option; write a number, or a name such as \"domain-name\"")
+        format!("`{text}` is not an option; use a code, or a name such as \"domain-name\"")
     })
 }
 
@@ -249,11 +251,11 @@ fn numbers(text: &str) -> Result<CodePoints, String> {
                 numbers.client_requested_host_name = OptionCode(number);
             }
             "status-code" => numbers.status_code = OptionCode(number),
-            _ => return Err(format!("`{name}` is none of the drafts' numbers")),
+            _ => return Err(format!("`{name}` is not a code point of the leasequery drafts")),
         }
     }
     match numbers.clash() {
-        Some(message_type) => Err(format!("the number of {message_type} is taken already")),
+        Some(message_type) => Err(format!("the number of {message_type} is already in use")),
         None => Ok(numbers),
     }
 }
@@ -300,7 +302,7 @@ pub(super) fn plan(arguments: &Arguments) -> Result<Plan> {
 
 fn mode(arguments: &Arguments, prefers_udp: bool) -> Result<QueryMode> {
     Ok(match (arguments.active, arguments.udp, arguments.tcp) {
-        (true, true, _) => bail!("--active goes over TCP; leave --udp out"),
+        (true, true, _) => bail!("--active requires TCP; omit --udp"),
         (true, false, _) => QueryMode::Active,
         (false, true, _) => QueryMode::Udp,
         (false, false, true) => QueryMode::Bulk,
@@ -321,7 +323,7 @@ fn with_transport<F: Protocol>(mut plan: Plan<F>, arguments: &Arguments) -> Resu
     plan.tcp.attempts = arguments.attempts;
     plan.tcp.tls = tls(arguments)?;
     if plan.tcp.tls.is_some() && plan.mode == QueryMode::Udp {
-        bail!("--tls needs a connection; add --tcp");
+        bail!("--tls requires TCP; add --tcp");
     }
     Ok(plan)
 }
@@ -342,7 +344,7 @@ fn key(arguments: &Arguments) -> Result<QueryKey> {
         ("--link", arguments.link.is_some()),
         ("--enterprise", arguments.enterprise.is_some()),
     ]) {
-        bail!("{flag} needs DHCPv6; give --server an IPv6 address");
+        bail!("{flag} requires DHCPv6; use an IPv6 address in --server");
     }
     let hardware = |text: &String| -> Result<Hardware> {
         let mac = value::mac(text).map_err(wrong("--mac"))?;
@@ -372,7 +374,7 @@ fn key(arguments: &Arguments) -> Result<QueryKey> {
     match (keys.pop(), keys.is_empty()) {
         (Some(key), true) => Ok(key),
         _ => bail!(
-            "give exactly one key: --ip, --mac, --client-id, --remote-id, --relay-id or --all"
+            "specify exactly one of --ip, --mac, --client-id, --remote-id, --relay-id or --all"
         ),
     }
 }

@@ -63,7 +63,7 @@ fn run_plan<F: Family>(plan: Plan<F>, arguments: Arguments) -> Result<ExitCode> 
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build()
-        .context("no threads can be started")?;
+        .context("cannot start threads")?;
     match plan.mode {
         QueryMode::Active => runtime.block_on(show_changes(&plan, &arguments)),
         QueryMode::Udp | QueryMode::Bulk => {
@@ -142,7 +142,8 @@ fn show<F: Family>(
     if disputed > 0 {
         let hint = if arguments.show_all { "" } else { "; --show-all shows all answers" };
         eprintln!(
-            "leasehold: servers differ about {disputed} addresses, the newest answer is shown{hint}"
+            "leasehold: the servers disagree about {disputed} addresses; showing the most recent \
+             answer{hint}"
         );
     }
     Ok(verdict::<F>(&plan.queries, &collected.reports, collected.known.len()))
@@ -190,9 +191,12 @@ fn explain<F: Family>(query: &F::Query, outcome: &QueryOutcome) -> Option<String
     Some(match outcome {
         QueryOutcome::Complete => return None,
         QueryOutcome::Refused(status) => format!("refuses: {status}"),
-        QueryOutcome::NothingLeased => "has this client or address, but no lease".to_owned(),
+        QueryOutcome::NothingLeased => {
+            "knows this client or address, but has no lease for it".to_owned()
+        }
         QueryOutcome::Shortened => {
-            "may have more addresses of this client; only leasequery over TCP lists all".to_owned()
+            "may have more addresses for this client; only leasequery over TCP lists them all"
+                .to_owned()
         }
         QueryOutcome::Unknown => F::unknown(query),
     })
@@ -262,13 +266,12 @@ fn print_notice<F: Family>(plan: &Plan<F>, server: ServerIndex, notice: &Connect
             eprintln!("leasehold: {}; next attempt in {} s", chain(error), wait.as_secs());
         }
         ConnectionNotice::CaughtUp => eprintln!("leasehold: {server}: caught up"),
-        ConnectionNotice::Gap { .. } => eprintln!("leasehold: {server}: requests missing changes"),
-        ConnectionNotice::GapFilled => eprintln!(
-            "leasehold: {server}: missing changes have \
-                                                  arrived"
-        ),
+        ConnectionNotice::Gap { .. } => eprintln!("leasehold: {server}: requesting missed changes"),
+        ConnectionNotice::GapFilled => {
+            eprintln!("leasehold: {server}: received the missed changes")
+        }
         ConnectionNotice::GapLeft { error } => {
-            eprintln!("leasehold: missing changes could not be read: {}", chain(error));
+            eprintln!("leasehold: cannot read the missed changes: {}", chain(error));
         }
     }
 }

@@ -13,10 +13,10 @@ pub(crate) struct ChangeArguments {
     /// Only show the effect on clients
     #[arg(long, alias = "dry-run")]
     check: bool,
-    /// The reason for the change, for the history
+    /// A description of the change, for the history
     #[arg(long, short, value_name = "TEXT", default_value = "", hide_default_value = true)]
     message: String,
-    /// Do not ask for confirmation if leases end
+    /// Do not ask for confirmation if leases would be lost
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

@@ -14,11 +14,11 @@ use std::io;
 pub(crate) enum Command {
     /// Add a class
     Add(ValueArguments),
-    /// Change a class. Other values stay, and `""` removes a value
+    /// Change a class. Other values are kept, and `""` removes a value
     Set(ValueArguments),
     /// Show a class as JSON
     Show(ShowArguments),
-    /// List classes in the order in which they count
+    /// List classes in order of precedence
     List(ListArguments),
     /// Remove a class
     Remove(RemoveArguments),
@@ -28,34 +28,35 @@ pub(crate) enum Command {
 pub(crate) struct ValueArguments {
     /// The name of the class
     name: String,
-    /// The expression of network.toml that selects its clients
+    /// The expression that selects its clients, as in network.toml
     #[arg(long = "match", value_name = "EXPRESSION")]
     expression: Option<String>,
     #[command(flatten)]
     reply: ReplyArguments,
-    /// The clients that can be in it. With `all`, --lease, --dns, --boot-file and --option affect
-    /// only DHCPv4. Default: ipv4
+    /// The address family of its clients. With `all`, --lease, --dns, --boot-file and --option
+    /// affect only DHCPv4. Default: ipv4
     #[arg(long, value_parser = ["ipv4", "ipv6", "all"])]
     family: Option<String>,
-    /// A DHCPv6 option, for a class of both families; several are allowed
+    /// A DHCPv6 option, for a class of both families. Can be repeated
     #[arg(long = "option6", value_name = "NAME=VALUE")]
     options6: Vec<String>,
     /// The valid lifetime for DHCPv6, for a class of both families
     #[arg(long, value_name = "TIME")]
     lease6: Option<String>,
-    /// Whether its clients get no answer
+    /// Whether its clients are ignored
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     ignore: Option<bool>,
-    /// The most addresses that its clients have together
+    /// Maximum number of addresses for all its clients together
     #[arg(long, value_name = "NUMBER")]
     addresses: Option<String>,
-    /// The most IPv6 addresses that its clients have together
+    /// Maximum number of IPv6 addresses for all its clients together
     #[arg(long, value_name = "NUMBER")]
     addresses6: Option<String>,
-    /// The most delegated prefixes that its clients have together
+    /// Maximum number of delegated prefixes for all its clients together
     #[arg(long, value_name = "NUMBER")]
     prefixes: Option<String>,
-    /// Put it before this class. Default: it keeps its place, and a new one comes last
+    /// Place it before this class. Default: an existing class keeps its position, and a new one
+    /// comes last
     #[arg(long, value_name = "NAME")]
     before: Option<String>,
     #[command(flatten)]

@@ -13,13 +13,13 @@ use std::io;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Set an option for all subnets
+    /// Set a global option
     Set(SetArguments),
-    /// Show an option for all subnets as JSON
+    /// Show a global option as JSON
     Show(ShowArguments),
-    /// List the options for all subnets
+    /// List the global options
     List(ListArguments),
-    /// Remove an option for all subnets
+    /// Remove a global option
     Remove(RemoveArguments),
 }
 

@@ -16,13 +16,13 @@ use std::io;
 pub(crate) enum Command {
     /// Add a pool to a subnet
     Add(AddArguments),
-    /// Change a pool. Other values stay, and `""` removes a value
+    /// Change a pool. Other values are kept, and `""` removes a value
     Set(SetArguments),
     /// Show a pool as JSON
     Show(ShowArguments),
     /// List the pools of a subnet
     List(ListArguments),
-    /// Remove a pool. Its leases end
+    /// Remove a pool. Its leases are not renewed
     Remove(RemoveArguments),
 }
 
@@ -38,10 +38,10 @@ struct PoolArguments {
 pub(crate) struct AddArguments {
     #[command(flatten)]
     pool: PoolArguments,
-    /// Only clients of this class get its addresses; several are allowed
+    /// Restrict the pool to this class. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
-    /// Addresses in it that nobody gets; several are allowed
+    /// Addresses to exclude from the pool. Can be repeated
     #[arg(long, value_name = "RANGE")]
     exclude: Vec<String>,
     #[command(flatten)]
@@ -52,7 +52,7 @@ pub(crate) struct AddArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
-    /// Other addresses, such as a wider range
+    /// A new range, such as a wider one
     #[arg(long = "range", value_name = "RANGE")]
     new_range: Option<String>,
     #[command(flatten)]

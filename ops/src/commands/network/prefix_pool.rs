@@ -12,7 +12,7 @@ use std::io;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Add a prefix pool. `subnet set --prefix-pool` then gives it to a subnet
+    /// Add a prefix pool. Attach it to a subnet with `subnet set --prefix-pool`
     Add {
         /// The name of the pool
         name: String,
@@ -24,14 +24,14 @@ pub(crate) enum Command {
         #[command(flatten)]
         values: ValueArguments,
     },
-    /// Change a prefix pool. Other values stay, and `""` removes a value
+    /// Change a prefix pool. Other values are kept, and `""` removes a value
     Set {
         /// The name of the pool
         name: String,
-        /// Another prefix, such as a shorter one
+        /// A new prefix, such as a shorter one
         #[arg(long)]
         prefix: Option<String>,
-        /// Another delegated length. All leases of the pool end
+        /// A new delegated length. The pool's current leases are not renewed
         #[arg(long)]
         length: Option<u8>,
         #[command(flatten)]
@@ -44,14 +44,14 @@ pub(crate) enum Command {
         #[command(flatten)]
         target: AdminTarget,
     },
-    /// List prefix pools, and how full they are
+    /// List prefix pools and their utilization
     List {
         #[command(flatten)]
         output: Output,
         #[command(flatten)]
         target: AdminTarget,
     },
-    /// Remove a prefix pool. Its leases end
+    /// Remove a prefix pool. Its leases are not renewed
     Remove {
         /// The name of the pool
         name: String,
@@ -65,22 +65,23 @@ pub(crate) struct ValueArguments {
     /// The name of its VPN
     #[arg(long)]
     vpn: Option<String>,
-    /// A part that is delegated only by reservation; several are allowed
+    /// A part that is delegated only by reservation. Can be repeated
     #[arg(long, value_name = "PREFIX")]
     exclude: Vec<String>,
-    /// The number of the /64 in each delegated prefix that is for the client's link (RFC 6603)
+    /// The number of the /64 in each delegated prefix that is excluded for the client's link (RFC
+    /// 6603)
     #[arg(long, value_name = "NUMBER")]
     link_subnet: Option<String>,
-    /// Only clients of this class get its prefixes; several are allowed
+    /// Restrict the pool to this class. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
     /// The valid lifetime, such as 30d
     #[arg(long, value_name = "TIME")]
     lease: Option<String>,
-    /// A DHCPv6 option, such as aftr-name=aftr.example.net; several are allowed
+    /// A DHCPv6 option, such as aftr-name=aftr.example.net. Can be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
-    /// A label whose tokens may use the pool; several are allowed
+    /// A label whose tokens may use the pool. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
     #[command(flatten)]

@@ -17,13 +17,13 @@ use std::io;
 pub(crate) enum Command {
     /// Add a subnet
     Add(AddArguments),
-    /// Change a subnet. Other values stay, and `""` removes a value
+    /// Change a subnet. Other values are kept, and `""` removes a value
     Set(SetArguments),
     /// Show a subnet as JSON
     Show(ShowArguments),
-    /// List subnets, and how full they are
+    /// List subnets and their utilization
     List(ListArguments),
-    /// Remove a subnet. Its leases end
+    /// Remove a subnet. Its leases are not renewed
     Remove(RemoveArguments),
 }
 
@@ -35,14 +35,14 @@ pub(super) struct SubnetArguments {
     /// The name of its VPN in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// The family of a subnet that is given by its name. Default: ipv4
+    /// The address family, if the subnet is specified by name. Default: ipv4
     #[arg(long, value_name = "ipv4|ipv6", value_parser = one_family)]
     family: Option<Family>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct AddArguments {
-    /// Its addresses, such as 10.30.0.0/24 or 2001:db8:30::/64
+    /// The subnet prefix, such as 10.30.0.0/24 or 2001:db8:30::/64
     prefix: String,
     /// The name of its VPN
     #[arg(long)]
@@ -57,7 +57,7 @@ pub(crate) struct AddArguments {
 pub(crate) struct SetArguments {
     #[command(flatten)]
     subnet: SubnetArguments,
-    /// Another prefix, such as a shorter one
+    /// A new prefix, such as a shorter one
     #[arg(long)]
     prefix: Option<String>,
     #[command(flatten)]
@@ -68,33 +68,33 @@ pub(crate) struct SetArguments {
 
 #[derive(Debug, Args)]
 struct ValueArguments {
-    /// Addresses for clients, such as 10.30.0.50-10.30.0.250; several are allowed
+    /// Addresses for clients, such as 10.30.0.50-10.30.0.250. Can be repeated
     #[arg(long = "pool", value_name = "RANGE")]
     pools: Vec<String>,
-    /// Addresses in the pools that nobody gets; several are allowed
+    /// Addresses to exclude from the pools. Can be repeated
     #[arg(long, value_name = "RANGE")]
     exclude: Vec<String>,
-    /// IPv6: a pool of delegated prefixes; several are allowed
+    /// IPv6: a pool of delegated prefixes. Can be repeated
     #[arg(long = "prefix-pool", value_name = "NAME")]
     prefix_pools: Vec<String>,
     #[command(flatten)]
     reply: ReplyArguments,
-    /// Its name for people
+    /// A display name
     #[arg(long)]
     name: Option<String>,
-    /// A text for people
+    /// A free-form note
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// The number of its VLAN, for people
+    /// Its VLAN ID, for information only
     #[arg(long, value_name = "NUMBER")]
     vlan: Option<String>,
-    /// A label; several are allowed
+    /// A label. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
-    /// The link that it shares with other subnets
+    /// The shared network that it belongs to
     #[arg(long, value_name = "NAME")]
     network: Option<String>,
-    /// A relay agent outside the prefix that selects it; several are allowed
+    /// The address of a relay agent outside the prefix that selects this subnet. Can be repeated
     #[arg(long = "relay", value_name = "ADDRESS")]
     relays: Vec<String>,
 }
@@ -193,8 +193,8 @@ impl ValueArguments {
         // Its rules would be lost, and with them the limit to some classes.
         if let Some(pool) = entry.pool.first().filter(|_| !self.pools.is_empty()) {
             bail!(
-                "--pool replaces all pools, but {} has a table of its own; change them one by one \
-                 with `leasehold pool`",
+                "--pool replaces all pools, but {} has its own settings; change the pools \
+                 individually with `leasehold pool`",
                 pool.range
             );
         }

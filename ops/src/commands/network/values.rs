@@ -9,14 +9,14 @@ use std::str::FromStr;
 /// What subnets, pools and classes tell their clients.
 #[derive(Debug, Args)]
 pub(super) struct ReplyArguments {
-    /// A router; several are allowed
+    /// A router. Can be repeated
     #[arg(long = "router", value_name = "ADDRESS", value_delimiter = ',')]
     routers: Vec<String>,
-    /// A name server; several are allowed
+    /// A DNS server. Can be repeated
     #[arg(long = "dns", value_name = "ADDRESS", value_delimiter = ',')]
     name_servers: Vec<String>,
-    /// An option with the name and value of network.toml, such as domain-name=example.net or
-    /// ntp-servers=["10.0.0.1"]; several are allowed
+    /// An option as in network.toml, such as domain-name=example.net or ntp-servers=["10.0.0.1"].
+    /// Can be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
     /// The lease time, such as 12h. For IPv6 it is the valid lifetime
@@ -42,7 +42,7 @@ impl ReplyArguments {
             bail!("--router: IPv6 clients learn their routers from router advertisements");
         }
         if family == Family::Ipv6 && self.next_server.is_some() {
-            bail!("--next-server: for IPv6, write the server into the URL of --boot-file");
+            bail!("--next-server: for IPv6, put the server in the URL of --boot-file");
         }
         let name_servers = family.pick("domain-name-servers", "dns-servers");
         for (name, given) in [("routers", &self.routers), (name_servers, &self.name_servers)] {
@@ -112,7 +112,7 @@ pub(super) fn set_number<T: FromStr>(
 pub(crate) fn set_options(options: &mut Keys, given: &[String]) -> Result<()> {
     for option in given {
         let Some((name, value)) = option.split_once('=') else {
-            bail!("--option: `{option}` has no value; write for example domain-name=example.net");
+            bail!("--option: `{option}` has no value; for example, domain-name=example.net");
         };
         set_key(options, name, (!value.is_empty()).then(|| option_value(value)).transpose()?);
     }
@@ -125,7 +125,9 @@ pub(super) fn option_value(text: &str) -> Result<Value> {
     match serde_json::from_str(text).ok().or_else(toml) {
         Some(value) => Ok(value),
         None if text.starts_with('{') && text.contains('=') => {
-            bail!("`{text}` is no table; write for example {{ value = \"x\", send = \"always\" }}")
+            bail!(
+                "`{text}` is not a TOML table; for example, {{ value = \"x\", send = \"always\" }}"
+            )
         }
         None => Ok(text.into()),
     }

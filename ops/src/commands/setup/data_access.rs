@@ -23,12 +23,12 @@ pub(super) fn drop_in(data: &Path) -> Result<Option<String>> {
     let refused = |reason| format!("the data directory cannot be {}: {reason}", data.display());
     if let Some(folder) = UNUSABLE.into_iter().find(|folder| data.starts_with(folder)) {
         bail!(refused(format!(
-            "the service keeps nothing in {folder}; choose one in /srv or /var/lib"
+            "the service cannot store data in {folder}; choose a directory in /srv or /var/lib"
         )));
     }
     let is_plain = |text: &&str| !text.contains(|it: char| it.is_control() || "\"\\%".contains(it));
     let Some(text) = data.to_str().filter(is_plain).filter(|_| data.is_absolute()) else {
-        bail!(refused("write a path that begins with / and has no \", \\ or %".to_owned()));
+        bail!(refused("use an absolute path without \", \\ or %".to_owned()));
     };
     Ok(Some(format!(
         "# Written by `leasehold setup`, for `data_dir` in member.toml.\n\
@@ -78,8 +78,8 @@ mod tests {
         };
         check("/var/lib/leasehold/a", "nothing");
         check("/srv/our leases", "ReadWritePaths=\"/srv/our leases\"\n");
-        check("/home/a/leases", "keeps nothing in /home");
-        check("leases", "begins with /");
-        check("/srv/a\nUser=root", "begins with /");
+        check("/home/a/leases", "cannot store data in /home");
+        check("leases", "absolute path");
+        check("/srv/a\nUser=root", "absolute path");
     }
 }

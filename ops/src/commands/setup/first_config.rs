@@ -61,12 +61,13 @@ pub(crate) fn member_toml(
     let role = if links.interface().is_some() { Role::Server } else { Role::Witness }.as_str();
     let line = |setting: String, comment: &str| format!("{setting:<33} # {comment}\n");
     let mut text = format!(
-        "# What belongs to this member. Made by `leasehold setup`; all keys: {SAMPLES}/member.toml\n\
-         # After a change: `leasehold config check --member FILE`, then `systemctl restart leasehold`\n\n\
-         [member]\n"
+        "# Settings of this member. Created by `leasehold setup`; all keys: \
+         {SAMPLES}/member.toml\n\
+         # After a change: `leasehold config check --member FILE`, then `systemctl restart \
+         leasehold`\n\n[member]\n"
     );
     if let Some(id) = id {
-        text += &line(format!("id = {id}"), "unique in the cluster, never used again");
+        text += &line(format!("id = {id}"), "unique in the cluster, never reused");
     }
     if !name.is_empty() {
         text += &format!("name = {name:?}\n");
@@ -75,23 +76,23 @@ pub(crate) fn member_toml(
     if let Some(ClientLink { interface, address, .. }) = &links.ipv4 {
         text += "[dhcp]\n";
         let interfaces = format!("interfaces = [\"{interface}\"]");
-        text += &line(interfaces, "links whose clients this server answers");
+        text += &line(interfaces, "directly attached links to serve");
         let listen = format!("listen = [\"{address}:{BOOTP_PORT_SERVER}\"]");
-        text += &line(listen, "messages of relay agents, and renewals");
+        text += &line(listen, "for relay agents and renewals");
         text += &format!("server_id = \"{address}\"\n\n");
     }
     text.extend(links.ipv6.iter().map(|link| link.member_section()));
     let peer = SocketAddr::new(peer, PEER_PORT);
     text += &format!("[peer]\n{}\n", line(format!("listen = \"{peer}\""), "for the other members"));
     let (address, comment) = match (admin.open_console, peer.is_ipv4()) {
-        (false, _) => ("127.0.0.1", "\"0.0.0.0:6780\": also for other machines"),
+        (false, _) => ("127.0.0.1", "\"0.0.0.0:6780\" allows remote access"),
         (true, true) => ("0.0.0.0", "console and API, with TLS"),
         (true, false) => ("[::]", "console and API, with TLS"),
     };
     text += &format!("[admin]\n{}", line(format!("listen = \"{address}:6780\""), comment));
     if !admin.ca_name.is_empty() {
         text +=
-            &line(format!("ca_names = {:?}", admin.ca_name), "read when the cluster is founded");
+            &line(format!("ca_names = {:?}", admin.ca_name), "read when the cluster is created");
     }
     text
 }

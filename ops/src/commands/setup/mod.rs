@@ -49,8 +49,7 @@ const LOG_LINES: &str = "5";
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// The interface whose clients get addresses, such as eth1. Default: the only one with an
-    /// address
+    /// The interface that faces the clients, such as eth1. Default: the only one with an address
     interface: Option<String>,
     /// Serve DHCPv4, DHCPv6 or both. Default: those of the cluster that it joins or restores;
     /// otherwise ipv4, or ipv6 if the interface has no IPv4 address
@@ -59,22 +58,23 @@ pub(crate) struct Arguments {
     /// Join the cluster of this member. Reads the token from standard input. Default: a new cluster
     #[arg(long, value_name = "HOST[:PORT]")]
     join: Option<String>,
-    /// Number of this member, which no other member has or had. Default: the cluster chooses
+    /// The id of this member, which must never have been used. Default: chosen by the cluster
     #[arg(long, value_name = "ID")]
     id: Option<NonZeroU32>,
-    /// Go on from this file of `cluster backup`, because no member is left
+    /// Restore from this backup file, when no member is left
     #[arg(long, value_name = "FILE", conflicts_with = "join")]
     restore: Option<PathBuf>,
-    /// File with the password of the backup. Default: ask on the terminal if it has one
+    /// File that contains the backup's password. Default: prompt if the backup is encrypted
     #[arg(long, value_name = "FILE", requires = "restore")]
     password_file: Option<PathBuf>,
-    /// Renew leases as the backup has them; right only if no client gave up its lease since
+    /// Renew the leases in the backup. Safe only if no client has released its lease since
     #[arg(long, requires = "restore")]
     renew_known_leases: bool,
-    /// Serve all clients at once after the restore, as after `cluster resume`
+    /// Serve all clients immediately after the restore, as after `cluster resume`
     #[arg(long, requires = "restore")]
     resume: bool,
-    /// Only store and vote, so that a pair has a majority without one of its servers
+    /// Set up a witness, which only votes and stores data, so that a pair keeps its quorum when a
+    /// server fails
     #[arg(long, requires = "join", conflicts_with = "interface")]
     witness: bool,
     #[command(flatten)]
@@ -85,7 +85,7 @@ pub(crate) struct Arguments {
     /// Data directory of the new member
     #[arg(long, value_name = "DIR", default_value = DATA_DIR)]
     data: PathBuf,
-    /// Create a new cluster even if members of an existing one are calling this machine
+    /// Create a new cluster even if members of an existing one are connecting to this machine
     #[arg(long, conflicts_with_all = ["join", "restore"])]
     force: bool,
     /// Do not ask for confirmation
@@ -99,7 +99,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let path = &arguments.config;
     let had_config = path.exists();
     if had_config {
-        println!("{}: is there already, and stays as it is", path.display());
+        println!("{}: already exists, and was left unchanged", path.display());
     } else {
         if is_for_service(arguments) {
             data_access::drop_in(&arguments.data)?;
@@ -132,7 +132,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let api = start(arguments, &config)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     match (cluster.cluster, join) {
-        (Some(name), _) => println!("{} is in cluster {name} already", config.name),
+        (Some(name), _) => println!("{} is already in cluster {name}", config.name),
         (None, Some(peer)) => {
             let request =
                 Rejoin { peer, token: secret_input::from_stdin("join token")?, id: arguments.id };
@@ -168,11 +168,12 @@ fn check_admin(wanted: &AdminSettings, config: &MemberConfig) -> Result<()> {
     let restart = "under [admin], run `systemctl restart leasehold`, and repeat this command";
     if wanted.open_console && listen.ip().is_loopback() {
         let any = if config.peer.ip().is_ipv4() { "0.0.0.0" } else { "[::]" };
-        bail!("--open-console: write listen = \"{any}:{}\" {restart}", listen.port());
+        bail!("--open-console: set listen = \"{any}:{}\" {restart}", listen.port());
     }
     if !names.is_empty() && CaNames::of(names.clone()) != config.admin.ca_names {
         bail!(
-            "--ca-name: counts only before the cluster is founded; write ca_names = {names:?} {restart}"
+            "--ca-name: applies only before the cluster is created; set ca_names = {names:?} \
+             {restart}"
         );
     }
     Ok(())
@@ -187,8 +188,8 @@ fn check_family(wanted: Option<Family>, config: &MemberConfig) -> Result<()> {
         _ => return Ok(()),
     };
     bail!(
-        "--family: add {missing} and run `systemctl restart leasehold`; then `leasehold subnet add` \
-         gives clients their addresses"
+        "--family: add {missing} and run `systemctl restart leasehold`; then add a subnet with \
+         `leasehold subnet add`"
     )
 }
 
@@ -252,7 +253,7 @@ fn create_readable(folder: &Path) -> std::io::Result<()> {
 
 /// Returns the address from which this machine reaches a member.
 fn own_address_towards(member: &str) -> Result<IpAddr> {
-    let unreachable = || format!("--join: cannot find a way to {member}");
+    let unreachable = || format!("--join: no route to {member}");
     let address = member.to_socket_addrs().with_context(unreachable)?.next();
     let address = address.with_context(unreachable)?;
     let any: IpAddr = match address.is_ipv4() {
@@ -274,7 +275,7 @@ fn confirm_clients(
     let (interface, mut plans, mut others) = (&interfaces[name], Vec::new(), Vec::new());
     println!("Looking for other DHCP servers on {name} ...");
     // Any bits of a random number are random, too.
-    let xid = SystemClock.draw().context("the system has no random numbers")? as u32;
+    let xid = SystemClock.draw().context("cannot get random numbers from the system")? as u32;
     let cannot_send =
         || format!("cannot send on {name}; run this as root, and check that the interface is up");
     if let Some(link) = &links.ipv4 {
@@ -289,9 +290,13 @@ fn confirm_clients(
         plans.push(link.plan(&links::resolver().0));
         match other_servers::find6(interface, xid) {
             Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => plans.push(
-                "A DHCPv6 client of this machine has port 546, so other DHCPv6 servers were not looked for.".to_owned(),
+                "Skipped the check for other DHCPv6 servers, because a DHCPv6 client on this \
+                 machine is using port 546."
+                    .to_owned(),
             ),
-            found => others.extend(found.with_context(cannot_send)?.iter().map(ToString::to_string)),
+            found => {
+                others.extend(found.with_context(cannot_send)?.iter().map(ToString::to_string))
+            }
         }
     }
     let mut text = plans.join("\n");
@@ -299,14 +304,14 @@ fn confirm_clients(
         let others = others.join(" and ");
         if yes {
             bail!(
-                "{others} answers DHCP clients on {name} already; switch that server off first. If \
+                "{others} is already answering DHCP clients on {name}; stop that server first. If \
                  it is a Leasehold server, join its cluster with --join instead"
             );
         }
         text.push_str(&format!(
-            "\nWARNING: {others} ANSWERS DHCP CLIENTS ON {name} ALREADY. Switch that server off first, \
-             or clients get addresses of\nboth. `leasehold import` can take its configuration and \
-             leases over."
+            "\nWARNING: {others} IS ALREADY ANSWERING DHCP CLIENTS ON {name}. Stop that server \
+             first, or clients will get addresses from\n\
+             both. `leasehold import` can migrate its configuration and leases."
         ));
     }
     if yes {
@@ -319,18 +324,18 @@ fn confirm_clients(
 fn plan(link: &ClientLink, settings: &ClientSettings, pools: &[AddressRange]) -> String {
     let name_servers: Vec<String> = settings.name_servers.iter().map(Ipv4Addr::to_string).collect();
     let name_servers = match name_servers.is_empty() {
-        true => "none, so that they cannot look up names".to_owned(),
+        true => "none, so clients cannot resolve names".to_owned(),
         false => name_servers.join(", "),
     };
     let router = match settings.router {
         Some(router) => router.to_string(),
-        None => "none, so that they reach only this link".to_owned(),
+        None => "none, so clients can reach only this link".to_owned(),
     };
     let pools: Vec<String> = pools.iter().map(AddressRange::to_string).collect();
     format!(
-        "Clients on {} get\n  an address   {}\n  router       {router}\n  name servers {name_servers}\n\
-         Check that no machine uses one of these addresses already. `leasehold config` changes all \
-         of this later.",
+        "Clients on {} get\n  an address   {}\n  router       {router}\n  name servers \
+         {name_servers}\nCheck that none of these addresses is already in use. You can change \
+         these settings later with `leasehold config`.",
         link.interface,
         pools.join(", "),
     )
@@ -345,8 +350,8 @@ fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
     let path = arguments.config.display();
     if !is_for_service(arguments) {
         bail!(
-            "the member does not run, and systemd does not start it here. Start `leasehold serve \
-             --config {path}`, then repeat this command: it continues from there"
+            "the member is not running, and systemd is not available to start it. Start \
+             `leasehold serve --config {path}`, then repeat this command to continue"
         );
     }
     let started = Command::new("systemctl").args(["enable", "--now", SERVICE]).status();
@@ -356,7 +361,7 @@ fn start(arguments: &Arguments, config: &MemberConfig) -> Result<AdminClient> {
             .output();
         let log = log.map(|log| String::from_utf8_lossy(&log.stdout).into_owned());
         bail!(
-            "the service does not start. Correct what its log says, and repeat this command:\n{}",
+            "the service failed to start. Fix the problem in its log, and repeat this command:\n{}",
             log.unwrap_or_default().trim_end()
         );
     }
@@ -406,7 +411,7 @@ fn not_serving(config: &MemberConfig, cluster: &Cluster) -> String {
         return format!("{name} serves no clients: {shown}. {}", advice.unwrap_or_default());
     }
     format!(
-        "cluster {} continues without {name}, which was lost or removed. To bring it back, get a \
+        "cluster {} is running without {name}, which was lost or removed. To add it again, get a \
          token with `leasehold cluster token` on a server. Then, on this machine:\n\
          \x20 leasehold cluster rejoin --peer SERVER:6747",
         cluster.cluster.as_deref().unwrap_or_default(),
@@ -444,15 +449,16 @@ fn apply_network(
 fn result(config: &MemberConfig, cluster: &Cluster) -> String {
     let name = &config.name;
     let (protocols, interfaces, hint) = match (&config.dhcp, &config.dhcp6) {
-        (None, None) => return format!("{name} votes and stores"),
+        (None, None) => return format!("{name} is running as a witness"),
         (Some(dhcp), None) => ("DHCP", &dhcp.interfaces, ""),
         (None, Some(dhcp6)) => ("DHCPv6", &dhcp6.interfaces, "; add --family ipv6"),
         (Some(dhcp), Some(_)) => ("DHCP and DHCPv6", &dhcp.interfaces, "; add --family all"),
     };
     let mut text = format!(
         "{name} answers {protocols} clients on {}\n\
-         next:  leasehold lease list      who has which address{hint}\n\
-         \x20      leasehold config show     what clients get; change it with `leasehold config apply`",
+         next:  leasehold lease list      list the leases{hint}\n\
+         \x20      leasehold config show     show the configuration; change it with `leasehold \
+         config apply`",
         interfaces.join(", ")
     );
     if !config.admin.listen.ip().is_loopback() {
@@ -463,8 +469,8 @@ fn result(config: &MemberConfig, cluster: &Cluster) -> String {
         ));
     }
     let next = match cluster.members.len() {
-        1 => "a second server, so that clients notice nothing if this one fails",
-        2 => "a witness, so that the other server serves in full if one fails",
+        1 => "a second server, for failover",
+        2 => "a witness, so that the cluster keeps its quorum if a server fails",
         _ => return text,
     };
     text.push_str(&format!("\n       leasehold cluster token   for {next}"));
@@ -496,9 +502,9 @@ mod tests {
             let text = not_serving(&config, &cluster);
             assert!(parts.iter().all(|part| text.contains(part)), "{text}");
         };
-        let advice = "dhcp-a serves no clients: no quorum. The member has had no contact";
+        let advice = "dhcp-a serves no clients: no quorum. The server has been without a quorum for too long to grant more leases. Start or reconnect another member. If";
         check(SilentReason::NoQuorum, false, &[advice]);
-        let steps = ["cluster office continues without dhcp-a", "leasehold cluster rejoin"];
+        let steps = ["cluster office is running without dhcp-a", "leasehold cluster rejoin"];
         check(SilentReason::Replaced, true, &steps);
     }
 
@@ -507,6 +513,6 @@ mod tests {
         let own = own_address_towards("127.0.0.1:6747").expect("there is loopback");
         assert_eq!(own, IpAddr::from([127, 0, 0, 1]));
         let error = own_address_towards("nowhere.invalid:1").expect_err("there is none");
-        assert_eq!(error.to_string(), "--join: cannot find a way to nowhere.invalid:1");
+        assert_eq!(error.to_string(), "--join: no route to nowhere.invalid:1");
     }
 }

@@ -89,7 +89,7 @@ pub struct PastUnreadable {
 
 impl fmt::Display for PastUnreadable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the state as it was cannot be read: {}", self.reason)
+        write!(f, "cannot read the database snapshot: {}", self.reason)
     }
 }
 

@@ -512,53 +512,56 @@ impl std::fmt::Display for Refusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Refusal::NotServer => "the sender is not a server of this cluster",
-            Refusal::StaleSession => "the sender was isolated or restarted since",
-            Refusal::NoPool => "the address is in no pool and not reserved",
+            Refusal::StaleSession => "the sender has since been isolated or restarted",
+            Refusal::NoPool => "the address is neither in a pool nor reserved",
             Refusal::HeldByAnother => "another client holds the address",
-            Refusal::NotYetFree => "the address was another client's and is not free yet",
+            Refusal::NotYetFree => {
+                "the address was recently used by another client and is not free yet"
+            }
             Refusal::ReservedForAnother => "the address is reserved for another client",
             Refusal::NotOwner => "the address belongs to another server",
-            Refusal::Disowned => "the address is moving from one owner to another",
-            Refusal::Declined => "the address is in quarantine after a decline",
+            Refusal::Disowned => "the address is being transferred between servers",
+            Refusal::Declined => "the address is quarantined after a decline",
             Refusal::NoSuchBinding => "the client does not hold this address",
-            Refusal::PromisedSince => "the address was promised to the client again since",
+            Refusal::PromisedSince => "the client has since acquired the address again",
             Refusal::MemberIdUsed => "the member id is or was in use",
             Refusal::NoSuchMember => "there is no such member",
             Refusal::LastServer => {
-                "it is the last server that serves: nobody else could answer its clients"
+                "it is the last active server, so no other server could answer its clients"
             }
-            Refusal::RevisionChanged => "the configuration was changed by somebody else meanwhile",
-            Refusal::BadBuckets => "the bucket map names somebody who is not a server",
-            Refusal::NotSettled => "not every server knows yet that the address was given up",
-            Refusal::MergeGap => "an earlier record of the journal is not merged yet",
+            Refusal::RevisionChanged => "the configuration was changed concurrently",
+            Refusal::BadBuckets => "the bucket map includes a member that is not a server",
+            Refusal::NotSettled => "not all servers have confirmed the release of the address yet",
+            Refusal::MergeGap => "an earlier journal record has not been merged yet",
             Refusal::EpochChanged => "another epoch has begun",
-            Refusal::NotWhileIsolated => {
-                "without a quorum it is not known whether it may be promised"
+            Refusal::NotWhileIsolated => "this change requires a quorum",
+            Refusal::NoAuthority => {
+                "the time limit for granting leases without a quorum has expired"
             }
-            Refusal::NoAuthority => "the authority to promise without a quorum has run out",
             Refusal::UnseenPromises => {
-                "promises may exist that were never seen here, and they are waited for"
+                "the address is held, because it may have a lease that this cluster does not know"
             }
             Refusal::ServerMissing => {
-                "a server has no contact and could promise the same addresses; start or remove it first"
+                "an unreachable server could assign the same addresses; start or remove it first"
             }
-            Refusal::HostChanged => "the host was changed or removed by somebody else meanwhile",
-            Refusal::HostExists => "there is a host with this name already",
+            Refusal::HostChanged => "the host was changed or removed concurrently",
+            Refusal::HostExists => "a host with this name already exists",
             Refusal::HostKeyTaken => {
-                "another host, or a reservation in network.toml, has one of the keys"
+                "another host, or a reservation in network.toml, has one of the same identifiers"
             }
             Refusal::HostAddressTaken => {
-                "an address would be reserved for a host and for somebody else"
+                "an address would be reserved both for a host and for another client"
             }
-            Refusal::TokenExists => "there is a token with this name already",
+            Refusal::TokenExists => "a token with this name already exists",
             Refusal::TooManyTokens => "the cluster would have too many tokens; remove some",
-            Refusal::TokenRemovedSince => "tokens were removed meanwhile; try again",
+            Refusal::TokenRemovedSince => "tokens were removed concurrently; try again",
             Refusal::WrongKey => "the IPv6 lease does not belong to this pool or prefix length",
             Refusal::SharedKey => {
                 "two reserved IPv6 addresses of one /64 have the same hash; change the new one"
             }
             Refusal::Overlaps => {
-                "an IPv6 address or prefix overlaps a pool, reservation or lease of another length"
+                "an IPv6 address or prefix overlaps a pool, reservation or lease of a different \
+                 length"
             }
             Refusal::VpnNumberTaken => "the hash of a new VPN's name is in use; rename the VPN",
         })

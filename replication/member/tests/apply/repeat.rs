@@ -38,7 +38,7 @@ fn a_repeat_ends_before_the_committed_lease() {
     cluster.now += 495;
     assert_eq!(decide(&cluster, 1, true, level(&cluster)), BeyondRate::Propose, "in the margin");
     cluster.now += 5;
-    assert_eq!(decide(&cluster, 1, true, level(&cluster)), BeyondRate::Drop, "it is over");
+    assert_eq!(decide(&cluster, 1, true, level(&cluster)), BeyondRate::Drop, "it has expired");
 }
 
 // proves [AV-Q10]

@@ -135,11 +135,11 @@ impl LeaderRequest {
 
     pub(crate) fn what(&self) -> &'static str {
         match self {
-            LeaderRequest::Admit(_) => "taking in the member",
+            LeaderRequest::Admit(_) => "adding the member",
             LeaderRequest::Remove(_) => "removing the member",
-            LeaderRequest::Transfer(_) => "handing over the leadership",
+            LeaderRequest::Transfer(_) => "transferring the leadership",
             LeaderRequest::Drain(_) => "draining the member",
-            LeaderRequest::Undrain(_) => "bringing the member back",
+            LeaderRequest::Undrain(_) => "undraining the member",
             LeaderRequest::Move(..) => "changing the address of the member",
             LeaderRequest::AddFormer(..) => "recording the former member",
         }

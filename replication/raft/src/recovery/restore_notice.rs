@@ -83,7 +83,7 @@ impl Notice {
 /// The text makes the signature useless for anything else.
 fn signed_octets(lineage: Lineage) -> Bytes {
     codec::encode(|writer| {
-        writer.text("the cluster was restored and goes on in this lineage");
+        writer.text("the cluster was restored from a backup");
         lineage.write(writer);
     })
 }
@@ -167,11 +167,11 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Some(Ordering::Less) => {}
         }
         if !self.identity.is_key_of_server(*writer, key) {
-            return Err(format!("member {writer}, which wrote the backup, is no server here"));
+            return Err(format!("member {writer}, which took the backup, is not a server here"));
         }
         match is_signed(key, &signed_octets(*lineage), signature) {
             true => Ok(Answer::Replaced),
-            false => Err("the signature is wrong".to_owned()),
+            false => Err("the signature is invalid".to_owned()),
         }
     }
 }

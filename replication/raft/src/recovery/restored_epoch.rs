@@ -95,7 +95,7 @@ pub(super) struct Entries {
 impl Entries {
     pub(super) fn after(store: &impl StateMachineStore) -> Result<Entries, ReplicationError> {
         let Some(position) = store.mark().position else {
-            return Err(StorageError::Corrupt { what: "a backup of nothing" }.into());
+            return Err(StorageError::Corrupt { what: "an empty backup" }.into());
         };
         let last = codec::decode_log_id(position.into())?;
         // The new entries have a higher term than the last one of the backup.

@@ -407,7 +407,7 @@ fn an_address_that_cannot_be_bound_is_refused() {
     let port = taken.local_addr().expect("bound").port();
     let at = |ip| SocketAddrV4::new(ip, port);
     check(at(Ipv4Addr::LOCALHOST), &format!("cannot listen on 127.0.0.1:{port}"));
-    let not_unicast = "it is not a unicast address of one host";
+    let not_unicast = "it is not a unicast address";
     let any = at(Ipv4Addr::BROADCAST);
     check(any, &format!("cannot listen on {any}: {not_unicast}"));
     let first = Listeners::bind(&NetConfig {

@@ -86,16 +86,14 @@ fn problems_have_their_line_and_say_what_to_write() {
     };
     check(
         "",
-        "relay.toml:1: relay: missing section; write [relay] with servers = [\"192.0.2.1\"]\n\
-         relay.toml:1: interface: missing; write [[interface]] with name = \"eth1\" for each link \
-         with clients",
+        "relay.toml:1: relay: missing section; add [relay] with servers = [\"192.0.2.1\"]\n\
+         relay.toml:1: interface: missing; add an [[interface]] with name = \"eth1\" for each link with clients",
     );
     let text = SMALL.replace("192.0.2.1\"", "dhcp-a\"") + "gard = \"off\"\n";
     check(
         &text,
-        "relay.toml:3: relay.servers[0]: `dhcp-a` is not an IPv4 address; write for example \
-         \"192.0.2.1\" or \"192.0.2.1:1067\"\n\
-         relay.toml:7: interface[0].gard: unknown key; did you mean `guard`? known here: circuit_id, \
+        "relay.toml:3: relay.servers[0]: `dhcp-a` is not an IPv4 address; for example, \"192.0.2.1\" or \"192.0.2.1:1067\"\n\
+         relay.toml:7: interface[0].gard: unknown key; did you mean `guard`? valid keys: circuit_id, \
          gateway, guard, guard6, link_address, name, networks, prefixes_max, prefixes_per_client, \
          remote_id, slaac, trust_option_82, vpn",
     );
@@ -106,10 +104,8 @@ fn problems_have_their_line_and_say_what_to_write() {
     );
     check(
         &(SMALL.to_owned() + "networks = [\"10.9.0.1/24\"]\ncircuit_id = \"{vlan}\"\n"),
-        "relay.toml:5: interface[0]: sub0 has no VLAN number for {vlan} in its name; write \
-         circuit_id = \"{interface}\" here\n\
-         relay.toml:7: interface[0].networks[0]: `10.9.0.1/24` has bits after its length; write \
-         \"10.9.0.0/24\"",
+        "relay.toml:5: interface[0]: sub0 has no VLAN number in its name for {vlan}; set circuit_id = \"{interface}\" here\n\
+         relay.toml:7: interface[0].networks[0]: `10.9.0.1/24` has host bits set; use \"10.9.0.0/24\"",
     );
 }
 
@@ -133,9 +129,9 @@ fn each_family_is_guarded_only_if_it_has_servers() {
     let interface = &found.interfaces[0];
     assert_eq!((interface.guard, interface.ipv6.guard), (GuardMode::Off, GuardMode::Learn));
     for (text, expected) in [
-        (format!("{only6}guard = \"filter\""), "7: interface[0].guard: needs an IPv4 address"),
+        (format!("{only6}guard = \"filter\""), "7: interface[0].guard: requires an IPv4 address"),
         (format!("{SMALL}guard6 = \"filter\""), "7: interface[0].guard6: needs an IPv6 address"),
-        (format!("{only6}networks = [\"2001:db8::1/48\"]"), "write \"2001:db8::/48\""),
+        (format!("{only6}networks = [\"2001:db8::1/48\"]"), "use \"2001:db8::/48\""),
         (only6.replace("2001:db8::1", "fe80::1"), "`fe80::1` is not a global IPv6 address"),
     ] {
         let problem = settings("relay.toml", &text).expect_err("it is wrong").to_string();

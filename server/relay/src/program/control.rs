@@ -34,8 +34,7 @@ const CALLER_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest line in octets.
 const LINE_LEN_MAX: u64 = 1024;
 
-pub(crate) const TOO_MANY_QUERIES: &str =
-    "too many queries wait for the servers; try again in a minute\n";
+pub(crate) const TOO_MANY_QUERIES: &str = "too many queries are pending; try again in a minute\n";
 pub(crate) const NO_ANSWER: &str =
     "no answer; does the server permit leasequeries from this address?";
 
@@ -46,7 +45,7 @@ pub enum Family {
     Ipv4,
     /// IPv6 addresses and delegated prefixes
     Ipv6,
-    /// One after the other
+    /// Both families
     All,
 }
 
@@ -68,7 +67,7 @@ impl Cleared {
     /// The text is not hexadecimal.
     pub fn client(text: &str) -> Result<Cleared, String> {
         let duid = octets_of(&text.replace(':', "")).filter(|duid| !duid.is_empty());
-        duid.map(Cleared::Client).ok_or("write it like 00:03:00:01:02:00:00:00:00:01".to_owned())
+        duid.map(Cleared::Client).ok_or("for example, 00:03:00:01:02:00:00:00:00:01".to_owned())
     }
 }
 
@@ -158,7 +157,7 @@ async fn answer(device: &Rc<RefCell<Device>>, mut stream: UnixStream) -> std::io
     (&mut stream).take(LINE_LEN_MAX).read_to_string(&mut line).await?;
     let answer = match Command::parse(&line) {
         Some(command) => obey(device, &command).await,
-        None => format!("`{}` is no command\n", line.trim()),
+        None => format!("`{}` is not a command\n", line.trim()),
     };
     stream.write_all(answer.as_bytes()).await?;
     stream.shutdown().await
@@ -270,7 +269,7 @@ pub(crate) fn server_state<A>(health: &ServerHealth<A>, requestor: impl Display)
     match (health.is_silent, health.answered_at.is_some()) {
         (true, _) => "DOES NOT ANSWER".to_owned(),
         _ if health.ignores_queries() => {
-            format!("answers DHCP, but NO LEASEQUERY: permit those of {requestor}")
+            format!("answers DHCP, but NO LEASEQUERY: permit queries from {requestor}")
         }
         (false, true) => "answers".to_owned(),
         (false, false) => "has not answered yet".to_owned(),
@@ -289,14 +288,14 @@ pub(crate) fn guard_state(
     let cause: &str = match kernel_fault {
         _ if filtered == 0 => &format!("no interface has {key} = \"filter\""),
         Some(reason) => reason,
-        None if recovery.is_closing() => "the servers are being asked for the lost table",
+        None if recovery.is_closing() => "recovering the table from the servers",
         None if recovery.is_open() => "no server answers",
         None if filtered < all => {
             return format!("only subscribers pass on {filtered} of {all} interfaces{note}");
         }
         None => return format!("only subscribers pass{note}"),
     };
-    format!("OPEN, everybody passes: {cause}")
+    format!("OPEN, all packets pass: {cause}")
 }
 
 #[derive(Serialize)]

@@ -146,8 +146,8 @@ impl Device {
                 tracing::warn!(
                     event = "server_silent",
                     server = %health.server,
-                    "{} has not answered for 10 s; clients depend on the other servers, and \
-                     subscribers stay on line",
+                    "{} has not responded for 10 s; clients depend on the other servers, and \
+                     subscribers stay online",
                     health.server.ip()
                 );
             }
@@ -155,8 +155,8 @@ impl Device {
                 tracing::warn!(
                     event = "leasequeries_ignored",
                     server = %health.server,
-                    "{} answers DHCP, but no leasequery; permit those of {} there, or a lost table \
-                     cuts subscribers off until they ask by DHCP",
+                    "{} answers DHCP, but not leasequeries; permit queries from {} there, or a \
+                     lost table blocks subscribers until their next DHCP exchange",
                     health.server.ip(),
                     self.giaddr
                 );
@@ -362,7 +362,7 @@ impl Device {
                 tracing::error!(
                     event = "guard_refused",
                     reason,
-                    "the packets of everybody pass until the kernel takes the table"
+                    "all packets pass until the kernel accepts the table"
                 );
                 self.refused_by_kernel = Some(reason);
             }
@@ -370,7 +370,7 @@ impl Device {
             KernelNotice::Loaded => {
                 if self.refused_by_kernel.take().is_some() {
                     let who = if self.is_open() {
-                        "everybody still passes"
+                        "all packets still pass"
                     } else {
                         "only subscribers pass"
                     };
@@ -382,7 +382,7 @@ impl Device {
 
     /// Returns why the kernel does not filter. `None` if it does.
     pub(crate) fn kernel_fault(&self) -> Option<&str> {
-        let lacks = "nftables could not be reached at the start; see `guard_refused` in the log";
+        let lacks = "nftables was unavailable at startup; see `guard_refused` in the log";
         self.refused_by_kernel.as_deref().or(self.lacks_table.then_some(lacks))
     }
 
@@ -398,8 +398,8 @@ impl Device {
                 address = %address.ip,
                 passes = %mac_text(passes),
                 refused = %mac_text(refused),
-                "two servers name different clients for {}; the one with the later transaction \
-                 passes",
+                "two servers report different clients for {}; the one with the most recent \
+                 transaction is permitted",
                 address.ip
             ),
             OperatorReport::LeaseMoved { address, hardware, from, to } => tracing::info!(
@@ -408,12 +408,12 @@ impl Device {
                 mac = %mac_text(hardware),
                 from = from.map(|from| &self.settings.interface(from).name[..]),
                 to = self.settings.interface(*to).name,
-                "a client got its address again on another interface"
+                "a client has renewed its address on a different interface"
             ),
             OperatorReport::Opened => tracing::warn!(
                 event = "guard_opened",
-                "no server has answered since the start, and there was no table: the packets of \
-                 everybody pass"
+                "no server has responded since startup, and there was no saved table: all packets \
+                 pass"
             ),
             // Nothing is filtered yet. `guard_works_again` follows when the kernel has the table.
             OperatorReport::Closed if self.kernel_fault().is_some() => {}

@@ -151,7 +151,7 @@ async fn follow_changes<F: Protocol, D: Requestor<F>>(
         event = "changes_not_followed",
         %server,
         error,
-        "this server tells no changes by itself; it is asked about leases before they end"
+        "this server does not support active leasequery; leases are queried before they expire"
     );
 }
 
@@ -206,7 +206,8 @@ async fn fetch_all<F: Protocol, D: Requestor<F>>(
                         event = "bulk_leasequery_failed",
                         %server,
                         error,
-                        "this server does not send all leases; it is asked about single addresses"
+                        "this server does not answer bulk leasequery; addresses are queried \
+                         individually"
                     );
                     if states.failed.get() == states.servers_len {
                         device.borrow_mut().progress(Progress::NoBulkLeasequery);
@@ -256,7 +257,7 @@ async fn run_plan<F: Protocol>(
     match collected.reports.into_iter().next() {
         Some(ServerReport { error: Some(error), .. }) => Err(error.to_string()),
         Some(ServerReport { outcomes, .. }) => match outcomes.into_iter().next().flatten() {
-            Some(QueryOutcome::Refused(status)) => Err(format!("the server refuses: {status}")),
+            Some(QueryOutcome::Refused(status)) => Err(format!("the server refused: {status}")),
             _ => Ok(()),
         },
         None => Err("no server was asked".to_owned()),

@@ -61,7 +61,7 @@ pub(crate) fn update(device: &Rc<RefCell<Device>>) -> io::Result<()> {
                 tracing::warn!(
                     event = "interface_down",
                     interface = name,
-                    "no client there is served"
+                    "clients on this interface are not served"
                 );
             }
             SocketChange::None => {}
@@ -150,7 +150,7 @@ pub(crate) fn open_or_close<A: Copy + Eq>(
                 event = "interface_refused",
                 interface = name,
                 %error,
-                "no client there is served: {advice}"
+                "clients on this interface are not served: {advice}"
             );
             SocketChange::None
         }
@@ -168,7 +168,7 @@ fn answer_arp_for_others(interface: &str) {
                 event = "arp_setting_refused",
                 path,
                 %error,
-                "subscribers of {interface} do not reach those of other interfaces"
+                "subscribers on {interface} cannot reach subscribers on other interfaces"
             );
         }
     }

@@ -35,27 +35,27 @@ pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     describe_gauge!("leasehold_relay_subscribers", "Subscribers in the table, by state.");
     describe_counter!("leasehold_relay_messages_total", "DHCP messages that were relayed.");
     describe_counter!("leasehold_relay_dropped_total", "DHCP messages that were dropped.");
-    describe_counter!("leasehold_relay_asked_total", "Addresses that servers were asked about.");
+    describe_counter!("leasehold_relay_asked_total", "Addresses queried from the servers.");
     describe_counter!(
         "leasehold_relay_address_conflicts_total",
-        "Answers that named another client for an address in use."
+        "Leasequery replies that reported a different client for an address in use."
     );
     describe_counter!(
         "leasehold_relay_refused_packets_total",
-        "Packets that the source guard refused, or would refuse if it did not learn."
+        "Packets that the source guard dropped, or would have dropped in learn mode."
     );
     describe_gauge!(
         "leasehold_relay_server_silent",
-        "1 while a DHCP server gets messages and answers none."
+        "1 while a DHCP server is not responding to relayed messages."
     );
     describe_gauge!(
         "leasehold_relay_open",
-        "1 while the packets of everybody pass, because no server answers or the kernel refuses \
-         the table."
+        "1 while the source guard passes all packets, because no server responds or the kernel \
+         rejects the table."
     );
     describe_gauge!(
         "leasehold_relay_recovered",
-        "1 after a server has sent all leases since the start."
+        "1 once the complete lease table has been received since startup."
     );
     v6::metrics::describe();
     Ok(handle)

@@ -68,7 +68,7 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     let authenticator =
         settings.leasequery.secret.as_ref().map(secret::authenticator).transpose()?;
     let state_dir = StateDir::open(&settings.state_dir)?;
-    let found = server_link::interfaces().context("the system does not list its interfaces")?;
+    let found = server_link::interfaces().context("cannot list the network interfaces")?;
     let first = settings.interfaces.iter().find_map(|configured| found.get(&configured.name));
     let hardware = first.filter(|first| first.is_ethernet).map(|first| first.hardware);
     let (relay_id, is_new) = state_dir.relay_id(hardware)?;
@@ -77,8 +77,8 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         if settings.has_ipv4() { settings.source_port.unwrap_or(BOOTP_PORT_SERVER) } else { 0 };
     let server_socket = ServerSocket::bind(port).with_context(|| {
         format!(
-            "cannot use UDP port {port}: end other relay agents and DHCP servers on this machine, \
-             and run this program as root or with CAP_NET_BIND_SERVICE"
+            "cannot use UDP port {port}: stop other relay agents and DHCP servers on this \
+             machine, and run as root or with CAP_NET_BIND_SERVICE"
         )
     })?;
     let server_socket = Arc::new(server_socket);
@@ -117,7 +117,7 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
         tracing::warn!(event = "old_guard_stays", %error);
     }
     let device = Rc::new(RefCell::new(device));
-    links::update(&device).context("the system does not list its interfaces")?;
+    links::update(&device).context("cannot list the network interfaces")?;
     device.borrow_mut().load_kernel();
     let leases6 = ipv6.as_ref().map(|device| device.borrow().concentrator.leases.len());
     tracing::info!(event = "concentrator_started", subscribers = found_len, leases6, "relaying");
@@ -174,7 +174,7 @@ async fn run_locally(settings: Arc<ConcentratorSettings>) -> Result<()> {
     write_tables(&state_dir, tables);
     tracing::info!(
         event = "concentrator_ended",
-        "the kernel goes on to filter; subscribers stay on line"
+        "the kernel continues to filter; subscribers stay online"
     );
     Ok(())
 }
@@ -214,7 +214,7 @@ fn open_tables(
             tables.entry(vpn).or_insert(table).read()
         });
         let sources = sources.unwrap_or_else(|error| {
-            tracing::error!(event = "guard_refused", %error, "the packets of everybody pass");
+            tracing::error!(event = "guard_refused", %error, "all packets pass");
             Vec::new()
         });
         for source in sources {
@@ -312,7 +312,7 @@ fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
             device.carry_out();
         }
         ThreadNotice::TableDamaged(reason) => {
-            tracing::warn!(event = "guard_damaged", reason, "the kernel gets the table again");
+            tracing::warn!(event = "guard_damaged", reason, "reloading the table");
             device.borrow_mut().load_kernel();
         }
         ThreadNotice::Kernel(notice) => device.borrow_mut().take_kernel_notice(notice),
@@ -349,7 +349,7 @@ pub(crate) fn watch_kernel<A: Copy + Ord>(
         Err(error) => tracing::error!(
             event = "refused_packets_unknown",
             %error,
-            "a subscriber without a known lease must ask by DHCP"
+            "a subscriber without a known lease is blocked until its next DHCP exchange"
         ),
     }
     let sender = notify.clone();

@@ -13,10 +13,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 pub fn authenticator(file: &SecretFile) -> Result<Authenticator> {
     let place = format!("leasequery.secret_file: {}", file.path.display());
     let text = std::fs::read_to_string(&file.path).with_context(|| {
-        format!("{place}: cannot read it; the user of the service must be able to")
+        format!("{place}: cannot read the file; check that the service's user has permission")
     })?;
     let secret = parse(&text, file.id).with_context(|| {
-        format!("{place}: write the secret as text, or as pairs of digits after 0x")
+        format!("{place}: specify the secret as text, or as pairs of hex digits after 0x")
     })?;
     // The counter is higher than in every earlier run, unless the clock was set back.
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();

@@ -51,7 +51,9 @@ impl StateDir {
     /// Opens the folder. Creates it if it does not exist.
     pub(crate) fn open(path: &Path) -> Result<StateDir> {
         let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
-        made.with_context(|| format!("cannot make the folder {} (state_dir)", path.display()))?;
+        made.with_context(|| {
+            format!("cannot create the directory {} (state_dir)", path.display())
+        })?;
         Ok(StateDir { path: path.to_owned() })
     }
 
@@ -71,8 +73,9 @@ impl StateDir {
                     .filter(|octets| (1..=RELAY_ID_LEN_MAX).contains(&octets.len()));
                 let octets = octets.with_context(|| {
                     format!(
-                        "{} must have 1 to {RELAY_ID_LEN_MAX} octets in hexadecimal; remove it for \
-                         a new relay-id, with which the servers do not find the present leases",
+                        "{} must contain 1 to {RELAY_ID_LEN_MAX} octets in hexadecimal; remove it \
+                         to generate a new relay-id, but the servers will not find the current \
+                         leases under that id",
                         path.display()
                     )
                 })?;
@@ -161,7 +164,7 @@ fn random_duid() -> Result<Vec<u8>> {
     let mut random = [0; 16];
     let source = rustls::crypto::aws_lc_rs::default_provider().secure_random;
     if SecureRandom::fill(source, &mut random).is_err() {
-        bail!("the system has no random numbers for the relay-id");
+        bail!("cannot get random numbers for the relay-id");
     }
     Ok([&DUID_UUID[..], &random].concat())
 }
@@ -225,7 +228,7 @@ mod tests {
         assert_eq!(state_dir.relay_id(None).expect("set"), (vec![10, 11], false));
         fs::write(&file, "relay 7").expect("it can be written");
         let error = state_dir.relay_id(None).expect_err("no hexadecimal").to_string();
-        assert!(error.contains("relay-id must have 1 to 130 octets in hexadecimal"), "{error}");
+        assert!(error.contains("relay-id must contain 1 to 130 octets in hexadecimal"), "{error}");
     }
 
     #[test]

@@ -60,13 +60,14 @@ pub(super) async fn bind(
         address,
         advice: match source.kind() {
             io::ErrorKind::PermissionDenied => {
-                "run as root, ask over TCP, or choose a --source-port for a server that answers to it"
+                "run as root, query over TCP, or choose a --source-port if the server replies to \
+                 it"
             }
             io::ErrorKind::AddrInUse => {
-                "a DHCP server or relay has it; ask over TCP, or choose a --source-port for a server \
-                 that answers to it"
+                "a DHCP server or relay agent is using it; query over TCP, or choose a \
+                 --source-port if the server replies to it"
             }
-            _ => "give --giaddr an address of this host",
+            _ => "set --giaddr to an address of this host",
         },
         source,
     })

@@ -14,7 +14,7 @@ pub(super) async fn bind(port: Option<u16>) -> Result<UdpSocket, RequestorError>
         return Ok(socket);
     }
     let address = SocketAddr::from((Ipv6Addr::UNSPECIFIED, port.unwrap_or(0)));
-    let advice = "choose another --source-port, or ask over TCP";
+    let advice = "choose another --source-port, or query over TCP";
     UdpSocket::bind(address).await.map_err(|source| RequestorError::Listen {
         address,
         advice,

@@ -97,19 +97,18 @@ table! {
     // No server must answer, or another one answers.
     /// Another server answers this client.
     NotMyBucket => "not_my_bucket",
-        "Another member answers this client. Look at the line of that member. If it does not \
-         answer, this member takes over when the client has tried for `cluster.takeover`.";
+        "Another server is responsible for this client; see that server's row. If it does not \
+         reply, this server takes over once the client has been retrying for `cluster.takeover`.";
     /// The client has chosen another server.
     OtherServer => "other_server",
-        "The client has chosen another DHCP server, or renews with one. If that is not one of \
-         yours, find the host with that address: it gives out addresses on this link.";
+        "The client chose, or is renewing with, another DHCP server. If that server is not yours, \
+         find the host with that address: it is a rogue DHCP server on this link.";
     "recorded",
-        "The member has recorded that the client gave up its address. There is no reply to this \
-         message.";
+        "The client's release or decline was recorded. This message type gets no reply.";
     /// The address for this client is being probed. An offer follows.
     BeingProbed => "being_probed",
-        "The address for this client is being checked by ICMP echo (`clients.ping_check`). The \
-         offer follows if no host answers. Nothing to do.";
+        "The address for this client is being pinged (`clients.ping_check`). The offer follows if \
+         no host responds. No action is needed.";
 
     // No address for this client.
     "ipv6_only",
@@ -117,39 +116,37 @@ table! {
          needs an IPv4 address, remove the option from its subnet, class or reservation.";
     /// No subnet is configured for the link of the client.
     NoSubnet => "no_subnet",
-        "No subnet is configured for the link of this client. Compare the relay agent with \
+        "No subnet is configured for this client's link. Compare the relay agent's address with \
          `prefix` and `relays` of the subnets in network.toml, and its VPN with `vpn`.";
     /// All addresses of the client's pools are taken.
     NoAddress => "no_address",
-        "All addresses of the client's pools are taken. Add a pool, or free the address of a device \
-         that is gone: `leasehold lease release ADDRESS --now`. `leasehold wait list` shows \
-         addresses that are kept back.";
+        "The client's pools are exhausted. Add a pool, or free the address of a device that is \
+         gone with `leasehold lease release ADDRESS --now`. `leasehold wait list` shows addresses \
+         that are held.";
     /// The free addresses of the client's pools belong to another server.
     AddressesElsewhere => "addresses_elsewhere",
-        "The free addresses of the pools belong to another server. With a quorum, this one gets \
-         some within seconds, and the client gets one at its next attempt. If this lasts, look at \
-         `leasehold cluster status`.";
+        "The free addresses of the pools belong to another server. With a quorum, this server \
+         gets a share within seconds, and the client's next attempt succeeds. If this persists, \
+         check `leasehold cluster status`.";
     /// The free addresses of the client's pools wait until a lost server can no longer promise
     /// them.
     AddressesWait => "addresses_wait",
-        "The pools have free addresses, but a server that is lost or was removed may still have \
-         promised them. New clients get them when its authority has ended, at the latest \
-         `cluster.mclt` and `cluster.margin` after its loss. Bring the server back. If it is \
-         switched off: `leasehold cluster resume`.";
+        "The pools have free addresses, but a lost or removed server may have leased them. They \
+         become available at most `cluster.mclt` plus `cluster.margin` after its loss. Restore \
+         the server or, if it is powered off, run `leasehold cluster resume`.";
     "unseen_promises",
-        "After a restore or a partner-down, the address waits until the longest lease has ended: a \
-         former member may have promised it without the knowledge of this one. If those members are \
-         switched off: `leasehold cluster resume`.";
+        "After a restore or a partner-down, the address is held for the longest lease time, \
+         because a former member may have leased it. If the former members are powered off, run \
+         `leasehold cluster resume`.";
     /// This member is being drained, so it offers no addresses to new clients.
     Draining => "draining",
-        "This member is being drained and offers addresses to no new clients. Another server \
-         answers the client at its next attempt. If there is none, end the drain: `leasehold \
-         cluster undrain`.";
+        "This server is drained and makes no offers to new clients. Another server answers the \
+         client's next attempt. If there is none, end the drain with `leasehold cluster undrain`.";
     /// The subnet serves only clients with a reservation, and this one has none.
     NotKnown => "not_known",
         "Only clients with a reservation are served here (`clients.known_only`, or `bootp = \
-         \"reserved\"`), and this one has none. Reserve an address for it, and compare the \
-         identifiers letter by letter with those shown here.";
+         \"reserved\"`), and this client has none. Add a reservation, and check that its \
+         identifiers exactly match those shown here.";
     /// The operator has blocked the client.
     Blocked => "blocked",
         "An operator has blocked this client. `leasehold host show NAME` shows the note with the \
@@ -160,149 +157,143 @@ table! {
          network.toml if the client does not belong there.";
     /// The addresses are for clients of other classes. Another member may have newer data.
     NotForClass => "not_for_class",
-        "The pools are for clients of other classes. Compare `classes` of the pools with the \
-         classes of the client shown here, and `match` of the missing class with what the client \
-         sends.";
+        "The pools are restricted to other classes. Compare the pools' `classes` with the \
+         client's classes shown here, and the missing class's `match` with what the client sends.";
     "no_pool",
-        "The address is in no pool and not reserved for this client, or its subnet has no pool. \
-         Add a pool or a reservation.";
+        "The address is neither in a pool nor reserved for this client, or its subnet has no \
+         pool. Add a pool or a reservation.";
     /// A host answered at every address that was probed for this client.
     AddressesInUse => "addresses_in_use",
-        "A host without a lease answered at every address that was tried for this client. Look \
-         for the event `address_in_use`, and find out which host uses these addresses.";
+        "Every address tried for this client answered a ping, although it has no lease. Look for \
+         `address_in_use` events, and find the hosts that are using these addresses.";
     /// The message is from a BOOTP client, without option 53, and the subnet does not serve these.
     Bootp => "bootp",
         "The client uses BOOTP, and its subnet does not serve BOOTP clients. Set `clients.bootp` \
          there.";
     /// A BOOTP client needs an infinite lease, and this member has no quorum for it.
     NoPermanentPromise => "no_permanent_promise",
-        "A BOOTP client keeps its address for ever, and a member without a quorum can only make \
-         short promises. Bring another member back.";
+        "BOOTP addresses are permanent, and a server without a quorum can grant only short \
+         leases. Start or reconnect another member.";
 
     // Limits.
     /// The clients with this remote-id have all addresses that they may have.
     RemoteIdLimit => "remote_id_limit",
-        "The clients behind this remote-id have as many addresses as \
-         `clients.addresses_per_remote_id` allows. End one of their leases, or raise the limit.";
+        "The clients with this remote-id have reached `clients.addresses_per_remote_id`. Release \
+         one of their leases, or raise the limit.";
     /// The clients of this circuit have all addresses that they may have.
     CircuitIdLimit => "circuit_id_limit",
-        "The clients of this line have as many addresses as `clients.addresses_per_circuit_id` \
-         allows; without that limit, half of the pools, and from 16 to 128. End one of their \
+        "The clients on this line have reached `clients.addresses_per_circuit_id`. The default \
+         limit is half of the pools, but at least 16 and at most 128. Release one of their \
          leases, or raise the limit. If the relay agent sends no circuit-id, set \
          `clients.addresses_per_remote_id`.";
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
-        "This hardware address has as many addresses under other client identifiers as \
-         `clients.addresses_per_mac` allows; without that limit 64, or 4 while less than a fifth of \
-         the pools is free. If it is one machine, set `clients.ignore_client_id`. Otherwise set a \
-         higher limit.";
+        "This hardware address has reached `clients.addresses_per_mac` under other client \
+         identifiers. The default limit is 64, or 4 while less than a fifth of the pools is free. \
+         If it is one machine, set `clients.ignore_client_id`. Otherwise, raise the limit.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
-        "The clients of its class have as many addresses as `addresses` of the class allows. End \
-         one of their leases, or raise the limit.";
+        "The client's class has reached its `addresses` limit. Release one of its leases, or \
+         raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit",
-        "The client, or its line, has put as many addresses into quarantine as it may: it found \
-         other hosts at them. It gets another address, but other clients may get this one. Find out \
-         which hosts use addresses without a lease, or whether the client is faulty.";
+        "The client or its line has reached the limit on declined addresses. The client gets \
+         another address, but this one is not quarantined and may go to other clients. Find the \
+         hosts that are using addresses without a lease, or check whether the client is faulty.";
     /// One client sent too many messages.
     ClientRate => "client_rate",
-        "The client sends more messages than `rates.client` of its subnet or its server allows. \
-         It is faulty, or another host sends in its name. It is answered again when it sends \
-         less.";
+        "The client exceeds the per-client rate limit (`rates.client` of its subnet or server). \
+         It is faulty, or another host is impersonating it. It is answered again when it slows \
+         down.";
     /// One circuit of a relay agent sent too many messages.
     CircuitRate => "circuit_rate",
-        "The clients of this line send more messages than `rates.circuit` of their subnet or \
-         server allows. Find the faulty one, or raise the limit if many clients share the line.";
+        "The clients on this line exceed the per-line rate limit (`rates.circuit` of their subnet \
+         or server). Find the faulty client, or raise the limit if many clients share the line.";
     /// One relay agent sent too many messages.
     RelayRate => "relay_rate",
-        "This relay agent sends more messages than `rates.relay` of the subnet or the server \
-         allows. Look for a loop in the network behind it, or raise the limit.";
+        "This relay agent exceeds its rate limit (`rates.relay` of the subnet or server). Look \
+         for a loop in the network behind it, or raise the limit.";
     /// One circuit of a relay agent sent too many DHCPDECLINEs.
     DeclineRate => "decline_rate",
-        "The clients of this line decline addresses too fast. Find out which hosts use addresses \
-         without a lease, or which client is faulty.";
+        "The clients on this line are declining addresses too fast. Find the hosts that are using \
+         addresses without a lease, or the faulty client.";
     /// Too many promises wait for their commit.
     Overloaded => "overloaded",
-        "Too many leases wait until they are committed. Clients repeat their messages, and are \
-         answered when the load is lower. If this lasts, look at `leasehold_commit_seconds` and at \
-         the disks.";
+        "Too many leases are waiting to be committed. Clients retransmit, and are answered when \
+         the load drops. If this persists, check `leasehold_commit_seconds` and the disks.";
     /// A DHCPDISCOVER was dropped, so that begun exchanges can be finished.
     Backlog => "backlog",
-        "The member gets more messages than it can serve, and finishes begun exchanges first. New \
-         clients repeat their messages, and are answered when the load is lower.";
+        "The server is overloaded, and gives priority to exchanges in progress. New clients \
+         retransmit, and are answered when the load drops.";
     /// The message has waited for so long that its client has repeated it.
     TooOld => "too_old",
-        "The message waited for more than 3 s before the member read it, so its client has repeated \
-         it. If this happens often, the machine lacks processor time.";
+        "The message was queued for more than 3 s, so its client has already retransmitted it. If \
+         this happens often, the machine needs more CPU.";
     /// The kernel dropped the message, because the buffer of the socket was full.
     SocketFull => "socket_full",
-        "The kernel dropped the message, because the buffer of the socket was full. Clients repeat \
-         their messages. For a larger buffer, set `net.core.rmem_max` to 8388608 and restart the \
-         member.";
+        "The kernel dropped the message because the socket buffer was full. Clients retransmit. \
+         For a larger buffer, set `net.core.rmem_max` to 8388608 and restart the member.";
 
     // Addresses that a client requests to keep, or gives up.
     /// The client has no lease, or not of this address.
     UnknownClient => "unknown_client",
-        "The client requests to keep, or gives up, an address for which it has no lease in this \
-         cluster. Other servers may answer it. If there is no other server, set \
-         `clients.authoritative = \"clients\"`: the client then requests a new address \
+        "The client is renewing or releasing an address for which it has no lease in this \
+         cluster. Another server may answer it. If there is no other server, set \
+         `clients.authoritative = \"clients\"`, so that the client requests a new address \
          immediately.";
     /// The address does not belong on the link, and another server may know more.
     NotAuthoritative => "not_authoritative",
-        "The client requests to keep an address of another network, and `clients.authoritative = \
-         \"no\"` forbids a DHCPNAK. Set `\"link\"` if no other server serves this link.";
+        "The client is requesting an address from another network, and `clients.authoritative = \
+         \"no\"` prevents a DHCPNAK. Set it to `\"link\"` if no other server serves this link.";
     /// The message lacks the address that its type needs.
     NoRequestedAddress => "no_requested_address",
-        "The message names no address, although its type needs one. The client is faulty. It \
-         should start again with a DHCPDISCOVER.";
+        "The message lacks the address that its type requires. The client is faulty, and should \
+         restart with a DHCPDISCOVER.";
     /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
     /// its place.
     NotFromClient => "not_from_client",
-        "A message from another line or another address gives up the address of this client. The \
-         lease stays. If the client has moved, it gets a new address at its next request.";
+        "A release or decline of this client's address came from another line or source address, \
+         and was ignored. If the client has moved, it gets a new address at its next request.";
     "held_by_another",
-        "Another client has this address. `leasehold lease show ADDRESS` shows which. If the \
-         client got a DHCPNAK, it now requests a new address; if the address is reserved for it \
-         and the other client is gone: `leasehold lease release ADDRESS --now`.";
+        "The address is leased to another client; `leasehold lease show ADDRESS` shows which. If \
+         this client got a DHCPNAK, it now requests a new address. If the address is reserved for \
+         it and the other client is gone, run `leasehold lease release ADDRESS --now`.";
     "not_yet_free",
-        "The address belonged to another client, which may still use it, or not every server knows \
-         yet that its lease has ended. `leasehold lease show ADDRESS` names the wait and its \
-         command.";
+        "The address was leased to another client, which may still be using it, or not all \
+         servers have confirmed the end of that lease. `leasehold lease show ADDRESS` shows how \
+         long it is held and how to free it.";
     "reserved_for_another",
-        "The address is reserved for another client. If it should be for this client, correct the \
-         key of the reservation.";
+        "The address is reserved for another client. If it is meant for this client, correct the \
+         reservation's identifier.";
     "declined",
-        "The address is in quarantine, because a client found another host there. Find out which \
-         host uses it. The quarantine ends after `lease.quarantine`, or by `leasehold lease release \
-         ADDRESS`.";
+        "The address is quarantined because a client found another host using it. Find that host. \
+         The quarantine ends after `lease.quarantine`, or with `leasehold lease release ADDRESS`.";
     "not_owner",
         "The address belongs to another server now. The client gets another one at its next \
          attempt. Nothing to do.";
     "disowned",
-        "The address is moving from one server to another. The client gets another one at its \
+        "The address is being transferred between servers. The client gets another one at its \
          next attempt. Nothing to do.";
     "no_such_binding",
-        "The client gave up an address that it no longer has. Nothing to do.";
+        "The client released an address that it no longer has. Nothing to do.";
     "promised_since",
-        "The client got the address again after it gave it up. It keeps the address. Nothing to \
-         do.";
+        "The client acquired the address again after releasing it, and keeps it. Nothing to do.";
 
     // DHCPNAK.
     "the client is blocked",
         "An operator has blocked this client, so its lease is not renewed. `leasehold host show \
          NAME` shows the note with the reason, if there is one.";
     "an address of its own waits for the client",
-        "Another address is reserved for this client than the one that it has. It got a DHCPNAK \
-         and now requests that one. Nothing to do.";
+        "A different address is reserved for this client. It got a DHCPNAK and now requests the \
+         reserved one. Nothing to do.";
     "the address is not on this network",
-        "The client requested an address of another network, most likely because it has moved. It \
-         got a DHCPNAK and now requests a new address. Nothing to do.";
+        "The client requested an address from another network, most likely because it has moved. \
+         It got a DHCPNAK and now requests a new address. Nothing to do.";
     "the client has another address",
         "The client requested an address that is not its own. It got a DHCPNAK and now starts \
          again. Nothing to do.";
     "the client has no address here",
-        "The client requests to keep an address without a lease, and `clients.authoritative = \
+        "The client tried to renew an address without a lease, and `clients.authoritative = \
          \"clients\"` means that no other server can have its lease. It got a DHCPNAK and now \
          requests a new address. Nothing to do.";
     "the address is not for clients of this class",
@@ -310,73 +301,75 @@ table! {
          new address. If it should keep this one, compare `classes` of the pool with the classes \
          shown here.";
     "the address belongs to a router or a server",
-        "The client requested an address that is in a pool, but is that of a router, a relay agent \
-         or a member. It got a DHCPNAK and now requests a new address. Nothing to do.";
+        "The client requested an address that is in a pool, but belongs to a router, a relay \
+         agent or a member. It got a DHCPNAK and now requests a new address. Nothing to do.";
     "another client has the address",
-        "The client renews an address that another client has got since `cluster resume`. It got a \
-         DHCPNAK and now requests a new address. Nothing to do.";
+        "The client tried to renew an address that was assigned to another client after `cluster \
+         resume`. It got a DHCPNAK and now requests a new address. Nothing to do.";
     "the server of the offer does not answer",
-        "The client accepted the offer of a member that has fallen silent since. It got a DHCPNAK \
-         in the name of that member and now starts again. Nothing to do.";
+        "The client accepted an offer from a server that has since stopped serving. It got a \
+         DHCPNAK on behalf of that server and now starts again. Nothing to do.";
     "the offer has run out",
-        "The client took so long that its address was offered to another one. It got a DHCPNAK \
-         and now starts again. If this happens often, look for delays between client and server.";
+        "The offer expired, and the address was offered to another client. This client got a \
+         DHCPNAK and now starts again. If this happens often, look for delays between client and \
+         server.";
 
     // The state of the member.
     "silent_starting",
-        "The member has just started and has no contact with the others yet. Other members \
-         answer. If this lasts, `leasehold status` names the wait and its command.";
+        "The server has just started and has not reached the other members yet. Other servers \
+         answer. If this persists, `leasehold status` says what to do.";
     "silent_no_quorum",
-        "The member has had no contact with the others for so long that it may make no more \
-         promises. Bring another member back. If they are down for good: `leasehold cluster \
+        "The server has been without a quorum for too long to grant more leases. Start or \
+         reconnect another member. If the others are permanently lost, run `leasehold cluster \
          partner-down`.";
     "silent_returning",
-        "The member has contact again and sends its promises to the others. It serves clients \
-         again within seconds.";
+        "The server has reconnected and is replicating its leases. It resumes service within \
+         seconds.";
     "silent_not_voter",
-        "The member does not vote yet, because it is new and still copies the ledger. Other \
-         members answer.";
+        "The server is new and is still copying the database. Other servers answer.";
     "silent_disk_slow",
-        "The disk of the member does not finish its writes. Other members answer. Check the \
-         disk.";
+        "The server's disk writes are stalled. Other servers answer. Check the disk.";
     "silent_disk_failed",
-        "The disk of the member refuses writes. Other members answer. If the disk is full, make \
-         room: the member then serves again. Otherwise repair the disk and restart the member.";
+        "The server's disk writes are failing. Other servers answer. If the disk is full, free \
+         some space, and the server resumes service. Otherwise, repair the disk and restart the \
+         server.";
     "silent_replaced",
-        "The cluster continues without this member: it was removed, or there was a partner-down \
-         or a restore. Bring it back with `leasehold cluster rejoin`.";
+        "The cluster is running without this member, after a removal, a partner-down or a \
+         restore. Add it again with `leasehold cluster rejoin`.";
     "silent_state_differs",
-        "The state of this member differs from that of all others. Bring it back with \
-         `leasehold cluster rejoin`.";
+        "This member's database differs from all others. Recover it with `leasehold cluster \
+         rejoin`.";
     "not_while_isolated",
-        "The member has no quorum, so it does not know whether another client got the address \
-         meanwhile. The client gets another address, or this one when there is a quorum again.";
+        "The server has no quorum, so it cannot tell whether the address has been reassigned. The \
+         client gets another address, or this one when the quorum is back.";
     "no_authority",
-        "The member has no quorum, and may make no more promises. Bring another member back.";
+        "The server has no quorum and cannot grant more leases. Start or reconnect another member.";
     /// The command could not be proposed, or its outcome is unknown.
     NotProposed => "not_proposed",
-        "The lease could not be committed in time, or its outcome is not known. The client \
-         repeats its message. If this lasts, look at `leasehold cluster status`.";
+        "The lease was not committed in time, or the result is unknown. The client retransmits. \
+         If this persists, check `leasehold cluster status`.";
     "stale_session",
-        "The member lost the quorum or restarted while it answered. The client repeats its \
-         message. Nothing to do.";
+        "The server lost the quorum or restarted while processing the message. The client \
+         retransmits. Nothing to do.";
     "not_server",
-        "This member was removed from the cluster: stop it, or let it join again.";
+        "This member was removed from the cluster. Stop it, or join it again.";
 
     // The network between server and client.
     /// The message has a giaddr, but its sender is no permitted relay agent.
     RelayNotPermitted => "relay_not_permitted",
-        "The message names a relay agent, but came from an address that may be none: it is not in \
-         `clients.permitted_relays`, or is an address of a pool that neither `routers` nor `relays` \
-         names. Add the relay agent there, or find out who forges messages.";
+        "The message claims to be relayed, but its source is not a permitted relay agent: it is \
+         not in `clients.permitted_relays`, or it is a pool address that is not listed in \
+         `routers` or `relays`. Add the relay agent there, or find the host that is forging \
+         messages.";
     /// This member has no interface on the link to which the reply must go.
     NoPath => "no_path",
-        "The reply needs a link on which this member has no interface. Add the interface to \
-         `dhcp.interfaces`, or use a relay agent.";
+        "The reply must be sent on a link where this server has no interface. Add the interface \
+         to `dhcp.interfaces`, or use a relay agent.";
     /// The system refused to send the reply.
     SendFailed => "send_failed",
-        "The system did not send the reply. Check the routes and the firewall of the member. If \
-         the host is unreachable, many replies wait for ARP of a host or a gateway.";
+        "The reply could not be sent. Check the server's routes and firewall. If the error is \
+         \"host unreachable\", many replies are queued waiting for ARP to resolve a host or \
+         gateway.";
 
     // Messages that cannot be answered.
     /// The message has neither a client identifier nor a hardware address.
@@ -385,47 +378,48 @@ table! {
          faulty.";
     /// A message type that no server answers, or an unknown one.
     UnexpectedType => "unexpected_type",
-        "The message has a type that no DHCP server answers. The sender is faulty or no DHCP \
-         client.";
+        "DHCP servers do not answer this message type. The sender is faulty or not a DHCP client.";
     /// It is a reply, not a request.
     NotRequest => "not_request",
-        "The message is a reply of a server. A relay agent or a server is set up to send replies \
-         here: correct it.";
+        "The message is a server's reply. A relay agent or another server is misconfigured to \
+         send replies here.";
     /// The message is shorter than a BOOTP message.
     TooShort => "too_short",
-        "The message has fewer than 300 octets, and `clients.short_messages = false` means that \
-         it is not answered. Remove this line: many clients send such messages.";
+        "The message has fewer than 300 octets, and `clients.short_messages = false` rejects it. \
+         Remove that setting: many clients send short messages.";
     /// The frame of a direct client has wrong lengths or checksums.
     DamagedFrame => "damaged_frame",
-        "A frame on the link of a client had wrong lengths or checksums. If this happens often, \
-         check cables, switch and network card.";
+        "A frame from the client's link had an invalid length or checksum. If this happens often, \
+         check the cables, the switch and the network card.";
     "truncated",
-        "The message ends within its header. A device on its way cuts it, or it is no DHCP.";
+        "The message is truncated within its header. A device on the path is truncating it, or it \
+         is not DHCP.";
     "too_long",
-        "The message is longer than any DHCP message. The sender is no DHCP client.";
+        "The message is longer than any DHCP message. The sender is not a DHCP client.";
     "invalid_op",
-        "The message is neither a request nor a reply. The sender is no DHCP client.";
+        "The message is neither a request nor a reply. The sender is not a DHCP client.";
     "hardware_length",
         "The hardware address is longer than its field. The client is faulty.";
     "unknown_cookie",
-        "The message has no DHCP options. The sender is no DHCP client.";
+        "The message has no DHCP options. The sender is not a DHCP client.";
     "option_truncated",
-        "An option without which the message cannot be understood reaches past its end. The client \
-         is faulty, or a device on the way cuts its messages.";
+        "An essential option extends past the end of the message. The client is faulty, or a \
+         device on the path is truncating its messages.";
     "option_length",
-        "An option without which the message cannot be understood has a wrong length. The client \
-         or its relay agent is faulty: look at the message with tcpdump.";
+        "An essential option has an invalid length. The client or its relay agent is faulty: \
+         inspect the message with tcpdump.";
     "option_value",
-        "An option without which the message cannot be understood has a wrong value. The client \
-         or its relay agent is faulty: look at the message with tcpdump.";
+        "An essential option has an invalid value. The client or its relay agent is faulty: \
+         inspect the message with tcpdump.";
     "option_overload",
-        "Option 52 stands in the field `file` or `sname`. The client is faulty.";
+        "Option 52 appears in the `file` or `sname` field. The client is faulty.";
     "sub_option_truncated",
-        "A sub-option of option 82 in a leasequery reaches past its end. The requestor is faulty.";
+        "A sub-option of option 82 in a leasequery extends past the end of the option. The \
+         requestor is faulty.";
     "sub_option_length",
-        "A sub-option of option 82 in a leasequery has a wrong length. The requestor is faulty.";
+        "A sub-option of option 82 in a leasequery has an invalid length. The requestor is faulty.";
     "sub_option_value",
-        "A sub-option of option 82 in a leasequery has a wrong value. The requestor is faulty.";
+        "A sub-option of option 82 in a leasequery has an invalid value. The requestor is faulty.";
 
     // Leasequeries.
     /// The requestor has no permission for this leasequery.
@@ -440,18 +434,18 @@ table! {
         "The leasequery has no key, or several. The requestor is faulty.";
     /// A leasequery over UDP is about all VPNs at once, or has an unassigned type of VPN.
     QueryVpn => "query_vpn",
-        "The leasequery is about all VPNs at once, or has an unknown type of VPN.";
+        "The leasequery is for all VPNs, or has an unknown VPN type.";
     /// A leasequery has a dialect that is switched off.
     QueryDialect => "query_dialect",
-        "The dialect of the leasequery is switched off. Add it to `leasequery.dialects`.";
+        "The leasequery's dialect is disabled. Add it to `leasequery.dialects`.";
     /// This member knows that its ledger lacks leases.
     QueryDataIncomplete => "query_data_incomplete",
         "The member is rebuilding a damaged database or has just joined. It answers leasequeries \
          when it has caught up. Until then, query another server.";
     /// One requestor sent too many leasequeries, and others wait.
     QueryFlood => "query_flood",
-        "The requestor sends so many leasequeries that others would have to wait. It gets a part \
-         of its answers.";
+        "The requestor is sending enough leasequeries to delay others, so only some of them are \
+         answered.";
     "query_authentication_missing",
         "The leasequery has no authentication, and `leasequery.authentication_required` is set.";
     "query_authentication_method",
@@ -461,10 +455,11 @@ table! {
         "The leasequery names a secret that does not exist or is not this requestor's. Compare \
          `[[leasequery.secret]]` and `secret_ids`.";
     "query_authentication_mismatch",
-        "The secret of the requestor is not the one of `[[leasequery.secret]]`, or somebody \
-         changed the leasequery.";
+        "The requestor's secret does not match `[[leasequery.secret]]`, or the leasequery was \
+         altered in transit.";
     "query_replayed",
-        "The leasequery was sent before. Somebody repeats it, or the requestor lost its counter.";
+        "The leasequery is a replay. Someone is replaying it, or the requestor has lost its \
+         counter.";
     "query_replay_guard_full",
         "Too many requestors have sent authenticated leasequeries. Restart the member if they \
          were not yours.";
@@ -472,19 +467,19 @@ table! {
     // Only in DHCPv6. Most of these also explain a status in a reply.
     /// All prefixes of the client's pools are delegated.
     NoPrefix => "no_prefix",
-        "All prefixes of the client's pools are delegated, or kept for their lines by `hold`. Add \
-         a `[[prefix_pool]]` to `prefix_pools` of the subnet.";
+        "All prefixes in the client's pools are delegated, or held for their lines by `hold`. Add \
+         a `[[prefix_pool]]` to the subnet's `prefix_pools`.";
     /// The free prefixes overlap leases of another length.
     PrefixesOverlap => "prefixes_overlap",
-        "The delegated length of the pool has changed, and its new prefixes overlap old ones that \
-         may still be in use. Each becomes free when the old lease has ended. To serve clients \
-         meanwhile, add a second `[[prefix_pool]]`.";
+        "The pool's delegated length has changed, and its new prefixes overlap old ones that may \
+         still be in use. Each becomes free when the old lease expires. To serve clients until \
+         then, add a second `[[prefix_pool]]`.";
     /// The line has all IPv6 leases of this type that it may have.
     LineLimit => "line_limit",
-        "The line has as many leases as `clients6.prefixes_per_line` or \
-         `clients6.addresses_per_line` allows; without these limits, 4 prefixes and 128 \
-         addresses. End one of its leases, or raise the limit. If its router was replaced, set \
-         `clients6.identify_by` to the line.";
+        "The line has reached `clients6.prefixes_per_line` or `clients6.addresses_per_line`. The \
+         defaults are 4 prefixes and 128 addresses. Release one of its leases, or raise the \
+         limit. If its router was replaced, set `clients6.identify_by` to identify clients by \
+         line.";
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias",
         "The client asks for more than 4 addresses or 4 prefixes, or for more than one of each \
@@ -492,42 +487,41 @@ table! {
          IAs on the client.";
     /// The client names a lease of another link.
     NotOnLink => "not_on_link",
-        "The client has an address or a prefix of another link, most likely because it has moved. \
-         It gets a new one. If it has not moved, give all subnets of its link the same `network`, \
-         and look for another device with its DUID.";
+        "The client has an address or prefix from another link, most likely because it has moved. \
+         It gets a new one. If it has not moved, put all subnets of its link in the same \
+         `network`, and look for another device with its DUID.";
     /// No member has promised the lease to this client.
     NoBinding => "no_binding",
-        "The client renews or gives up an address or a prefix for which it has no lease in this \
-         cluster. If it still needs one, it gets a new one. After a change of servers, `leasehold \
-         lease import` lets clients keep theirs.";
+        "The client is renewing or releasing an address or prefix for which it has no lease in \
+         this cluster. It gets a new one if it needs one. After a migration, `leasehold lease \
+         import` lets clients keep their leases.";
     /// Another member may know the lease.
     LeaseUncertain => "lease_uncertain",
-        "The client names a lease that this member does not know, but another one may have \
-         promised. The client keeps it until its lifetime ends. Bring the other member back. If \
-         it is switched off: `leasehold cluster resume`.";
+        "The client has a lease that this server does not know, but that another server may have \
+         granted. The client keeps it until it expires. Restore the other server or, if it is \
+         powered off, run `leasehold cluster resume`.";
     /// Another lease is reserved for the client than the one that it renews.
     ReservedInstead => "reserved_instead",
-        "Another address or prefix is reserved for this client than the one that it had. It got \
-         the reserved one, and lifetimes of 0 for the old one. Nothing to do.";
+        "A different address or prefix is reserved for this client. It got the reserved one, and \
+         zero lifetimes for the old one. Nothing to do.";
     /// The message names the DUID of another server.
     OtherServerDuid => "other_server_duid",
-        "The client has chosen another DHCPv6 server, or renews with one. If this cluster \
-         replaces that server, add its DUID to `former_server_duids`.";
+        "The client chose, or is renewing with, another DHCPv6 server. If this cluster replaces \
+         that server, add its DUID to `former_server_duids`.";
     /// The sender of a Relay-forward is no permitted relay agent.
     Relay6NotPermitted => "relay6_not_permitted",
-        "A Relay-forward came from an address that is not in `clients6.permitted_relays`; without \
-         that list, from a link-local or a leased address. Add the relay agent there, or find out \
-         who forges messages.";
+        "A Relay-forward came from an address that is not in `clients6.permitted_relays` or, if \
+         that list is not set, from a link-local or leased address. Add the relay agent to the \
+         list, or find the host that is forging messages.";
     /// A client has sent to the address of this member.
     ClientUnicast => "client_unicast",
-        "The client has sent to the address of the server instead of ff02::1:2, so its link is \
-         unknown. If a former server allowed that, the client is answered when it rebinds. A load \
+        "The client sent its message by unicast instead of to ff02::1:2, so its link is unknown. \
+         If a previous server allowed that, the client is answered when it rebinds. A load \
          generator must act as a relay agent.";
     /// The relay layers do not fit into a lease.
     RelayDataTooLong => "relay_data_too_long",
-        "The headers and identifiers of the relay agents have more than 1,000 octets together, so \
-         the lease cannot store them. Configure a shorter Interface-Id, Remote-ID or \
-         Subscriber-ID.";
+        "The relay agents' headers and identifiers exceed 1,000 octets in total, so they cannot \
+         be stored with the lease. Configure a shorter Interface-Id, Remote-ID or Subscriber-ID.";
     /// The message lacks an option that its type requires.
     MissingOption => "missing_option",
         "The message lacks an option that its type requires: the Client Identifier, the Server \
@@ -538,21 +532,21 @@ table! {
          Solicit, or an IA in an Information-request. The client is faulty.";
     /// The subnet does not record addresses that clients choose.
     RegistrationOff => "registration_off",
-        "The client reports an address that it chose itself (RFC 9686), and its subnet does not \
-         record these. The address works all the same. To record it, set \
+        "The client is registering a self-generated address (RFC 9686), but registration is \
+         disabled in its subnet. The address still works. To record it, set \
          `clients6.address_registration`.";
     /// The client may not choose the address that it reports.
     RegistrationRefused => "registration_refused",
-        "The client reports an address that is leased, is not the source of its message, or lies \
-         neither on its link nor in its delegated prefix. If routers advertise this prefix, add \
-         it as a `[[subnet6]]` with the same `network`.";
+        "The client is registering an address that is leased, is not the source of its message, \
+         or is neither on its link nor in its delegated prefix. If routers advertise this prefix, \
+         add it as a `[[subnet6]]` in the same `network`.";
     /// A registration needs the log.
     RegistrationWithoutQuorum => "registration_without_quorum",
-        "The member has no quorum, so it cannot record the address that the client reports. The \
-         address works all the same. Bring another member back.";
+        "The server has no quorum, so it cannot record the address that the client is \
+         registering. The address still works. Start or reconnect another member.";
     "option_malformed",
-        "A DUID, an IA, or an option that names the line or the VPN has a wrong length or value. \
-         The client or its relay agent is faulty: look at the message with tcpdump.";
+        "A DUID, an IA, or an option that identifies the line or VPN has an invalid length or \
+         value. The client or its relay agent is faulty: inspect the message with tcpdump.";
     "option_repeated",
         "The message has two Client Identifiers, Server Identifiers or Relay Message options. The \
          client or its relay agent is faulty.";

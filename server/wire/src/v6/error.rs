@@ -26,7 +26,7 @@ pub enum DecodeReason {
     #[error("shorter than its header")]
     Truncated,
     /// The length of an option exceeds the message or the option around it.
-    #[error("option reaches past its end")]
+    #[error("option extends past the end of the message")]
     OptionTruncated,
     /// An essential option has a length or a value that its definition does not permit.
     #[error("option is malformed")]

@@ -28,8 +28,8 @@ pub enum MigrationError {
     /// A part of a data directory is missing, truncated or damaged.
     #[error(
         "{} is damaged: {reason}. If this is a copy, copy it again. If the machine crashed, start \
-         and stop the member once with the release that wrote it. Otherwise leave this data \
-         directory out",
+         and stop the member once with the release that wrote it. Otherwise omit this data \
+         directory",
         path.display()
     )]
     Damaged {
@@ -40,7 +40,7 @@ pub enum MigrationError {
     },
     /// The path is no data directory.
     #[error(
-        "{} is not a data directory; name one backup, or the data directories of the members",
+        "{} is not a data directory; specify one backup, or the data directories of the members",
         path.display()
     )]
     NoDirectory {
@@ -49,8 +49,8 @@ pub enum MigrationError {
     },
     /// The data directory has another format.
     #[error(
-        "{} does not have format 5, and only that format is restored from data directories; start \
-         its member with `leasehold serve`",
+        "{} is not in format 5, the only format that is restored from data directories; start its \
+         member with `leasehold serve`",
         path.display()
     )]
     OtherFormat {
@@ -58,20 +58,20 @@ pub enum MigrationError {
         path: PathBuf,
     },
     /// A process has the lock of the data directory.
-    #[error("the member of {} still runs; stop all members first", path.display())]
+    #[error("the member of {} is still running; stop all members first", path.display())]
     Running {
         /// The directory.
         path: PathBuf,
     },
     /// The member never founded or joined a cluster.
-    #[error("the member of {} never joined a cluster; leave this directory out", path.display())]
+    #[error("the member of {} never joined a cluster; omit this directory", path.display())]
     NoCluster {
         /// The directory.
         path: PathBuf,
     },
     /// Two paths lead to the data of the same member.
     #[error(
-        "{} and {} both have the data of member {member}; name each member's directory once",
+        "{} and {} both contain the data of member {member}; specify each member's directory once",
         first.display(),
         second.display()
     )]
@@ -85,7 +85,7 @@ pub enum MigrationError {
     },
     /// The directories belong to two clusters.
     #[error(
-        "{} and {} belong to different clusters; name the directories of one cluster",
+        "{} and {} belong to different clusters; specify the directories of one cluster",
         first.display(),
         second.display()
     )]
@@ -97,9 +97,9 @@ pub enum MigrationError {
     },
     /// A partner-down or a restore separated the members.
     #[error(
-        "{} (epoch {}) and {} (epoch {}) were separated by a partner-down or a restore; leave out \
-         the member that was declared down. To keep its last leases, first let it hand them over \
-         with `cluster join` of the release that wrote it",
+        "{} (epoch {}) and {} (epoch {}) were separated by a partner-down or a restore; omit the \
+         member that was declared down. To keep its last leases, first transfer them with \
+         `cluster join` of the release that wrote it",
         .first.0.display(),
         .first.1,
         .second.0.display(),

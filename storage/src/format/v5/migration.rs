@@ -144,7 +144,7 @@ impl Migration {
         let log_time = LogTime::of(self.ledger.stop_time());
         let Ledger { position, membership, globals, bindings, names, identifiers, .. } =
             self.ledger;
-        let position = position.ok_or(StorageError::Corrupt { what: "a backup of nothing" })?;
+        let position = position.ok_or(StorageError::Corrupt { what: "an empty backup" })?;
         let index = position.index;
         let content = membership.map_or(EntryContent::Blank, EntryContent::Membership);
         store.apply_all(vec![CommittedEntry { index, position: position.encode(), content }])?;

@@ -91,14 +91,14 @@ fn pools_are_ranges_without_what_is_excluded_and_rules_beside_them() {
 fn bad_classes_and_pools_are_refused_with_their_place() {
     refused(
         "[[class]]\nname = \"a\"\nmatch = '''\nhtype = 1 and\n  hlen = x'''",
-        &["n.toml:5: class[0].match: column 10: expected a number; `x` is not it"],
+        &["n.toml:5: class[0].match: column 10: expected a number; unexpected `x`"],
     );
     refused(
         "[[class]]\nmatch = \"option.12 = \\\"a\\\" or\"\nname = \"a\"\noption = 1",
         &[
             "n.toml:2: class[0].match: column 30: expected a field such as chaddr, option.NAME or \
-             relay.NAME, `not`, `exists`, `known`, `member` or `(`; it ends here",
-            "n.toml:4: class[0].option: unknown key; did you mean `options`? known here: addresses, \
+             relay.NAME, `not`, `exists`, `known`, `member` or `(`; unexpected end of the expression",
+            "n.toml:4: class[0].option: unknown key; did you mean `options`? valid keys: addresses, \
              addresses6, addresses_per_circuit_id, addresses_per_line, addresses_per_remote_id, \
              boot, family, ignore, lease, lease6, match, name, options, options6, prefixes, \
              prefixes_per_line",
@@ -108,15 +108,14 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
         "[[class]]\nname = \"a\"\nmatch = \"member 'b'\"\n[[class]]\nname = \"b\"\nmatch = \"htype = 1\"\n\
          [[class]]\nname = \"b\"\nmatch = \"htype = 2\"",
         &[
-            "n.toml:3: class[0].match: column 17: expected the name of a class that stands before \
-             this one; `'b'` is not it",
-            "n.toml:7: class[2]: b is the name of another class; choose another",
+            "n.toml:3: class[0].match: column 17: expected the name of a class that is defined earlier; unexpected `'b'`",
+            "n.toml:7: class[2]: another class is already named b; choose a different name",
         ],
     );
     refused(
         "[[class]]\nname = \"a\"\nmatch = \"htype = 1\"\nlease = { renew = 0.5, default = \"2h\", max = \"1h\" }",
         &[
-            "n.toml:4: class[0].lease.renew: unknown key; known here: default, max, min",
+            "n.toml:4: class[0].lease.renew: unknown key; valid keys: default, max, min",
             "n.toml:4: class[0].lease.default: default 2h is above max 1h; lower default or raise max",
         ],
     );
@@ -124,11 +123,9 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\npools = [\"10.0.0.9\"]\nexclude = [\"10.0.0.10\"]\n\
          allocation = \"lowest\"\n[[subnet.pool]]\nrange = \"10.0.0.8-10.0.0.9\"\nclasses = [\"a\"]",
         &[
-            "n.toml:3: subnet[0].pools[0]: 10.0.0.9-10.0.0.9 overlaps 10.0.0.8-10.0.0.9 of \
-             subnet[0].pool[0].range; join the two",
-            "n.toml:4: subnet[0].exclude[0]: 10.0.0.10-10.0.0.10 is in no pool of 10.0.0.0/24; remove it",
-            "n.toml:5: subnet[0].allocation: `lowest` is unknown; write \"rotating\", \"sequential\", \
-             \"random\" or \"least-recently-used\"",
+            "n.toml:3: subnet[0].pools[0]: 10.0.0.9-10.0.0.9 overlaps 10.0.0.8-10.0.0.9 of subnet[0].pool[0].range; merge them",
+            "n.toml:4: subnet[0].exclude[0]: 10.0.0.10-10.0.0.10 is not in any pool of 10.0.0.0/24; remove it",
+            "n.toml:5: subnet[0].allocation: `lowest` is not a valid value; use \"rotating\", \"sequential\", \"random\" or \"least-recently-used\"",
             "n.toml:8: subnet[0].pool[0].classes[0]: no [[class]] has the name a",
         ],
     );
@@ -141,17 +138,21 @@ fn bad_classes_and_pools_are_refused_with_their_place() {
     }
     refused(
         &many,
-        &["n.toml:195: subnet[0].reservation[64]: is one reservation by expression too many; a \
-           subnet may have 64"],
+        &[
+            "n.toml:195: subnet[0].reservation[64]: too many reservations with `match`; the limit per subnet is 64",
+        ],
     );
     let classes = |count: usize, text: &str| {
         let class = |number| format!("[[class]]\nname = \"{number}\"\nmatch = \"{text}\"\n");
         (0..count).map(class).collect::<String>()
     };
     let error = |text: String| network("n.toml", &text).expect_err("too many").to_string();
-    assert!(error(classes(257, "htype = 1")).contains("class[256]: is one class too many"));
+    assert!(error(classes(257, "htype = 1")).contains("class[256]: too many classes"));
     let long = vec!["htype = 1"; 256].join(" or ");
-    assert!(error(classes(17, &long)).contains("class[16]: makes it more than 4096 questions"));
+    assert!(
+        error(classes(17, &long))
+            .contains("class[16]: all classes together have more than 4096 comparisons")
+    );
 }
 
 /// The file has a tenth of the supported size: 500 subnets, 20,000 reservations, 50 classes.

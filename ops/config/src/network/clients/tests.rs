@@ -142,25 +142,26 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     check(
         "[clients]\nbootp = true\nauthoritative = \"yes\"\nrapid_commit = \"on\"",
         &[
-            "n.toml:2: clients.bootp: must be a string in quotes",
-            "n.toml:3: clients.authoritative: `yes` is unknown; write \"no\", \"link\" or \"clients\"",
+            "n.toml:2: clients.bootp: must be a quoted string",
+            "n.toml:3: clients.authoritative: `yes` is not a valid value; use \"no\", \"link\" or \"clients\"",
             "n.toml:4: clients.rapid_commit: must be true or false",
         ],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nclients = { short_messages = true }",
-        &["n.toml:3: subnet[0].clients.short_messages: unknown key; known here: \
-         addresses_per_circuit_id, addresses_per_mac, addresses_per_remote_id, always_broadcast, authoritative, \
+        &[
+            "n.toml:3: subnet[0].clients.short_messages: unknown key; valid keys: addresses_per_circuit_id, addresses_per_mac, addresses_per_remote_id, always_broadcast, authoritative, \
          auto_configure, bootp, dns, fqdn, ignore_client_id, known_only, name_suffix, \
-         ping_check, rapid_commit, rates, routers_with_routes, unrequested_options"],
+         ping_check, rapid_commit, rates, routers_with_routes, unrequested_options",
+        ],
     );
     check(
         "[clients]\naddresses_per_mac = 257",
-        &["n.toml:2: clients.addresses_per_mac: must be a whole number from 0 to 256"],
+        &["n.toml:2: clients.addresses_per_mac: must be an integer from 0 to 256"],
     );
     check(
         "[clients]\naddresses_per_remote_id = 65536",
-        &["n.toml:2: clients.addresses_per_remote_id: must be a whole number from 0 to 65535"],
+        &["n.toml:2: clients.addresses_per_remote_id: must be an integer from 0 to 65535"],
     );
     let long = format!("[boot]\nfile = \"{}\"\nserver_name = \"a\\u0000\"", "x".repeat(128));
     check(
@@ -173,30 +174,29 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     check(
         "[[network]]\nname = \"a\"\n[[network]]\nname = \"a\"",
         &[
-            "n.toml:1: network[0]: no subnet says network = \"a\"; correct one of the names or remove it",
-            "n.toml:3: network[1]: a is already described by network[0]; join the two",
+            "n.toml:1: network[0]: no subnet has network = \"a\"; correct the name or remove this entry",
+            "n.toml:3: network[1]: a is already defined by network[0]; merge them",
         ],
     );
     check(
         "[clients]\nname_suffix = \"a..b\"",
-        &[
-            "n.toml:2: clients.name_suffix: `a..b` is not a name of DNS; write for example \"example.net\"",
-        ],
+        &["n.toml:2: clients.name_suffix: `a..b` is not a DNS name; for example, \"example.net\""],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nvpn = \"0x0102\"",
-        &["n.toml:3: subnet[0].vpn: `0x0102` is not a VPN-ID; it has seven octets"],
+        &["n.toml:3: subnet[0].vpn: `0x0102` is not a VPN-ID, which has seven octets"],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nnetwork = \"a\"\nvpn = \"red\"\n\
          [[subnet]]\nprefix = \"10.0.1.0/24\"\nnetwork = \"a\"",
-        &["n.toml:1: subnet[0]: 10.0.0.0/24 of network a is in another VPN than 10.0.1.0/24; \
-         give both the same vpn or separate networks"],
+        &[
+            "n.toml:1: subnet[0]: 10.0.0.0/24 of network a is in a different VPN from 10.0.1.0/24; use the same vpn, or separate networks",
+        ],
     );
     check(
         "[[network]]\nlease = { default = \"0s\" }",
         &[
-            "n.toml:1: network[0].name: missing; write the name that its subnets give as their network",
+            "n.toml:1: network[0].name: missing; specify the name that its subnets have in `network`",
             "n.toml:2: network[0].lease.default: must not be 0",
         ],
     );
@@ -291,8 +291,7 @@ fn a_reservation_for_an_ignored_client_identifier_is_refused() {
              clients = {{ ignore_client_id = true }}\n"
         );
         let problem = network("n.toml", &text).err().map(|error| error.to_string());
-        let reason = "n.toml:4: subnet[0].reservation[0]: has a client-id, but ignore_client_id is \
-                      set for its link; write mac";
+        let reason = "n.toml:4: subnet[0].reservation[0]: has a client-id, but ignore_client_id is set for its link; use mac";
         assert_eq!(problem.as_deref(), expected.then_some(reason));
     };
     check("a", true);
@@ -329,20 +328,19 @@ fn an_option_says_when_it_is_sent() {
     };
     check(
         "[options]\nrouters = { value = \"10.0.0.1\", send = \"never\" }",
-        &["n.toml:2: options.routers.value: unknown key; known here: code, send"],
+        &["n.toml:2: options.routers.value: unknown key; valid keys: code, send"],
     );
     check(
         "[options]\nrouters = { send = \"always\" }\nfoo = { send = \"never\" }",
         &[
-            "n.toml:2: options.routers.value: missing; write text, or hexadecimal after \"0x\"",
-            "n.toml:3: options.foo.code: missing; write the number of the option, 1 to 254",
+            "n.toml:2: options.routers.value: missing; specify text, or hexadecimal after \"0x\"",
+            "n.toml:3: options.foo.code: missing; specify the option code, 1 to 254",
         ],
     );
     check(
         "[options]\nserver-identifier = { send = \"never\" }",
         &[
-            "n.toml:2: options.server-identifier: option server-identifier cannot be configured; it is server_id of \
-           member.toml",
+            "n.toml:2: options.server-identifier: option server-identifier cannot be configured; use `server_id` in member.toml",
         ],
     );
 }
@@ -353,18 +351,17 @@ fn bad_definitions_are_refused_with_line_key_and_reason() {
         let error = network("n.toml", text).expect_err(text).to_string();
         assert_eq!(error.lines().collect::<Vec<_>>(), expected, "{text}");
     };
-    check(SPACES, &["n.toml:20: options.site: option 230 is already given by options.other"]);
+    check(SPACES, &["n.toml:20: options.site: option 230 is already set by options.other"]);
     let defined = |rest: &str| format!("[[option_definition]]\nname = \"a\"\ncode = {rest}");
     check(
         &defined("3\nformat = \"text\""),
-        &["n.toml:1: option_definition[0]: option 3 is known as routers; use that name"],
+        &["n.toml:1: option_definition[0]: option 3 is predefined as routers; use that name"],
     );
     check(
         &defined("300\nformat = \"ipv4\""),
         &[
-            "n.toml:3: option_definition[0].code: must be a whole number from 1 to 254",
-            "n.toml:4: option_definition[0].format: `ipv4` is not a format; the formats are \
-             address, addresses, address-pairs, boolean, domain-name, domain-names, flag, hex, \
+            "n.toml:3: option_definition[0].code: must be an integer from 1 to 254",
+            "n.toml:4: option_definition[0].format: `ipv4` is not a valid format; use one of address, addresses, address-pairs, boolean, domain-name, domain-names, flag, hex, \
              i32, ipv6-address, routes, text, u16, u16s, u32, u8, u8s",
         ],
     );
@@ -372,24 +369,20 @@ fn bad_definitions_are_refused_with_line_key_and_reason() {
         &defined(
             "1\nformat = \"u8\"\nvendor = true\n[options]\nvendor-specific-information = { a = 7, 1 = 8 }",
         ),
-        &[
-            "n.toml:7: options.vendor-specific-information.a: sub-option 1 is given twice; remove one",
-        ],
+        &["n.toml:7: options.vendor-specific-information.a: sub-option 1 is set twice; remove one"],
     );
     check(
         "[options]\nvendor-specific-information = { acs-url = \"x\" }\n\
          vi-vendor-specific = { cable = { 1 = \"x\" } }",
         &[
-            "n.toml:2: options.vendor-specific-information.acs-url: unknown here; write its \
-             number, or an [[option_definition]] of acs-url",
+            "n.toml:2: options.vendor-specific-information.acs-url: unknown sub-option; use its code, or add an [[option_definition]] for acs-url",
             "n.toml:2: options.vendor-specific-information: must not be empty",
-            "n.toml:3: options.vi-vendor-specific.cable: `cable` is not an enterprise number; \
-             write for example 4491",
+            "n.toml:3: options.vi-vendor-specific.cable: `cable` is not an enterprise number; for example, 4491",
             "n.toml:3: options.vi-vendor-specific: must not be empty",
         ],
     );
     check(
         "[[vendor_class]]\nidentifier = \"a\"\n[[vendor_class]]\nidentifier = \"a\"",
-        &["n.toml:3: vendor_class[1]: this identifier has a class already; join the two"],
+        &["n.toml:3: vendor_class[1]: a class for this identifier already exists; merge them"],
     );
 }

@@ -125,12 +125,12 @@ fn what_is_wrong_is_said_and_never_a_secret() {
             problems.problems.iter().map(|p| format!("{}: {}", p.key, p.reason)).collect();
         assert_eq!(said, expected, "{text}");
     };
-    check("[dns]\n", &["dns.zone: missing; write [[dns.zone]] with name and servers"]);
+    check("[dns]\n", &["dns.zone: missing; add [[dns.zone]] with name and servers"]);
     check(
         "[[dns.key]]\nname = \"k\"\nsecret = \"hid den\"\n[[dns.zone]]\nname = \"z\"\nservers = []\n",
         &[
-            "dns.key[0].secret: is not base64, in which tsig-keygen and keymgr print secrets",
-            "dns.zone[0].servers: names no server",
+            "dns.key[0].secret: is not base64; use the secret as printed by tsig-keygen or keymgr",
+            "dns.zone[0].servers: must list at least one server",
         ],
     );
     check(
@@ -140,9 +140,8 @@ fn what_is_wrong_is_said_and_never_a_secret() {
     check(
         "[[dns.zone]]\nname = \"z\"\nservers = [\"ns\"]\n[[dns.zone]]\nname = \"Z.\"\nservers = [\"::1\"]\n",
         &[
-            "dns.zone[0].servers[0]: `ns` is not an address; write for example \"192.0.2.53\" or \
-             \"192.0.2.53:53\"",
-            "dns.zone[1]: is the same zone as dns.zone[0]; join the two",
+            "dns.zone[0].servers[0]: `ns` is not an address; for example, \"192.0.2.53\" or \"192.0.2.53:53\"",
+            "dns.zone[1]: is the same zone as dns.zone[0]; merge them",
         ],
     );
     let zone = |rest: &str| format!("[[dns.zone]]\nname = \"10.in-addr.arpa\"\n{rest}\n");
@@ -156,35 +155,36 @@ fn what_is_wrong_is_said_and_never_a_secret() {
         ]
         .concat(),
         &[
-            "dns.zone[2]: is the same zone at 1.2.3.4:53 as dns.zone[1], but of another VPN; give \
-             each VPN its own server, or its own key and view there",
-            "dns.zone[4]: is the same zone as dns.zone[0]; join the two",
-            "dns.zone[4].vpn: `` is not the name of a VPN; write 1 to 254 ASCII characters",
+            "dns.zone[2]: is the same zone on 1.2.3.4:53 as dns.zone[1], but in another VPN; use a separate DNS server for each VPN, or a separate key and view",
+            "dns.zone[4]: is the same zone as dns.zone[0]; merge them",
+            "dns.zone[4].vpn: `` is not a VPN name; use 1 to 254 ASCII characters",
         ],
     );
     for name in ["1.2.3.4.in-addr.arpa", "010.in-addr.arpa"] {
         check(
             &format!("[[dns.zone]]\nname = \"{name}\"\nservers = [\"::1\"]\n"),
-            &["dns.zone[0]: covers no addresses as whole octets; write for example \
-               \"2.0.192.in-addr.arpa\", or name its addresses with `prefix`"],
+            &[
+                "dns.zone[0]: does not end on an octet boundary; use a name such as \"2.0.192.in-addr.arpa\", or set `prefix`",
+            ],
         );
     }
     check(
         "[[dns.key]]\nname = \"k\"\nsecret = \"c2VjcmV0\"\nalgorithm = \"hmac-md4\"\n\
          [[dns.zone]]\nname = \"z\"\nservers = [\"::1\"]\n",
-        &["dns.key[0].algorithm: `hmac-md4` is not an algorithm; the algorithms are hmac-md5, \
+        &["dns.key[0].algorithm: `hmac-md4` is not a supported algorithm; use one of hmac-md5, \
              hmac-sha1, hmac-sha224, hmac-sha256, hmac-sha384, hmac-sha512"],
     );
     check(
         "[clients.dns]\nreplacement = \"_\"\n",
-        &["clients.dns.replacement: `_` is not possible; write \"-\", or \"\" to leave them out"],
+        &[
+            "clients.dns.replacement: `_` is not a valid replacement; use \"-\", or \"\" to drop invalid characters",
+        ],
     );
     check(
         "[clients.dns]\ngenerated = \"Dhcp\"\nttl_min = \"2m\"\nttl_max = \"1m\"\n",
         &[
-            "clients.dns.generated: `Dhcp` does not begin a name; write at most 48 lower-case \
-             letters, digits and hyphens, such as \"dhcp-\"",
-            "clients.dns.ttl_max: is below ttl_min; write a longer one",
+            "clients.dns.generated: `Dhcp` is not a valid name prefix; use at most 48 lowercase letters, digits and hyphens, such as \"dhcp-\"",
+            "clients.dns.ttl_max: must not be less than ttl_min",
         ],
     );
 }
@@ -195,7 +195,7 @@ fn a_file_that_is_shown_has_no_secret_in_it() {
     assert!(!clear.contains("c2VjcmV0") && !clear.contains("b3RoZXI="), "{clear}");
     assert!(clear.contains("secret = \"…\"") && clear.contains("hmac-sha512"));
     let error = network("n.toml", &clear).expect_err("the secrets are not in it").to_string();
-    assert!(error.contains("dns.key[0].secret: stands for"), "{error}");
+    assert!(error.contains("dns.key[0].secret: refers to"), "{error}");
     let both =
         format!("{DNS}\n[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"x7\"\n");
     let clear = without_secrets(&both);
@@ -219,8 +219,8 @@ fn zones_of_rfc_2317_know_their_addresses() {
         check(&format!("{label}.2.0.192.in-addr.arpa"), "", Ok("192.0.2.64/26"));
     }
     check("rev.example.net", "prefix = '192.0.2.0/25'", Ok("192.0.2.0/25"));
-    check("0-31.2.0.192.in-addr.arpa", "", Err("name its addresses with `prefix`"));
-    check("65/26.2.0.192.in-addr.arpa", "", Err("name its addresses with `prefix`"));
+    check("0-31.2.0.192.in-addr.arpa", "", Err("set `prefix`"));
+    check("65/26.2.0.192.in-addr.arpa", "", Err("set `prefix`"));
     check("rev.example.net", "prefix = '192.0.0.0/23'", Err("more than 256 addresses"));
 }
 
@@ -234,5 +234,5 @@ fn a_zone_in_ip6_arpa_has_pointers_and_no_names_of_clients() {
     assert_eq!(zone_of("2001:db9::1"), None);
     assert_eq!(dns.forward_zone(VpnNumber::GLOBAL, &[b"\x01a", &zone.name[..]].concat()), None);
     let refused = network("n.toml", &with_zone("db8.2001.ip6.arpa")).expect_err("no nibbles");
-    assert!(refused.to_string().contains("covers no IPv6 prefix"), "{refused}");
+    assert!(refused.to_string().contains("does not cover an IPv6 prefix"), "{refused}");
 }

@@ -119,7 +119,7 @@ fn requestors_that_can_be_clients_are_warned_about() {
         }
     };
     let subnet = "[[subnet]]\nprefix = \"10.0.0.0/16\"\npools = [\"10.0.1.0-10.0.1.9\"]\n";
-    let pool = "has addresses of the pool 10.0.1.0-10.0.1.9, so clients can ask";
+    let pool = "overlaps pool 10.0.1.0-10.0.1.9, so clients could query";
     check(
         &format!(
             "{subnet}[leasequery]\npermitted = [\"10.0.0.1/32\", \"10.0.1.8/29\"]\n\
@@ -159,27 +159,28 @@ fn limits_and_dialects_are_checked() {
     );
     check(
         "dialects = []",
-        &["2 dialects: names no dialect; write \"rfc\", \"draft\" or both, or remove [leasequery]"],
+        &["2 dialects: is empty; list \"rfc\", \"draft\" or both, or remove [leasequery]"],
     );
     check(
         "permitted_options = [\"colour\", 255]",
         &[
-            "2 permitted_options: `colour` is no option; write its name, or its number (1 to 254)",
-            "2 permitted_options: `255` is no option; write its name, or its number (1 to 254)",
+            "2 permitted_options: `colour` is not an option; use its name or its code (1 to 254)",
+            "2 permitted_options: `255` is not an option; use its name or its code (1 to 254)",
         ],
     );
     check(
         "authentication_required = true",
-        &["2 authentication_required: no requestor could send a query; add at least one \
-           [[leasequery.secret]]"],
+        &[
+            "2 authentication_required: no requestor could authenticate; add at least one [[leasequery.secret]]",
+        ],
     );
     check(
         "[leasequery.active]\ninsecure = true",
-        &["3 active.insecure: has no effect without enabled = true; add that or remove this"],
+        &["3 active.insecure: has no effect without enabled = true; enable it or remove this key"],
     );
     check(
         "[leasequery.active]\nsecure = true",
-        &["3 active.secure: unknown key; known here: enabled, history, idle_timeout, insecure, \
+        &["3 active.secure: unknown key; valid keys: enabled, history, idle_timeout, insecure, \
            send_timeout"],
     );
 }
@@ -192,31 +193,30 @@ fn requestors_and_secrets_are_checked_and_no_secret_is_repeated() {
         &[
             "5 requestor[0].dialect: is not among leasequery.dialects; add it there or remove it \
              here",
-            "6 requestor[0].queries[0]: `name` is not a query; the queries are ip, mac, client_id, \
+            "6 requestor[0].queries[0]: `name` is not a query type; use one of ip, mac, client_id, \
              remote_id, relay_id, all, active",
             "7 requestor[0].secret_ids[0]: there is no [[leasequery.secret]] with id = 5",
-            "8 requestor[0].certificate_name: must not be empty; remove it to take any name",
+            "8 requestor[0].certificate_name: must not be empty; remove it to accept any name",
         ],
     );
     let twice = "[[leasequery.requestor]]\nprefix = \"10.0.0.0/8\"\n";
     check(
         &format!("{twice}{twice}queries = []"),
         &[
-            "4 requestor[1]: 10.0.0.0/8 is already that of leasequery.requestor[0]; join the two",
-            "6 requestor[1].queries: names no query; remove it to permit all",
+            "4 requestor[1]: 10.0.0.0/8 is already used by leasequery.requestor[0]; merge them",
+            "6 requestor[1].queries: is empty; remove it to permit all query types",
         ],
     );
     let secret = "[[leasequery.secret]]\nid = 1\nprotocol = \"token\"\nsecret = \"a\"\n";
     check(
         &format!("{secret}{secret}"),
-        &["6 secret[1]: secret ID 1 is already that of leasequery.secret[0]; remove one"],
+        &["6 secret[1]: secret ID 1 is already used by leasequery.secret[0]; remove one"],
     );
     check(
         "[[leasequery.secret]]\nid = 1\nprotocol = \"md5\"\nsecret = \"0xhush\"\n",
         &[
-            "4 secret[0].protocol: `md5` is not a protocol; write \"token\" or \"delayed\"",
-            "5 secret[0].secret: is empty or not hexadecimal after \"0x\"; write text, or digits \
-             in pairs",
+            "4 secret[0].protocol: `md5` is not a protocol; use \"token\" or \"delayed\"",
+            "5 secret[0].secret: is empty, or not hexadecimal after \"0x\"; use text or an even number of hex digits",
         ],
     );
 }
@@ -233,29 +233,30 @@ fn numbers_that_are_taken_are_refused_unless_forced() {
     refused(
         "known = 14",
         &[&format!(
-            "3 numbers.known: 14 {type_taken} (BulkLeaseQuery); choose 19 or above, or write \
-             force = true"
+            "3 numbers.known: 14 {type_taken} (BulkLeaseQuery); choose 19 or above, or set force = true"
         )],
         false,
     );
     refused(
         "lease_query = 10",
-        &["3 numbers.lease_query: 10 is DHCPLEASEQUERY of RFC 4388 too; write the dialect of \
-           those who send the draft's as [[leasequery.requestor]], or choose another"],
+        &[
+            "3 numbers.lease_query: 10 is also DHCPLEASEQUERY in RFC 4388; set the dialect of draft requestors in [[leasequery.requestor]], or choose another number",
+        ],
         false,
     );
     refused(
         "status_code = 92",
         &[
             "3 numbers.status_code: 92 is also the number of associated_ip; choose another",
-            "3 numbers.status_code: option 92 is IANA's to assign; choose one of 224 to 254, or \
-             write force = true",
+            "3 numbers.status_code: option 92 is in the range that IANA assigns; choose one from 224 to 254, or set force = true",
         ],
         true,
     );
     refused(
         "flag_reservation = 0x8000",
-        &["3 numbers.flag_reservation: holds the BROADCAST bit, 0x8000; the usual value is 0x4000"],
+        &[
+            "3 numbers.flag_reservation: includes the BROADCAST bit, 0x8000; the usual value is 0x4000",
+        ],
         false,
     );
     refused(
@@ -269,7 +270,7 @@ fn numbers_that_are_taken_are_refused_unless_forced() {
         &["3 numbers.lease_data: 235 is also the number of unknown; choose another"],
         true,
     );
-    refused("known = 256", &["3 numbers.known: must be a whole number from 1 to 255"], true);
+    refused("known = 256", &["3 numbers.known: must be an integer from 1 to 255"], true);
     assert_eq!(
         read(&format!("[leasequery]\n{}", of("associated_ip = 161\nforce = true")))
             .numbers
@@ -292,5 +293,5 @@ fn secrets_can_be_left_out_of_a_text_and_nothing_else() {
     assert_eq!(without_secrets("secret = \"of a text that is no TOML"), "");
     // A file that was shown cannot be applied with its ellipses as secrets.
     let error = network("n.toml", &hidden).expect_err("the secrets are not in it").to_string();
-    assert!(error.contains("write the secret"), "{error}");
+    assert!(error.contains("enter the secret"), "{error}");
 }

@@ -59,16 +59,16 @@ impl Definitions6 {
     fn add(&mut self, item: &ConfigValue<'_>) -> Option<()> {
         let mut section = item.section()?;
         let name = take_name(&mut section);
-        let number = section.need("code", "write the number of the option, 1 to 65535");
-        let form = section.need("format", "write for example \"text\" or \"addresses\"");
+        let number = section.need("code", "specify the option code, 1 to 65535");
+        let form = section.need("format", "for example, \"text\" or \"addresses\"");
         let enterprise = section.take("enterprise").and_then(|it| it.integer(0..=u32::MAX.into()));
         let enterprise = enterprise.and_then(|number| u32::try_from(number).ok());
         section.finish();
         let (name, code, format) = (name?, code(&number?)?, form?.parse(format)?);
         if enterprise.is_none() && code.definition().is_some() {
-            item.fail(format!("option {} is known as {code}; use that name", code.0));
+            item.fail(format!("option {} is predefined as {code}; use that name", code.0));
         } else if enterprise.is_none() && OptionCode::by_name(&name).is_some() {
-            item.fail(format!("{name} is the name of another option; choose another"));
+            item.fail(format!("another option is already named {name}; choose a different name"));
         } else if self.0.insert((enterprise, name.clone()), (code, format)).is_some() {
             item.fail(format!("{name} is already defined; remove one"));
         }

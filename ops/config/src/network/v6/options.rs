@@ -25,15 +25,12 @@ pub(crate) fn read(section: Option<Section<'_>>, known: &Definitions6) -> Vec<Op
         let Some((code, values, sending)) = read else { continue };
         for data in values {
             if data.len() > OPTION6_LEN_MAX {
-                item.fail(format!(
-                    "{} octets are too many; {OPTION6_LEN_MAX} are allowed",
-                    data.len()
-                ));
+                item.fail(format!("has {} octets; the limit is {OPTION6_LEN_MAX}", data.len()));
             }
             let option = OptionValue6 { sending, ..OptionValue6::new(code.0, data) };
             // [V-43] Each enterprise has at most one option 17.
             if let Some(first) = places.insert(identity(&option), item.path.clone()) {
-                item.fail(format!("option {} is already given by {first}", code.0));
+                item.fail(format!("option {} is already set by {first}", code.0));
             }
             options.push(option);
         }
@@ -84,7 +81,7 @@ fn by_name(
             _ => item.suggestion(name, names),
         };
         item.fail(format!(
-            "unknown DHCPv6 option; {suggestion}write {name} = {{ code = N, value = \"0x…\" }} if \
+            "unknown DHCPv6 option; {suggestion}use {name} = {{ code = N, value = \"0x…\" }} if \
              you know its code"
         ));
         return None;
@@ -103,11 +100,11 @@ fn in_long_form(
     let named = known.option(name);
     let number = match named {
         Some(_) => section.take("code"),
-        None => section.need("code", "write the number of the option, 1 to 65535"),
+        None => section.need("code", "specify the option code, 1 to 65535"),
     };
     let sending = section.take("send").and_then(|item| item.parse(sending)).unwrap_or_default();
     let content = (sending != Sending::Never).then(|| {
-        (section.need("value", "write text, or hexadecimal after \"0x\""), section.take("format"))
+        (section.need("value", "specify text, or hexadecimal after \"0x\""), section.take("format"))
     });
     section.finish();
     let code = number.as_ref().map_or(named.map(|(code, _)| code), definitions::code)?;
@@ -155,7 +152,7 @@ fn encode_one(format: Option<Format>, name: &str, item: &ConfigValue<'_>) -> Opt
 /// Reads the sub-options of one enterprise, by the names of their definitions or by number.
 fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Option<Vec<u8>> {
     let Ok(enterprise) = number.parse::<u32>() else {
-        table.fail(format!("`{number}` is not an enterprise number; write for example 4491"));
+        table.fail(format!("`{number}` is not an enterprise number; for example, 4491"));
         return None;
     };
     let mut found = BTreeMap::new();
@@ -168,13 +165,13 @@ fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Op
             }
             (None, Err(_)) => {
                 item.fail(format!(
-                    "unknown here; write its number, or an [[option_definition6]] of {name}"
+                    "unknown sub-option; use its code, or add an [[option_definition6]] for {name}"
                 ));
                 continue;
             }
         };
         if encode_one(format, name, &item).and_then(|data| found.insert(code.0, data)).is_some() {
-            item.fail(format!("sub-option {} is given twice; remove one", code.0));
+            item.fail(format!("sub-option {} is set twice; remove one", code.0));
         }
     }
     let mut data = enterprise.to_be_bytes().to_vec();
@@ -191,10 +188,10 @@ fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> 
         OptionCode::SERVER_ID => "use the key server_duid",
         OptionCode::PREFERENCE => "use the key preference of [clients6]",
         OptionCode::RAPID_COMMIT => "use the key rapid_commit of [clients6]",
-        OptionCode::CLIENT_FQDN => "use the key hostname of a reservation",
+        OptionCode::CLIENT_FQDN => "use the `hostname` key of a reservation",
         OptionCode::PREFIX_EXCLUDE => "use the key link_subnet of a prefix pool",
         _ if code.is_configurable() => return Some(()),
-        _ => "it is written by the protocol itself; remove it",
+        _ => "the server sets it automatically; remove it",
     };
     item.fail(format!("option {code} cannot be configured; {instead}"));
     None

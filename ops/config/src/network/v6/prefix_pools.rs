@@ -33,12 +33,12 @@ impl<'a> PrefixPools<'a> {
     fn add(&mut self, item: ConfigValue<'a>, cluster: &Layer<'a>) -> Option<()> {
         let mut section = item.section()?;
         let name = section
-            .need("name", "write the name that subnets list in prefix_pools")
+            .need("name", "specify the name that subnets list in prefix_pools")
             .and_then(|item| item.parse(description::name));
         let prefix = section
-            .need("prefix", "write for example prefix = \"2001:db8:100::/40\"")
+            .need("prefix", "for example, prefix = \"2001:db8:100::/40\"")
             .and_then(|item| item.parse(whole_pool));
-        let length = section.need("length", "write the length that each client gets, such as 56");
+        let length = section.need("length", "specify the delegated prefix length, such as 56");
         let vpn = section.take("vpn").and_then(|item| cluster.vpns.read(&item));
         let excluded = placed(section.take("exclude"), value::range6);
         let link_subnet = section.take("link_subnet");
@@ -47,7 +47,9 @@ impl<'a> PrefixPools<'a> {
         section.finish();
         let name = name?;
         if self.by_name.insert(name.clone(), None).is_some() {
-            item.fail(format!("{name} is the name of another prefix pool; choose another"));
+            item.fail(format!(
+                "another prefix pool is already named {name}; choose a different name"
+            ));
             return None;
         }
         let prefix = prefix?;
@@ -81,10 +83,10 @@ impl<'a> PrefixPools<'a> {
             let (pool, _) = &self.sorted[position? as usize];
             if pool.vpn != *vpn {
                 item.fail(format!(
-                    "{name} is in another VPN than this subnet; give both the same vpn"
+                    "{name} is in a different VPN from this subnet; use the same vpn for both"
                 ));
             } else if !seen.insert(position) {
-                item.fail(format!("{name} stands twice; remove one"));
+                item.fail(format!("{name} is listed twice; remove one"));
             }
             position
         };
@@ -95,22 +97,19 @@ impl<'a> PrefixPools<'a> {
     pub(super) fn check(&self, settings: &Settings6) {
         let all =
             self.sorted.iter().map(|(pool, item)| (pool.vpn.number(), pool.prefix.range(), item));
-        overlaps(all, "give each pool a prefix of its own");
+        overlaps(all, "prefix pools must not overlap");
         let used: BTreeSet<&u32> =
             settings.subnets.iter().flat_map(|it| &it.prefix_pools).collect();
         for (position, (pool, item)) in (0..).zip(&self.sorted) {
             let mut links = on_link(settings, pool.vpn.number(), pool.prefix);
             if let Some(link) = links.find(|link| pool.overlaps(link.range())) {
                 item.fail(format!(
-                    "would delegate {link}, which has the addresses of a subnet; add exclude = \
+                    "would delegate {link}, which is the prefix of a subnet; add exclude = \
                      [\"{link}\"]"
                 ));
             }
             if !used.contains(&position) {
-                item.warn(format!(
-                    "no client gets its prefixes until a subnet has {} in prefix_pools",
-                    pool.name
-                ));
+                item.warn(format!("is unused until a subnet lists {} in prefix_pools", pool.name));
             }
         }
     }
@@ -145,7 +144,7 @@ fn delegated_ranges(pool: Prefix6, length: u8, excluded: &Placed<'_, Range6>) ->
 
 fn subnet_number(item: &ConfigValue<'_>, length: u8) -> Option<u64> {
     if length == 64 {
-        item.fail("would take the whole /64 from the client; remove it, or write a shorter length");
+        item.fail("would exclude the client's whole /64; remove it, or use a shorter length");
         return None;
     }
     item.integer(0..=u64::MAX >> length)

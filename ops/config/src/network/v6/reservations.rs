@@ -20,11 +20,11 @@ pub(super) fn read(item: &ConfigValue<'_>, known: &Definitions6) -> Option<Reser
     keys.extend(section.take("duid").map(|item| item.parse(duid)));
     section.finish();
     if own_address.is_none() && own_prefix.is_none() {
-        item.fail("reserves nothing; write address, prefix or both");
+        item.fail("reserves nothing; set address, prefix or both");
     }
     if keys.len() != 1 {
         item.fail(format!(
-            "names its client {} times; give exactly one of mac, duid, circuit-id, remote-id, \
+            "has {} client identifiers; specify exactly one of mac, duid, circuit-id, remote-id, \
              subscriber-id, relay-id",
             keys.len()
         ));
@@ -58,7 +58,7 @@ pub(crate) fn prefix(text: &str) -> Result<Prefix6, String> {
     match lengths.contains(&prefix.len) {
         true => Ok(prefix),
         false => Err(format!(
-            "{prefix} cannot be delegated; write a /{} to /{}",
+            "{prefix} cannot be delegated; the length must be /{} to /{}",
             lengths.start(),
             lengths.end()
         )),
@@ -79,7 +79,7 @@ pub fn obstacle(settings: &Settings6, vpn: VpnNumber, lease: Prefix6) -> Option<
         return None;
     }
     let link = on_link(settings, vpn, lease).next()?;
-    Some(format!("{lease} overlaps {link}, which has the addresses of a subnet; choose another"))
+    Some(format!("{lease} overlaps the subnet {link}; choose another prefix"))
 }
 
 /// Reports conflicts between reservations, and with pools and subnets.
@@ -97,7 +97,7 @@ pub(super) fn check(
             }
             if let Some(first) = by_key.insert(&reservation.key, &item.path) {
                 item.fail(format!(
-                    "{} already has a reservation in this subnet, {first}; join the two",
+                    "{} already has a reservation in this subnet, {first}; merge them",
                     reservation.key
                 ));
             }

@@ -149,21 +149,21 @@ fn options_are_read_by_name_code_and_definition() {
     assert_eq!(shown(&options), expected);
     assert_eq!((options[2].sending, options[3].sending), (Sending::Never, Sending::Always));
     let check = |keys: &str, expected| refused(&format!("[options6]\n{keys}"), expected);
-    check("vendor-opts.9.1 = 'a'\nx = { code = 17, value = '0x00000009' }", "17 is already given");
-    check("dns-servers = ['10.0.0.1']", "n.toml:2: options6.dns-servers: not a value");
+    check("vendor-opts.9.1 = 'a'\nx = { code = 17, value = '0x00000009' }", "17 is already set");
+    check("dns-servers = ['10.0.0.1']", "n.toml:2: options6.dns-servers: invalid value");
     check("domain-name-servers = ['::1']", "did you mean `dns-servers`?");
     check("ntp-servers = ['::1']", "did you mean `ntp-server`?");
-    refused("[options]\ndns-servers = ['::1']", "`domain-name-servers`? DHCPv6 has this name");
+    refused("[options]\ndns-servers = ['::1']", "`domain-name-servers`? this is a DHCPv6 option");
     check("x = { code = 3, value = 'a' }", "ia-na cannot be configured");
     check("preference = 255", "use the key preference");
-    check(&format!("x = {{ code = 999, value = '{}' }}", "a".repeat(70_000)), "too many");
+    check(&format!("x = {{ code = 999, value = '{}' }}", "a".repeat(70_000)), "the limit is");
 }
 
 // proves [V-39]
 #[test]
 fn mistakes_of_subnets_are_named() {
     let check = |keys: &str, expected| refused(&format!("{SUBNET}{keys}"), expected);
-    refused("[[subnet6]]\nprefix = '2001:db8::1/64'", "write \"2001:db8::/64\"");
+    refused("[[subnet6]]\nprefix = '2001:db8::1/64'", "use \"2001:db8::/64\"");
     refused("[[subnet6]]\nprefix = 'fe80::/64'", "link-local");
     refused("[[subnet]]\nprefix = '2001:db8::/64'", "[[subnet6]]");
     check(SUBNET, "overlaps 2001:db8:1::/64 of subnet6[0]");
@@ -172,11 +172,11 @@ fn mistakes_of_subnets_are_named() {
         "n.toml:3: subnet6[0].pools[0]: 2001:db8:1::/48 is not inside one /64",
     );
     check("pools = ['2001:db8:2::/80']", "is not inside 2001:db8:1::/64");
-    check("pools = ['2001:db8:1::/80', '2001:db8:1::5-2001:db8:1::9']", "join the two");
-    check("exclude = ['2001:db8:1::5']", "is in no pool");
-    check("lease = { preferred = '2h', valid = '1h' }", "is above valid");
+    check("pools = ['2001:db8:1::/80', '2001:db8:1::5-2001:db8:1::9']", "merge them");
+    check("exclude = ['2001:db8:1::5']", "is not in any pool");
+    check("lease = { preferred = '2h', valid = '1h' }", "exceeds the valid lifetime");
     check("lease.valid = 'infinite'", "is too long");
-    check("lease.renew = 0.9", "renew must be below rebind");
+    check("lease.renew = 0.9", "renew must be less than rebind");
     check("clients.hold = '1d'", "add identify_by");
     check("clients.identify_by = 'line'", "\"subscriber-id\" or \"interface-id\"");
     check(&format!("relays = ['2001:db8:2::1']\n{OTHER}"), "also selects 2001:db8:2::/64");
@@ -187,7 +187,7 @@ fn mistakes_of_subnets_are_named() {
     );
     check(
         "network = 'n'\nvpn = 'red'\n[[subnet]]\nprefix = '10.0.0.0/8'\nnetwork = 'n'",
-        "another VPN",
+        "a different VPN",
     );
 }
 
@@ -197,16 +197,16 @@ fn mistakes_of_prefix_pools_are_named() {
         refused(&format!("{SUBNET}prefix_pools = ['homes']\n{pool}"), expected)
     };
     check(&POOL.replace("homes", "home"), "did you mean `home`?");
-    check(&POOL.replace("56", "32"), "length: must be a whole number from 40 to 64");
+    check(&POOL.replace("56", "32"), "length: must be an integer from 40 to 64");
     check(&format!("{POOL}link_subnet = 256"), "from 0 to 255");
     check(&format!("{POOL}exclude = ['2001:db8:200::/48']"), "is not inside");
-    check(&format!("{POOL}vpn = 'red'"), "another VPN");
-    check(&POOL.repeat(2), "name of another prefix pool");
-    check(&(POOL.replace("homes", "more") + POOL), "a prefix of its own");
+    check(&format!("{POOL}vpn = 'red'"), "a different VPN");
+    check(&POOL.repeat(2), "another prefix pool");
+    check(&(POOL.replace("homes", "more") + POOL), "prefix pools must not overlap");
     let (around, advice) = (POOL.replace(":100::", "::"), "exclude = [\"2001:db8:1::/64\"]");
     check(&around, advice);
     let (_, warnings) = network_with_warnings("", &format!("{SUBNET}{around}{advice}")).unwrap();
-    assert!(warnings[0].reason.contains("until a subnet has homes"), "{warnings:?}");
+    assert!(warnings[0].reason.contains("until a subnet lists homes"), "{warnings:?}");
 }
 
 // proves [V-09]
@@ -221,11 +221,11 @@ fn reservations_never_overlap() {
     check(&[""], "reserves nothing");
     check(&["address = '2001:db8:1::'"], "reserved interface identifier");
     check(&["address = '2001:db8:2::1'"], "is not inside");
-    check(&["address = '2001:db8:1::1'\nremote-id = 'a'"], "names its client 2 times");
+    check(&["address = '2001:db8:1::1'\nremote-id = 'a'"], "has 2 client identifiers");
     check(&["address = '2001:db8:1::1'"; 2], "of subnet6[0].reservation[0]; remove one");
-    check(&["prefix = '2001:db8:9::/80'"], "write a /16 to /64");
+    check(&["prefix = '2001:db8:9::/80'"], "must be /16 to /64");
     check(&["prefix = '2001:db8:100::/48'"], "which delegates /56");
-    check(&["prefix = '2001:db8:1::/48'"], "the addresses of a subnet");
+    check(&["prefix = '2001:db8:1::/48'"], "overlaps the subnet");
     check(&["prefix = '2001:db8:9:100::/56'", "prefix = '2001:db8:9::/48'"], "remove one");
 }
 
@@ -234,13 +234,13 @@ fn a_class_is_for_ipv4_unless_it_says_otherwise() {
     let class = |keys: &str| format!("[[class]]\nname = 'c'\n{keys}\n");
     refused(&class("match = 'exists duid'"), "family = \"ipv6\"");
     refused(&class("options6.sol-max-rt = 60"), "family = \"all\"");
-    refused(&class("family = 'ipv6'\nmatch = 'not exists option.60'"), "only DHCPv4");
-    refused(&class("family = 'ipv6'\naddresses = 5"), "only DHCPv4");
-    refused(&class("prefixes = 5"), "only DHCPv6");
+    refused(&class("family = 'ipv6'\nmatch = 'not exists option.60'"), "only in DHCPv4");
+    refused(&class("family = 'ipv6'\naddresses = 5"), "only to DHCPv4");
+    refused(&class("prefixes = 5"), "only to DHCPv6");
     let own =
         &read(&class("family = 'ipv6'\nprefixes = 5\naddresses_per_line = 2")).classes[0].ipv6;
     assert_eq!((own.prefixes.total, own.addresses.per_line), (Some(5), Some(2)));
-    refused(&(class("") + POOL + "classes = ['c']"), "has only clients of the other family");
+    refused(&(class("") + POOL + "classes = ['c']"), "applies only to the other address family");
     let expression = "link-address in [2001:db8::/48, 2001:db8::5] or exists relay6.interface-id";
     let settings =
         read(&class(&format!("family = 'all'\nmatch = '{expression}'\nlease6.valid = '1m'")));
@@ -273,7 +273,7 @@ fn an_inner_level_replaces_the_conditional_settings_around_it() {
     };
     assert_eq!(left(0), [(Some(120), 0), (Some(60), 0)]);
     assert_eq!(left(1), [(None, 1)]);
-    refused(&format!("{POOL}[[prefix_pool.when]]\nmatch = 'exists option.60'"), "only DHCPv4");
+    refused(&format!("{POOL}[[prefix_pool.when]]\nmatch = 'exists option.60'"), "only in DHCPv4");
 }
 
 #[test]
@@ -284,8 +284,8 @@ fn a_server_may_have_only_dhcp6() {
     };
     let config = member("listen = ['[::]:547']\ninterfaces = ['eth1']").unwrap();
     assert!(config.dhcp.is_none() && config.dhcp6.is_some_and(|it| it.interfaces == ["eth1"]));
-    assert!(member("listen = []").unwrap_err().contains("receives no messages"));
-    assert!(member("listen = ['[::1]:546']").unwrap_err().contains("the port of clients"));
+    assert!(member("listen = []").unwrap_err().contains("has nothing to listen on"));
+    assert!(member("listen = ['[::1]:546']").unwrap_err().contains("the client port"));
     assert!(member("listen = ['[::1]:547', '[::]:547']").unwrap_err().contains("both be bound"));
 }
 

@@ -11,7 +11,7 @@ pub(super) fn subnets(settings: &Settings, places: &[Places<'_>]) {
     let all = || settings.ipv6.subnets.iter().zip(places);
     overlaps(
         all().map(|(subnet, places)| (subnet.vpn.number(), subnet.prefix.range(), &places.subnet)),
-        "every address must lie in one subnet only",
+        "subnets must not overlap",
     );
     links(settings, places);
     let mut relays = BTreeMap::new();
@@ -36,8 +36,8 @@ fn one_link(subnet: &Subnet6, other: &Subnet6, selector: &str, item: &ConfigValu
         && (subnet.network.is_none() || subnet.network != other.network)
     {
         item.fail(format!(
-            "{selector} also selects {}, which is another link; remove it or give both subnets the \
-             same network",
+            "{selector} also selects {}, which is on another link; remove it, or put both subnets \
+             in the same network",
             other.prefix
         ));
     }
@@ -53,8 +53,8 @@ fn links(settings: &Settings, places: &[Places<'_>]) {
         let Some(network) = &subnet.network else { continue };
         if **vpns.entry(network).or_insert(&subnet.vpn) != subnet.vpn {
             places.subnet.fail(format!(
-                "{} is in another VPN than the rest of network {network}; give all the same vpn or \
-                 separate networks",
+                "{} is in a different VPN from the rest of network {network}; use the same vpn, \
+                 or separate networks",
                 subnet.prefix
             ));
         }
@@ -62,7 +62,7 @@ fn links(settings: &Settings, places: &[Places<'_>]) {
         let (own, other) = (&subnet.clients, &first.clients);
         if own.identify_by != other.identify_by || own.mac_from != other.mac_from {
             places.subnet.fail(format!(
-                "{} shares its link with {}; give both the same identify_by and mac_from",
+                "{} is on the same link as {}; both need the same identify_by and mac_from",
                 subnet.prefix, first.prefix
             ));
         }

@@ -58,40 +58,45 @@ fn what_can_not_be_told_apart_is_refused() {
              prefix = \"10.0.0.0/24\"\n[[dns.zone]]\nname = \"z\"\nservers = [\"::1\"]\n\
              vpn = \"{other}\"\n"
         ),
-        &["n.toml:10: dns.zone[0].vpn: customer-722382 and customer-539599 of network[0].vpn \
-           cannot be told apart by their number 6ebb41c2; give one of them another name"],
+        &[
+            "n.toml:10: dns.zone[0].vpn: customer-722382 and customer-539599 of network[0].vpn have the same hash, 6ebb41c2; rename one of them",
+        ],
     );
     let red = "[[subnet]]\nvpn = \"red\"\nprefix =";
     check(
         &format!(
             "{red} \"10.0.0.0/8\"\n{red} \"10.1.0.0/16\"\n[[subnet]]\nprefix = \"10.1.0.0/24\""
         ),
-        &["n.toml:4: subnet[1]: 10.1.0.0/16 overlaps 10.0.0.0/8 of subnet[0]; every address must \
-           lie in one subnet only"],
+        &[
+            "n.toml:4: subnet[1]: 10.1.0.0/16 overlaps 10.0.0.0/8 of subnet[0]; subnets must not overlap",
+        ],
     );
     let relay = "relays = [\"10.0.0.1\"]\n";
     check(
         &format!("{red} \"10.1.0.0/16\"\n{relay}{red} \"10.2.0.0/16\"\n{relay}"),
-        &["n.toml:8: subnet[1].relays[0]: 10.0.0.1 is also a relay of another link, \
-           subnet[0].relays[0]; remove one or give both subnets the same network"],
+        &[
+            "n.toml:8: subnet[1].relays[0]: 10.0.0.1 is also a relay agent of another link (subnet[0].relays[0]); remove one, or put both subnets in the same network",
+        ],
     );
     check(
         &format!("{red} \"10.1.0.0/16\"\n{relay}{red} \"10.0.0.0/16\"\n"),
-        &["n.toml:4: subnet[0].relays[0]: 10.0.0.1 lies in 10.0.0.0/16 of subnet[1], which is \
-           another link; give both subnets the same network or remove it"],
+        &[
+            "n.toml:4: subnet[0].relays[0]: 10.0.0.1 is inside 10.0.0.0/16 of subnet[1], which is on another link; remove it, or put both subnets in the same network",
+        ],
     );
     // The address is in a subnet of the global VPN, which is another one.
     read(&format!("{red} \"10.1.0.0/16\"\n{relay}[[subnet]]\nprefix = \"10.0.0.0/16\"\n"));
     let pings = "[clients]\nping_check = \"300ms\"\n";
     check(
         &format!("{pings}[[subnet]]\nprefix = \"10.0.0.0/8\"\n{red} \"10.0.0.0/8\"\n"),
-        &["n.toml:5: subnet[1]: 10.0.0.0/8 is in a VPN, which ping_check cannot reach; write \
-           clients = { ping_check = \"0s\" } in it or its network"],
+        &[
+            "n.toml:5: subnet[1]: 10.0.0.0/8 is in a VPN, which ping_check cannot reach; set clients = { ping_check = \"0s\" } in the subnet or its network",
+        ],
     );
     read(&format!("{pings}{red} \"10.0.0.0/8\"\nclients = {{ ping_check = \"0s\" }}\n"));
     check(
         "[clients]\nvpn_option = [\"red\", \"rde\"]\n[[subnet]]\nprefix = \"10.0.0.0/8\"\nvpn = \"red\"",
-        &["n.toml:2: clients.vpn_option[1]: no subnet is in the VPN rde; give one this vpn"],
+        &["n.toml:2: clients.vpn_option[1]: no subnet is in VPN rde; set `vpn` in a subnet"],
     );
 }
 
@@ -142,8 +147,8 @@ fn an_address_is_read_as_it_is_shown() {
         assert_eq!(vpn_address(text).expect_err(text), expected);
     };
     check("ten", "`ten` is not an IPv4 address");
-    check("10.0.0.1%", "`10.0.0.1%` does not end in the number of a VPN");
-    check("10.0.0.1%+0000001", "`10.0.0.1%+0000001` does not end in the number of a VPN");
+    check("10.0.0.1%", "`10.0.0.1%` does not end in a VPN number");
+    check("10.0.0.1%+0000001", "`10.0.0.1%+0000001` does not end in a VPN number");
 }
 
 #[test]

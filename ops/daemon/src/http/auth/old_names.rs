@@ -39,8 +39,8 @@ pub(super) fn tokens(text: &str) -> Option<Result<Vec<Token>, String>> {
             Ok(Token { plain_secret: Some(secret), ..token })
         }
         Entry::Old(OldToken { name, .. }) => Err(format!(
-            "token.secret: that of `{name}` has fewer than {SECRET_LEN_MIN} characters; take one \
-             from `openssl rand -hex 32`"
+            "token.secret: the secret of `{name}` has fewer than {SECRET_LEN_MIN} characters; \
+             generate one with `openssl rand -hex 32`"
         )),
     };
     Some(toml::from_str::<OldFile>(text).ok()?.token.into_iter().map(read).collect())

@@ -33,16 +33,16 @@ const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 
 pub(crate) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::get(SIGN_IN_PATH, "Who is signed in with the cookie of the console")
+        Operation::get(SIGN_IN_PATH, "Returns the user of the current console session")
             .returns::<SignedInUser>()
             .public_route(show),
         Operation::post(
             SIGN_IN_PATH,
-            "Signs a browser in with a token: sets a cookie for eight hours",
+            "Signs a browser in with a token, and sets a cookie for eight hours",
         )
         .returns::<SignedInUser>()
         .route(Read, begin),
-        Operation::put(SIGN_IN_PATH, "Signs a browser in with a link, in the same way")
+        Operation::put(SIGN_IN_PATH, "Signs a browser in with a one-time link")
             .body::<OpenedLink>()
             .returns::<SignedInUser>()
             .refuses(&[401])
@@ -53,7 +53,7 @@ pub(crate) fn routes() -> Vec<Route> {
         )
         .returns_nothing()
         .public_route(end),
-        Operation::post(SIGN_IN_LINK_PATH, "Makes a link that signs a browser in once")
+        Operation::post(SIGN_IN_LINK_PATH, "Creates a one-time sign-in link")
             .returns::<SignInLink>()
             .route(Read, make_link),
     ];

@@ -43,7 +43,7 @@ impl Callers {
         let bad_request = |reason| ApiError::BadRequest { reason };
         tokens::check_name(&name).map_err(bad_request)?;
         if lifetime_seconds == Some(0) {
-            return Err(bad_request("a lifetime must be at least one second".to_owned()));
+            return Err(bad_request("the lifetime must be at least one second".to_owned()));
         }
         if let Some(label) = &label {
             ops_config::labels::check(label).map_err(bad_request)?;
@@ -87,7 +87,7 @@ impl Callers {
                 // The token does not depend on the file.
                 let _ = blocking(move || files.create_file()).await;
                 let warning = (!namesakes.is_empty()).then(|| {
-                    format!("there is another token `{name}`; `token remove` removes them together")
+                    format!("another token is named `{name}`; `token remove` removes both")
                 });
                 Ok(TokenSecret { secret, existed: false, scope: TokenScope::Cluster, warning })
             }
@@ -99,7 +99,7 @@ impl Callers {
                     return Err(error);
                 };
                 let secret = blocking(move || files.make(name, role)).await?;
-                let warning = Some(format!("the token is valid at this member only: {reason}"));
+                let warning = Some(format!("the token is valid only on this member: {reason}"));
                 Ok(TokenSecret { secret, existed: false, scope: TokenScope::Member, warning })
             }
         }
@@ -205,7 +205,9 @@ impl Callers {
             let file = match self.file_of(member.id).await {
                 Ok(file) => file,
                 Err(cause) => {
-                    left.push(format!("the tokens of {at}: {cause}; repeat this when it answers"));
+                    left.push(format!(
+                        "cannot read the tokens of {at}: {cause}; try again when it is reachable"
+                    ));
                     continue;
                 }
             };
@@ -216,8 +218,8 @@ impl Callers {
                 if member.role == Role::Witness && token.role > Permission::Read {
                     let name = &token.name;
                     left.push(format!(
-                        "`{name}` of {at}: only readers are adopted from a witness; remove it \
-                         there, and make a new token at a server"
+                        "`{name}` of {at}: only read tokens are adopted from a witness; remove it \
+                         there, and create a new token on a server"
                     ));
                 } else if found.get(&hash).is_none_or(|copy| token.role > copy.role.into()) {
                     found.insert(hash, token.adopted_from(member.id));
@@ -239,7 +241,7 @@ impl Callers {
         let answer = self.member.ask_one(member, &ServerQuestion::TokenFile).await?;
         match String::from_utf8(answer) {
             Ok(text) if !text.is_empty() => Tokens::parse(Path::new("tokens.toml"), &text),
-            _ => Err("its release has no answer".to_owned()),
+            _ => Err("its release does not support this".to_owned()),
         }
     }
 
@@ -308,13 +310,15 @@ impl Callers {
 fn why_not_now(error: &ApiError) -> Option<String> {
     let reason = match error {
         ApiError::Propose(ProposeError::Witness) => {
-            return Some("it is a witness; make tokens at a server".to_owned());
+            return Some("it is a witness; create tokens on a server".to_owned());
         }
-        ApiError::Replication(ReplicationError::NotInitialized) => "it has no cluster yet".into(),
+        ApiError::Replication(ReplicationError::NotInitialized) => {
+            "it does not belong to a cluster yet".into()
+        }
         ApiError::Propose(_) | ApiError::Replication(ReplicationError::NoQuorum { .. }) => {
             "it has no quorum".into()
         }
-        ApiError::NotInForce { waits_for, .. } => format!("the upgrade waits for {waits_for}"),
+        ApiError::NotInForce { waits_for, .. } => format!("the upgrade is waiting for {waits_for}"),
         _ => return None,
     };
     Some(format!("{reason}. Run `leasehold token adopt` afterwards"))

@@ -168,8 +168,8 @@ fn read_tokens(path: &Path) -> Result<Tokens, ServeError> {
 fn read_removed(path: &Path) -> Result<BTreeSet<SecretHash>, ServeError> {
     let damaged = |line: usize| ServeError::Tokens {
         reason: format!(
-            "{}:{line}: this is no hash of a removed token; delete the line, start again, and check \
-             `leasehold token list` for a token that you had removed",
+            "{}:{line}: not the hash of a removed token; delete the line, restart, and check that \
+             `leasehold token list` shows no token that you had removed",
             path.display()
         ),
     };
@@ -188,7 +188,7 @@ fn read_removed(path: &Path) -> Result<BTreeSet<SecretHash>, ServeError> {
 fn set_aside_if_damaged(authorization: &Path) -> Result<(), ServeError> {
     match read_secret(authorization) {
         Err(error) if error.kind() == ErrorKind::InvalidData => {
-            spare::set_aside(authorization, "it does not hold one secret")
+            spare::set_aside(authorization, "it must contain exactly one secret")
                 .map_err(|source| ServeError::Authorization { path: authorization.into(), source })
         }
         _ => Ok(()),
@@ -222,7 +222,7 @@ pub fn read_secret(path: &Path) -> io::Result<String> {
         true => Ok(secret.to_owned()),
         false => Err(io::Error::new(
             ErrorKind::InvalidData,
-            "it does not hold one secret in one line; delete it and make a new one",
+            "it must contain exactly one secret on one line; delete it and create a new one",
         )),
     }
 }

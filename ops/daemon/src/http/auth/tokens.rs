@@ -86,8 +86,8 @@ impl Tokens {
         for token in file.token {
             if parse_hash(&token.sha256).is_none() {
                 return Err(format!(
-                    "{path}: token.sha256: that of `{}` is not a SHA-256 hash of 64 hexadecimal \
-                     digits; let `leasehold token new` make the token",
+                    "{path}: token.sha256: the value for `{}` is not a SHA-256 hash of 64 hex \
+                     digits; create the token with `leasehold token new`",
                     token.name
                 ));
             }
@@ -113,7 +113,7 @@ impl Tokens {
             return Err(name_taken(name));
         }
         if self.token.len() >= TOKENS_MAX {
-            return Err(format!("there are {TOKENS_MAX} tokens already; remove some"));
+            return Err(format!("the limit of {TOKENS_MAX} tokens is reached; remove some"));
         }
         self.token.push(token);
         Ok(())
@@ -138,18 +138,18 @@ pub(crate) fn check_name(name: &str) -> Result<(), String> {
     let is_good = |c: char| c.is_ascii_alphanumeric() || "-_.@".contains(c);
     if name.is_empty() || name.len() > NAME_LEN_MAX || !name.chars().all(is_good) {
         return Err(format!(
-            "`{}` is not a name; write 1 to {NAME_LEN_MAX} letters, digits or -_.@",
+            "`{}` is not a valid name; use 1 to {NAME_LEN_MAX} letters, digits or -_.@",
             name.escape_debug()
         ));
     }
     match name {
-        LOCAL => Err(format!("`{LOCAL}` is the token in the file `authorization`")),
+        LOCAL => Err(format!("`{LOCAL}` is reserved for the token in the file `authorization`")),
         _ => Ok(()),
     }
 }
 
 pub(crate) fn name_taken(name: &str) -> String {
-    format!("there is a token `{name}` already; remove it first")
+    format!("token `{name}` already exists; remove it first")
 }
 
 pub(crate) fn hash(secret: &str) -> SecretHash {
@@ -221,8 +221,7 @@ mod tests {
             "a",
             "read",
             "secret",
-            "t.toml: token.sha256: that of `a` is not a SHA-256 hash of 64 hexadecimal digits; let \
-             `leasehold token new` make the token",
+            "t.toml: token.sha256: the value for `a` is not a SHA-256 hash of 64 hex digits; create the token with `leasehold token new`",
         );
         check(
             "a",
@@ -230,23 +229,18 @@ mod tests {
             &good,
             "t.toml:3: unknown variant `king`, expected one of `read`, `operate`, `network`, `admin`",
         );
-        check(
-            "a",
-            "read",
-            &good,
-            "t.toml: token.name: there is a token `a` already; remove it first",
-        );
+        check("a", "read", &good, "t.toml: token.name: token `a` already exists; remove it first");
         check(
             "local",
             "read",
             &good,
-            "t.toml: token.name: `local` is the token in the file `authorization`",
+            "t.toml: token.name: `local` is reserved for the token in the file `authorization`",
         );
         check(
             "a b",
             "read",
             &good,
-            "t.toml: token.name: `a b` is not a name; write 1 to 63 letters, digits or -_.@",
+            "t.toml: token.name: `a b` is not a valid name; use 1 to 63 letters, digits or -_.@",
         );
     }
 }

@@ -15,13 +15,13 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             CONFLICTS_PATH,
-            "Lists addresses that were promised to two clients, newest first",
+            "Lists addresses that were assigned to two clients, newest first",
         )
         .returns::<Conflicts>()
         .route(Read, list),
         Operation::get(
             CONFLICTS6_PATH,
-            "Lists IPv6 leases of two clients that overlap, newest first",
+            "Lists overlapping IPv6 leases of different clients, newest first",
         )
         .returns::<Conflicts6>()
         .route(Read, list6),

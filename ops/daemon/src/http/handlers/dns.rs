@@ -31,43 +31,46 @@ const SYNC_LEN_MAX: usize = 2_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct SyncQuery {
-    /// `next` of the call before.
+    /// The `next` value of the previous call.
     after: Option<String>,
 }
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct NameQuery {
     /// Lists only addresses with pending updates.
     #[serde(default)]
     waiting: bool,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most names on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(DNS_PATH, "Lists the names of clients in DNS, by address")
+        Operation::get(DNS_PATH, "Lists the DNS names of clients, by address")
             .query::<NameQuery>()
             .returns::<NamePage>()
             .route(Read, list),
-        Operation::post(DNS_SYNC_PATH, "Writes the names of the next 2,000 addresses to DNS again")
+        Operation::post(DNS_SYNC_PATH, "Repeats the DNS updates for the next 2,000 addresses")
             .query::<SyncQuery>()
             .returns::<NameSync>()
             .refuses(CHANGE)
             .route(Operate, sync::<false>),
-        Operation::get(DNS6_PATH, "Lists the names of IPv6 addresses in DNS")
+        Operation::get(DNS6_PATH, "Lists the DNS names of IPv6 addresses")
             .query::<NameQuery>()
             .returns::<NamePage6>()
             .route(Read, list6),
-        Operation::post(DNS6_SYNC_PATH, "Writes the names of the next 2,000 IPv6 addresses again")
-            .query::<SyncQuery>()
-            .returns::<NameSync>()
-            .refuses(CHANGE)
-            .route(Operate, sync::<true>),
+        Operation::post(
+            DNS6_SYNC_PATH,
+            "Repeats the DNS updates for the next 2,000 IPv6 addresses",
+        )
+        .query::<SyncQuery>()
+        .returns::<NameSync>()
+        .refuses(CHANGE)
+        .route(Operate, sync::<true>),
     ]
 }
 

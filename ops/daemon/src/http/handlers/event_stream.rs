@@ -29,11 +29,12 @@ const KEEP_ALIVE: Duration = Duration::from_secs(15);
 /// The interval at which the token of an open stream is checked.
 const TOKEN_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct EventsQuery {
-    /// The id of the last event that the caller has. The header `Last-Event-ID` counts before it.
+    /// The id of the last event that the caller has received. The `Last-Event-ID` header takes
+    /// precedence.
     after: Option<String>,
     /// The selected kinds, separated by commas. The default is all except those of IPv6 leases.
     kind: Option<String>,
@@ -41,10 +42,13 @@ struct EventsQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(EVENTS_PATH, "Sends what happens, as server-sent events; it never ends")
-            .query::<EventsQuery>()
-            .returns_text(200, "text/event-stream", "Each `data` is an event as a JSON object")
-            .route(Read, show),
+        Operation::get(
+            EVENTS_PATH,
+            "Streams events as server-sent events, until the client disconnects",
+        )
+        .query::<EventsQuery>()
+        .returns_text(200, "text/event-stream", "Each `data` is an event as a JSON object")
+        .route(Read, show),
     ]
 }
 

@@ -12,14 +12,14 @@ use ops_api::tokens::Permission::Read;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(LIVEZ_PATH, "Whether the process answers")
+        Operation::get(LIVEZ_PATH, "Liveness probe: whether the process responds")
             .returns_text(200, "text/plain", "It does")
             .public_route(livez),
-        Operation::get(READYZ_PATH, "Whether the member serves clients")
-            .returns_text(200, "text/plain", "It does; the text is its mode")
-            .returns_text(503, "text/plain", "It does not; the text is its mode")
+        Operation::get(READYZ_PATH, "Readiness probe: whether the member serves clients")
+            .returns_text(200, "text/plain", "The member is ready; the body is its mode")
+            .returns_text(503, "text/plain", "The member is not ready; the body is its mode")
             .public_route(readyz),
-        Operation::get(METRICS_PATH, "The metrics, for Prometheus")
+        Operation::get(METRICS_PATH, "Prometheus metrics")
             .returns_text(200, "text/plain", "The metrics")
             .route(Read, metrics),
     ]

@@ -32,7 +32,7 @@ const LEN_MAX: usize = 10_000;
 const CLOCK_ERROR_MILLIS: i64 = 5_000;
 const SECONDS_PER_DAY: u64 = 86_400;
 
-/// The query of the URL: one key, and a time.
+/// The query parameters: one key, and a time.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
@@ -42,7 +42,7 @@ struct HistoryQuery {
     #[param(value_type = Option<String>, format = Ipv4)]
     #[serde(alias = "address")]
     ip: Option<Ipv4Addr>,
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
@@ -55,11 +55,11 @@ struct HistoryQuery {
     remote_id: Option<String>,
     /// The name that the client sent.
     hostname: Option<String>,
-    /// Only the client that had it at this time, in seconds since 1970.
+    /// Only the client that had it at this time, as a Unix timestamp.
     at: Option<u64>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most holdings on the page: 1000 if absent, at most 10 000.
+    /// The page size: 1000 by default, at most 10 000.
     limit: Option<usize>,
 }
 
@@ -69,12 +69,12 @@ struct HistoryQuery {
 struct History6Query {
     /// The VPN of `ip`. The default is the global one.
     vpn: Option<String>,
-    /// An address or a prefix. The delegated prefixes around it are found, too.
+    /// An address or a prefix. Delegated prefixes that contain it also match.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
@@ -84,11 +84,11 @@ struct History6Query {
     remote_id: Option<String>,
     /// The name that the client sent.
     hostname: Option<String>,
-    /// Only the client that had it at this time, in seconds since 1970.
+    /// Only the client that had it at this time, as a Unix timestamp.
     at: Option<u64>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most records on the page: 1000 if absent, at most 10 000.
+    /// The page size: 1000 by default, at most 10 000.
     limit: Option<usize>,
 }
 
@@ -121,17 +121,20 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             HISTORY_PATH,
-            "Lists who had an address, or what a client had, oldest end first",
+            "Lists the lease history of an address or a client, by end time",
         )
         .query::<HistoryQuery>()
         .returns::<History>()
         .refuses(&[404])
         .route(Read, list),
-        Operation::get(HISTORY6_PATH, "Lists who had an IPv6 address or prefix, oldest end first")
-            .query::<History6Query>()
-            .returns::<History6>()
-            .refuses(&[404])
-            .route(Read, list6),
+        Operation::get(
+            HISTORY6_PATH,
+            "Lists the lease history of an IPv6 address or prefix, by end time",
+        )
+        .query::<History6Query>()
+        .returns::<History6>()
+        .refuses(&[404])
+        .route(Read, list6),
     ]
 }
 
@@ -193,7 +196,7 @@ impl HistoryCursor {
         let parts = text.split_once('-').and_then(|(day, shown)| {
             Some(HistoryCursor { day: day.parse().ok()?, shown: shown.parse().ok()? })
         });
-        parts.ok_or_else(|| format!("after: `{text}` is not the `next` of a page"))
+        parts.ok_or_else(|| format!("after: `{text}` is not a `next` value from a previous page"))
     }
 
     /// Returns the cursor after the last of these holdings.
@@ -231,7 +234,7 @@ pub(super) fn only_key<T>(
     let mut given = keys.into_iter().flatten();
     match (given.next(), given.next()) {
         (Some(key), None) => Ok(key),
-        _ => Err(ApiError::BadRequest { reason: format!("name one of {names}") }),
+        _ => Err(ApiError::BadRequest { reason: format!("specify one of {names}") }),
     }
 }
 

@@ -34,7 +34,7 @@ struct SubnetQuery {
 pub(super) fn routes() -> Vec<Route> {
     let route = |family: Family| {
         let path = family.pick(SUBNETS_PATH, SUBNETS6_PATH);
-        Operation::get(path, "Lists the subnets, and how much of each pool is used")
+        Operation::get(path, "Lists the subnets and the utilization of their pools")
             .query::<SubnetQuery>()
             .returns::<SubnetPage>()
             .route(Read, list)

@@ -40,7 +40,7 @@ const HISTORY_READ_MAX: usize = 10_000;
 /// The most keys that one search follows. A client can invent any number of DUIDs.
 const KEYS_MAX: usize = 16;
 
-/// The query of the URL: one key.
+/// The query parameters: one key.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct SubscriberQuery {
@@ -50,7 +50,7 @@ struct SubscriberQuery {
     /// An IPv4 or IPv6 address, a delegated prefix, or any address inside one.
     #[serde(alias = "address")]
     ip: Option<String>,
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
@@ -64,11 +64,14 @@ struct SubscriberQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(SUBSCRIBERS_PATH, "Shows a device or a line in both families")
-            .query::<SubscriberQuery>()
-            .returns::<Subscriber>()
-            .refuses(&[404])
-            .route(Read, show),
+        Operation::get(
+            SUBSCRIBERS_PATH,
+            "Shows a device or a subscriber line in both address families",
+        )
+        .query::<SubscriberQuery>()
+        .returns::<Subscriber>()
+        .refuses(&[404])
+        .route(Read, show),
     ]
 }
 

@@ -20,7 +20,7 @@ use ops_api::tokens::{
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct AdoptQuery {
@@ -30,23 +30,32 @@ struct AdoptQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(TOKENS_PATH, "Lists the tokens of the cluster and of this member's file")
-            .returns::<TokenPage>()
-            .route(Admin, list),
-        Operation::post(TOKENS_PATH, "Makes a token")
+        Operation::get(
+            TOKENS_PATH,
+            "Lists the cluster's tokens, and those in this member's token file",
+        )
+        .returns::<TokenPage>()
+        .route(Admin, list),
+        Operation::post(TOKENS_PATH, "Creates a token")
             .body::<NewToken>()
             .returns::<TokenSecret>()
             .refuses(CHANGE)
             .route(Admin, make),
         Operation::delete(TOKEN_PATH, "Removes all tokens with this name")
-            .returns_header(AWAY_HEADER, "The ids of members that accept it until they are back")
+            .returns_header(
+                AWAY_HEADER,
+                "The ids of unreachable members, which accept the token until they reconnect",
+            )
             .refuses(&[404, 409])
             .route(Admin, remove),
-        Operation::post(ADOPT_TOKENS_PATH, "Moves the tokens in all members' files to the cluster")
-            .query::<AdoptQuery>()
-            .returns::<Adoption>()
-            .refuses(CHANGE)
-            .route(Admin, adopt),
+        Operation::post(
+            ADOPT_TOKENS_PATH,
+            "Moves the tokens from all members' token files into the cluster",
+        )
+        .query::<AdoptQuery>()
+        .returns::<Adoption>()
+        .refuses(CHANGE)
+        .route(Admin, adopt),
     ]
 }
 

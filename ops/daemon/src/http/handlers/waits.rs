@@ -27,27 +27,27 @@ const PAGE_LEN: usize = 100;
 /// The most single addresses on one page.
 const PAGE_LEN_MAX: usize = 10_000;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct WaitQuery {
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most single addresses on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(WAITS_PATH, "Lists the times in which addresses are kept back")
+        Operation::get(WAITS_PATH, "Lists the hold-downs of IPv4 addresses")
             .query::<WaitQuery>()
             .returns::<WaitPage>()
             .route(Read, list::<false>),
-        Operation::get(WAITS6_PATH, "Lists the times in which IPv6 leases are kept back")
+        Operation::get(WAITS6_PATH, "Lists the hold-downs of IPv6 addresses and prefixes")
             .query::<WaitQuery>()
             .returns::<WaitPage>()
             .route(Read, list::<true>),
-        Operation::post(RESUME_PATH, "Ends the waits for lost servers and after a restore")
+        Operation::post(RESUME_PATH, "Ends the hold-downs that follow a lost server or a restore")
             .body::<Resume>()
             .returns::<WaitPage>()
             .refuses(CHANGE)
@@ -122,8 +122,8 @@ async fn resume(
     let status = api.backend.status();
     if !status.mode.commits() {
         let reason = format!(
-            "the member is {} and has no quorum; bring another member back, or run `leasehold \
-             cluster partner-down` first",
+            "the member is {} and has no quorum; start another member, or run `leasehold cluster \
+             partner-down` first",
             status.mode
         );
         return Err(ApiError::NotNow { reason });
@@ -131,7 +131,10 @@ async fn resume(
     let lost: Vec<u64> = for_many(&api).iter().filter_map(|wait| wait.member).collect();
     let mut others = status.members.iter().filter(|member| member.id != status.me);
     if let Some(member) = others.find(|member| member.in_contact && lost.contains(&member.id.0)) {
-        let reason = format!("{} still answers; switch it off, or let it come back", member.name);
+        let reason = format!(
+            "{} is still reachable; power it off, or let it return to the cluster",
+            member.name
+        );
         return Err(ApiError::NotNow { reason });
     }
     version_in_force(&api).await;

@@ -39,7 +39,7 @@ fn the_second_of_two_administrators_is_told_of_the_first() {
     let first = called.config("").tag;
     check(None, &two, 428, &["no-base", &first, "by local at 127.0.0.1", ": more pools"]);
     check(Some(&format!("\"{first}\"")), &two, 200, &["\"revision\":2"]);
-    check(Some(&format!("\"{first}\"")), &three, 412, &["changed-meanwhile", "revision 2-"]);
+    check(Some(&format!("\"{first}\"")), &three, 412, &["changed-meanwhile", "revision is 2-"]);
     // A caller that repeats a request after a timeout gets the same answer.
     check(Some(&format!("\"{first}\"")), &two, 200, &["\"revision\":2"]);
     check(Some("\"2-00000000\""), &three, 412, &["another administrator has changed"]);
@@ -86,7 +86,7 @@ fn a_file_that_was_shown_keeps_its_secrets() {
     let other = shown.source.replace("id = 1", "id = 2");
     let (status, body) = called.put_config("", Some("*"), &other);
     assert_eq!(status, 422, "{body}");
-    assert!(body.contains("network.toml:4: leasequery.secret[0].secret: stands for"), "{body}");
+    assert!(body.contains("network.toml:4: leasequery.secret[0].secret: refers to"), "{body}");
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn secrets_of_the_configuration_are_shown_on_request_to_those_who_may_set_them()
         let all = get("/v1/config?secrets=true");
         match role {
             Permission::Admin => assert!(all.contains("open sesame"), "{all}"),
-            _ => assert!(all.contains("this call needs admin"), "{all}"),
+            _ => assert!(all.contains("this call requires admin"), "{all}"),
         }
     }
 }

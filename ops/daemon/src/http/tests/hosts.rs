@@ -159,15 +159,15 @@ fn a_refusal_says_what_is_in_the_way() {
         "host a: another administrator has changed or removed \
                                               it",
     );
-    check("POST", "/v1/hosts", first, 412, "host a: there is one with this name already");
+    check("POST", "/v1/hosts", first, 412, "host a: a host with this name already");
     let key = r#"[{"name":"c","mac":"00:16:3e:00:00:02"}]"#;
-    check("POST", "/v1/hosts", key, 409, "host c: host b has one of its keys");
-    check("POST", "/v1/hosts", r#"[{"name":"c"}]"#, 400, "host 1 `c`: has 0 keys");
+    check("POST", "/v1/hosts", key, 409, "host c: host b has one of the same identifiers");
+    check("POST", "/v1/hosts", r#"[{"name":"c"}]"#, 400, "host 1 `c`: has 0 identifiers");
     let wrong = |rest: &str| format!(r#"[{{"name":"c","mac":"00:16:3e:00:00:05",{rest}}}]"#);
     for (rest, reason) in [
         (r#""classes":["silver"]"#, "classes: there is no [[class]] `silver`"),
         (r#""subnet":"10.9.0.0/24""#, "subnet: 10.9.0.0/24 is not in network.toml"),
-        (r#""circuit-id":"eth0""#, "circuit-id: two relay agents may use the same one"),
+        (r#""circuit-id":"eth0""#, "circuit-id: is not unique across relay agents"),
         (r#""options":{"routers":["ten"]}"#, "options.routers: "),
         (r#""boot":{"next_server":"x"}"#, "boot.next_server: `x` is not an IPv4 address"),
         (r#""colour":1"#, "unknown field `colour`"),

@@ -56,7 +56,7 @@ fn an_empty_list_ends_no_lease_unless_that_is_permitted() {
     called.member.bind(3);
     let hosts = "PUT /v1/labels/ipam/hosts";
     called.done(hosts, json!([host(0, "10.0.0.10"), host(1, "10.0.0.11")]));
-    called.refused(hosts, json!([]), 409, "2 leases would end, and at most 0 may");
+    called.refused(hosts, json!([]), 409, "2 leases would be lost, and the limit is 0");
     let mut blocked = host(2, "10.0.0.200");
     blocked["blocked"] = true.into();
     for third in [host(9, "10.0.0.12"), blocked] {
@@ -67,7 +67,7 @@ fn an_empty_list_ends_no_lease_unless_that_is_permitted() {
     renamed["name"] = "other".into();
     called.done(hosts, json!([host(0, "10.0.0.10"), renamed]));
     assert_eq!(called.addresses("/v1/leases?state=active").0.len(), 3);
-    called.refused("PUT /v1/labels/ipam/subnets", json!([]), 409, "3 leases would end");
+    called.refused("PUT /v1/labels/ipam/subnets", json!([]), 409, "3 leases would be lost");
     called.done("PUT /v1/labels/ipam/subnets?max_leases_ended=3", json!([]));
 }
 
@@ -88,7 +88,7 @@ fn hosts_become_equal_to_a_list_and_others_stay() {
     check(json!([host(9, "10.0.0.9")]), 409, "host h9 does not have the label");
     check(json!([host(4, "10.0.0.9")]), 409, "10.0.0.9 is reserved for host h9");
     check(json!([host(4, "10.0.0.4"), host(5, "10.0.0.4")]), 409, "is reserved for host h4");
-    check(json!([host(4, "10.0.0.4"), host(4, "10.0.0.5")]), 400, "stands twice");
+    check(json!([host(4, "10.0.0.4"), host(4, "10.0.0.5")]), 400, "is listed twice");
     check(json!([host(4, "10.9.0.4")]), 400, "host 1 `h4`: address");
     assert_eq!(called.get("/v1/hosts").1, before);
 }
@@ -227,7 +227,7 @@ fn a_pool_over_a_relay_agent_or_a_requestor_gets_a_warning() {
     called.member.recent.relay_sources.add(Ipv4Addr::new(10, 1, 7, 7), 0);
     let done =
         called.done("POST /v1/subnets/10.1.0.0/pools", json!({"range": "10.1.7.1-10.1.7.9"}));
-    for expected in ["a relay agent sends from 10.1.7.7", "10.1.7.8/32 has addresses of the pool"] {
+    for expected in ["a relay agent sends from 10.1.7.7", "10.1.7.8/32 overlaps pool"] {
         assert!(done["warnings"].to_string().contains(expected), "{done}");
     }
 }
@@ -260,7 +260,7 @@ fn no_change_is_made_in_spite_of_a_dry_run() {
         called.refused(&format!("{method} {path}?dryRun=true"), json!([]), 400, "dry");
         if !route.operation.has_query {
             let call = format!("{method} {path}?a=b&dry_run=true");
-            called.refused(&call, Value::Null, 400, "dry_run: this call does not have it");
+            called.refused(&call, Value::Null, 400, "dry_run: not supported by this call;");
         }
     }
     called.done("PUT /v1/hosts/h1?a=b&dry_run=false", host(1, "10.0.0.1"));

@@ -180,7 +180,12 @@ fn a_released_prefix_waits_until_its_device_is_said_to_be_gone() {
     }
     let lease = called.shown("leases6/2001:db8:100:1100::");
     let vacate = "POST /v1/leases6/2001:db8:100:1100::/vacate";
-    called.refused(vacate, json!({"duid": "00", "cltt": lease["cltt"]}), 409, "it is not gone");
+    called.refused(
+        vacate,
+        json!({"duid": "00", "cltt": lease["cltt"]}),
+        409,
+        "the device is not gone",
+    );
     let shown = json!({"duid": lease["duid"], "cltt": lease["cltt"]});
     assert_eq!(called.send_with(&called.secret, vacate, &shown).0, 204);
     assert_eq!(called.shown("waits6")["items"], json!([]));
@@ -245,7 +250,7 @@ fn each_key_leads_to_both_families_of_one_subscriber() {
         let lists = lists.map(|(list, key)| column(&found[list], key));
         assert_eq!(lists, ["anna", "10.0.0.11", "100:1100::/56 1::11", "1::11"], "{query}");
     }
-    called.refused("GET /v1/subscribers", Value::Null, 400, "name one of ip, mac, duid");
+    called.refused("GET /v1/subscribers", Value::Null, 400, "specify one of ip, mac, duid");
 }
 
 #[test]

@@ -45,7 +45,7 @@ fn every_route_names_its_limit_to_a_caller_that_sends_all_before_it_reads() {
         let check = |stream| {
             let (text, limit) = (answer(stream), size_text(route.body_len_max));
             assert!(text.starts_with("HTTP/1.1 413 "), "{call}: {text}");
-            assert!(text.contains(&format!("longer than {limit},")), "{call}: {text}");
+            assert!(text.contains(&format!("limit of {limit};")), "{call}: {text}");
         };
         let length = |len: usize| format!("Content-Length: {len}\r\n");
         check(called.begin(&call, &(length(route.body_len_max + 1) + "Expect: 100-continue\r\n")));
@@ -88,7 +88,7 @@ fn a_stream_beyond_the_limit_of_connections_is_told_so() {
     let _streams: Vec<TcpStream> = (0..PLACES_PER_ADDRESS).map(open).collect();
     for _ in 0..PLACES_PER_ADDRESS {
         let text = answer(called.begin("GET /v1/events", ""));
-        assert!(text.starts_with("HTTP/1.1 429 ") && text.contains("limit is 32 from"), "{text}");
+        assert!(text.starts_with("HTTP/1.1 429 ") && text.contains("limit is 32 per"), "{text}");
     }
 }
 

@@ -47,7 +47,7 @@ fn a_subnet_is_added_changed_and_removed_and_the_text_is_as_before() {
         assert_eq!(called.done(&format!("GET /v1/subnets/{name}"), Value::Null)["vlan"], 30);
     }
     lab["vlan"] = 31.into();
-    called.refused("POST /v1/subnets", lab.clone(), 409, "already, with other values");
+    called.refused("POST /v1/subnets", lab.clone(), 409, "already exists with different values");
     assert_eq!(called.done("PUT /v1/subnets/Lab%201", lab)["revision"], 3);
     let listed = called.done("GET /v1/subnets?label=a&settings=true", Value::Null);
     assert_eq!(listed["items"].as_array().map(Vec::len), Some(1));
@@ -148,7 +148,7 @@ fn the_brake_stops_a_change_that_ends_too_many_leases() {
         &format!("PUT {path}?max_leases_ended=2"),
         narrow.clone(),
         409,
-        "3 leases would end",
+        "3 leases would be lost",
     );
     assert_eq!(called.put_config("?max_leases_ended=4", Some("*"), "").0, 409);
     called.done(&format!("PUT {path}?max-leases-ended=3"), narrow.clone());

@@ -89,19 +89,14 @@ fn each_family_has_its_own_objects_and_changes_keep_the_text() {
         json!([pool["range"], pool["size"], pool["states"]["active"]]),
         json!(["fd00::100/120", 256, 1])
     );
-    called.refused(
-        "DELETE /v1/pools6/lab",
-        Value::Null,
-        409,
-        "subnet fd00::/64 has the prefix pool",
-    );
+    called.refused("DELETE /v1/pools6/lab", Value::Null, 409, "subnet fd00::/64 uses prefix pool");
     called.refused(
         "POST /v1/subnets6",
         json!({"prefix": "fd00:1::/64"}),
         422,
         "prefix_pool lab: would delegate",
     );
-    called.refused("PUT /v1/labels/ipam/subnets6", json!([]), 409, "1 leases would end");
+    called.refused("PUT /v1/labels/ipam/subnets6", json!([]), 409, "1 leases would be lost");
     called.done("DELETE /v1/subnets6/fd00::/pools/fd00::100%2F120", Value::Null);
     called.done("PUT /v1/labels/ipam/subnets6", json!([]));
     called.done("DELETE /v1/pools6/lab", Value::Null);
@@ -126,7 +121,7 @@ fn another_length_ends_leases_and_its_prefixes_wait_for_them() {
         "PUT /v1/pools6/homes?max_leases_ended=0",
         pool.clone(),
         409,
-        "1 leases would end",
+        "1 leases would be lost",
     );
     let effect = &called.done("PUT /v1/pools6/homes", pool)["effect"];
     assert_eq!(json!([effect["pools"], effect["pools6"][0]["pool"]]), json!([[], "homes"]));
@@ -164,7 +159,7 @@ fn a_change_without_ipv6_keeps_that_part_of_a_host() {
     assert_eq!(called.done(sync, json!([old]))["changed"], json!([]));
     assert_eq!(read(&called, "/v1/hosts?duid=00:02:01")["items"][0]["ipv6"], ipv6);
     lease(&called, "2001:db8:800::/48");
-    called.refused(sync, json!([with(&Value::Null)]), 409, "1 leases would end");
+    called.refused(sync, json!([with(&Value::Null)]), 409, "1 leases would be lost");
     called.done("POST /v1/hosts/a/rollback", json!({"revision": first}));
     assert_eq!(read(&called, "/v1/hosts/a").get("ipv6"), None);
 }
@@ -202,17 +197,17 @@ fn a_limited_token_stays_within_its_subnets_and_prefix_pools() {
     };
     let reserving = |prefix| subnet("reservation", json!([{"mac": MAC, "prefix": prefix}]));
     let check = |body, words| called.refused("POST /v1/subnets6", body, 403, words);
-    check(subnet("labels", json!([])), "does not have it");
-    check(subnet("network", json!("south")), "shares its link with 2001:db8:2::/64");
+    check(subnet("labels", json!([])), "does not have that label");
+    check(subnet("network", json!("south")), "is on the same link as 2001:db8:2::/64");
     check(subnet("prefix_pools", json!(["shops"])), "prefix pool shops");
     check(subnet("prefix", json!("2001:db8:200::/48")), "prefix pool shops");
-    check(subnet("interface_ids", json!(["eth0"])), "the clients of others");
+    check(subnet("interface_ids", json!(["eth0"])), "clients of other subnets");
     called.member.recent6.relay_sources.add("2001:db8:3::9".parse().unwrap(), 0);
     check(subnet("pools", json!(["2001:db8:3::/64"])), "a relay agent sends from 2001:db8:3::9");
-    check(reserving("2001:db8:200::/48"), "in no prefix pool that has it");
+    check(reserving("2001:db8:200::/48"), "in a prefix pool with that label");
     called.done("POST /v1/subnets6", reserving("2001:db8:100::/56"));
     let ipv4 = json!({"prefix": "10.9.0.0/24", "labels": ["north"], "network": "south"});
-    called.refused("POST /v1/subnets", ipv4, 403, "shares its link");
+    called.refused("POST /v1/subnets", ipv4, 403, "is on the same link");
     for path in ["subnets6/2001:db8:2::", "pools6/homes", "options6/dns-servers"] {
         called.refused(&format!("DELETE /v1/{path}"), Value::Null, 403, "north");
     }
@@ -222,7 +217,7 @@ fn a_limited_token_stays_within_its_subnets_and_prefix_pools() {
             "PUT /v1/hosts/a",
             host(ipv6),
             403,
-            "in no subnet or prefix pool that has it",
+            "in a subnet or prefix pool with that label",
         );
     }
     called.done(
@@ -230,7 +225,7 @@ fn a_limited_token_stays_within_its_subnets_and_prefix_pools() {
         host(json!({"address": "2001:db8:1::7", "prefix": "2001:db8:100:100::/56"})),
     );
     let line = |subnet| json!({"circuit-id": "port", "ipv6": {"subnet": subnet}});
-    called.refused("PUT /v1/hosts/b", line("2001:db8:2::/64"), 403, "does not have it");
+    called.refused("PUT /v1/hosts/b", line("2001:db8:2::/64"), 403, "does not have that label");
     called.done("PUT /v1/hosts/b", json!({"remote-id": "b", "ipv6": {"address": "2001:db8:3::7"}}));
     called.refused("DELETE /v1/subnets6/2001:db8:3::", Value::Null, 403, "such as b");
 }
@@ -241,19 +236,19 @@ fn a_host_may_name_a_subnet_of_each_family() {
     let line = json!({"circuit-id": "port", "ipv6": ipv6});
     called.done("PUT /v1/hosts/a", line.clone());
     let mut old = json!({"circuit-id": "port", "address": "10.0.0.7"});
-    called.refused("PUT /v1/hosts/a", old.clone(), 400, "DHCPv4 does not know the host");
+    called.refused("PUT /v1/hosts/a", old.clone(), 400, "the host does not apply to DHCPv4");
     old["subnet"] = "10.0.0.0/24".into();
     called.done("PUT /v1/hosts/a", old);
     let found = &read(&called, "/v1/hosts?circuit-id=port")["items"];
     assert_eq!((&found[0]["ipv6"], found.get(1)), (&ipv6, None));
-    called.refused("PUT /v1/hosts/b", line.clone(), 409, "host a has one of its keys");
+    called.refused("PUT /v1/hosts/b", line.clone(), 409, "host a has one of the same identifiers");
     called.done("PUT /v1/hosts/a", json!({"mac": MAC, "ipv6": null}));
     called.done("PUT /v1/hosts/b", line);
     let check = |ipv6, words| {
         called.refused("PUT /v1/hosts/a", json!({"mac": MAC, "ipv6": ipv6}), 400, words)
     };
     check(json!({"subnet": "2001:db8:2::/65"}), "is not in network.toml");
-    check(json!({"subnet": "2001:db8:2::/64", "address": "2001:db8:1::7"}), "in no subnet of");
+    check(json!({"subnet": "2001:db8:2::/64", "address": "2001:db8:1::7"}), "not in any subnet of");
     check(json!({"lease": "infinite"}), "ipv6.lease: is too long");
 }
 
@@ -261,10 +256,10 @@ fn a_host_may_name_a_subnet_of_each_family() {
 fn a_reservation_needs_a_key_that_clients_of_its_family_send() {
     let (called, put) = (both(), "PUT /v1/hosts/a");
     let by_duid = json!({"address": "10.0.0.7", "ipv6": {"duid": "000201"}});
-    called.refused(put, by_duid, 400, "no DHCPv4 client sends a DUID");
+    called.refused(put, by_duid, 400, "DHCPv4 clients are not identified by DUID");
     for ipv6 in [json!({"address": "2001:db8:1::7"}), json!({"prefix": "2001:db8:800::/48"})] {
         let host = json!({"client-id": "0107", "ipv6": ipv6});
-        called.refused(put, host, 400, "no DHCPv6 client sends a client-id");
+        called.refused(put, host, 400, "DHCPv6 clients are not identified by client-id");
     }
     let ipv6 = json!({"duid": "000201", "address": "2001:db8:1::7"});
     called.done(put, json!({"client-id": "0107", "address": "10.0.0.7", "ipv6": ipv6}));

@@ -143,7 +143,7 @@ fn wrong_searches_name_their_parameter() {
     for (path, status, text) in [
         ("/v1/address-map?prefix=10.0.0.0/16", 404, "there is no subnet with 10.0.0.0/16"),
         ("/v1/address-map?prefix=ten", 400, "prefix: `ten`"),
-        ("/v1/search/leases?after=x", 400, "after: give `next`"),
+        ("/v1/search/leases?after=x", 400, "after: use the `next` value"),
         ("/v1/search/hosts?vpn=blue", 404, "blue"),
         (&format!("/v1/search/subnets?text={}", "a+".repeat(17)), 400, "at most 16 words"),
     ] {

@@ -78,9 +78,9 @@ fn tokens_are_made_listed_and_removed() {
         let (status, detail) = called.make_token(body).expect_err(body);
         assert!(status == 400 && detail.contains(said), "{status} {detail}");
     };
-    refused(r#"{"name":"anna","role":"read"}"#, "there is a token `anna` already; remove it first");
+    refused(r#"{"name":"anna","role":"read"}"#, "token `anna` already exists; remove it first");
     refused(r#"{"name":"local","role":"read"}"#, "the file `authorization`");
-    refused(r#"{"name":"a\nb","role":"read"}"#, "`a\\nb` is not a name");
+    refused(r#"{"name":"a\nb","role":"read"}"#, "`a\\nb` is not a valid name");
     refused(r#"{"name":"ben","role":"read","lifetime_seconds":0}"#, "at least one second");
     let [listed] = &called.token_list()[..] else { panic!("there is one token") };
     assert_eq!((listed.name.as_str(), listed.role), ("anna", Permission::Operate));

@@ -110,7 +110,7 @@ fn pages_go_on_from_one_vpn_to_the_next() {
     assert_eq!(called.leases(&format!("{last}&vpn=")).0, []);
     let (status, body) = called.get("/v1/leases?after=10.0.0.11%25x");
     assert_eq!(status, 400);
-    assert!(body.contains("after: `10.0.0.11%x` does not end in the number of a VPN"), "{body}");
+    assert!(body.contains("after: `10.0.0.11%x` does not end in a VPN number"), "{body}");
 }
 
 #[test]

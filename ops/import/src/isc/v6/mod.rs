@@ -75,7 +75,7 @@ impl Importer6<'_, '_> {
             }
             "subnet6" => {
                 let Some(prefix) = parse_prefix(statement.arguments()) else {
-                    let advice = "This is no IPv6 prefix. Add the subnet by hand.";
+                    let advice = "This is not a valid IPv6 prefix. Add the subnet manually.";
                     return self.common.report.missing(place, &statement.shown(), advice);
                 };
                 let mut subnet = Subnet6::new(prefix, place);
@@ -95,7 +95,7 @@ impl Importer6<'_, '_> {
                 return self.network.server_duids.extend(parameter::server_duid(statement));
             }
             "subnet" | "pool" | "range" => {
-                let advice = "This is for IPv4. Name that configuration without `-6`.";
+                let advice = "This is for IPv4. Pass that configuration without `-6`.";
                 return self.common.report.missing(place, &statement.shown(), advice);
             }
             _ => return self.common.declaration(statement, around),
@@ -119,7 +119,7 @@ impl Importer6<'_, '_> {
             }),
         };
         let Some((pool, subnet)) = pool.zip(around.subnet) else {
-            let advice = "This is no range inside a `subnet6`. Add the pool by hand.";
+            let advice = "This is not a range inside a `subnet6`. Add the pool manually.";
             return self.common.report.missing(place, &statement.shown(), advice);
         };
         let parameters = resolve::for_all(self.steps_below_subnets(around.block));

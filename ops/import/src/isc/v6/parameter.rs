@@ -54,7 +54,7 @@ impl Importer<'_> {
             }
             ["option", _, "code"] => {
                 self.names.define(statement)?;
-                (Unneeded, "The values of this option are written by number.")
+                (Unneeded, "The values of this option are set by option code.")
             }
             ["option", "space" | "dhcp-renewal-time" | "dhcp-rebinding-time", _] => {
                 return self.set(statement, scope, level);
@@ -77,14 +77,15 @@ impl Importer<'_> {
                 | "bind-local-address6"
                 | "ddns-local-address6",
                 ..,
-            ] => (Unneeded, "Files and addresses belong to each server: see member.toml."),
+            ] => (Unneeded, "Files and addresses are set per server: see member.toml."),
             ["limit-addrs-per-ia" | "limit-prefs-per-ia" | "prefix-length-mode", ..] => (
                 Changed,
                 "Each IA gets one lease. A prefix has the length that fits the client's hint best.",
             ),
             ["use-eui-64" | "persist-eui-64-leases" | "release-on-roam", ..] => (
                 Changed,
-                "Addresses are not made from hardware addresses, and last until they expire.",
+                "Addresses are not derived from hardware addresses, and are valid until they \
+                 expire.",
             ),
             _ => return self.set(statement, scope, level),
         };
@@ -98,7 +99,7 @@ impl Importer<'_> {
         scope: &mut Values,
         level: Level,
     ) -> Result<(), String> {
-        let unknown = "This DHCPv6 option is not known. Write it by number into `options6`.";
+        let unknown = "Unknown DHCPv6 option. Set it by its code in `options6`.";
         let known = self.names.find(&statement.word(1)).ok_or(unknown)?;
         let enterprise = match (&known.space[..], self.names.carriers.get(&known.space)) {
             (DHCP6, _) => None,
@@ -137,7 +138,8 @@ impl Importer<'_> {
             leases.map(|leases| host.ipv6.get_or_insert_default().leases.extend(leases))
         };
         if read.is_none() {
-            let advice = "Hosts have no such key or address. Complete this one in the host file.";
+            let advice = "Hosts cannot have this identifier or address. Complete this host in the host \
+                 file.";
             self.report.missing(&part.place, &part.shown(), advice);
         }
     }

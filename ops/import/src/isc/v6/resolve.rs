@@ -13,8 +13,8 @@ use crate::v6::on_links;
 use crate::v6::parameters::{Parameters6, SECONDS_MAX};
 use ops_config_file::value::display_duration;
 
-const NO_CONDITION: &str = "Write a `when` into the pool, or a [[class]] with \
-    `family = \"ipv6\"`, for these clients.";
+const NO_CONDITION: &str =
+    "Add a `when` to the pool, or a [[class]] with `family = \"ipv6\"`, for these clients.";
 
 /// Returns what these steps set for all clients. The first one counts most.
 pub(super) fn for_all<'s>(steps: impl Iterator<Item = &'s Step>) -> Parameters6 {
@@ -75,8 +75,7 @@ impl Importer6<'_, '_> {
         for mut draft in std::mem::take(&mut self.common.classes) {
             let condition = self.common.membership(&mut draft);
             if !self.common.limits(&draft).is_empty() {
-                let advice =
-                    "Write `addresses_per_line` and `prefixes_per_line` into the [[class]].";
+                let advice = "Set `addresses_per_line` and `prefixes_per_line` in the [[class]].";
                 self.common.report.missing(&draft.place, "lease limit", advice);
             }
             let member = Condition::Member(draft.name.clone());
@@ -98,7 +97,8 @@ impl Importer6<'_, '_> {
     fn add_cases(&mut self, steps: &[Step], among: &Condition) {
         for step in steps.iter().rev().filter(|step| !is_for_all(step)) {
             let name = self.common.generated.free_name(&format!("if-{}", step.place.line));
-            let advice = "This condition has become a class. Its settings count before those of all subnets and pools.";
+            let advice = "This condition was imported as a class. Its settings take precedence over those \
+                 of all subnets and pools.";
             self.common.report.changed(&step.place, &format!("class {name}"), advice);
             let class = Class::new(name, &step.place, among.clone().and(step.condition.clone()));
             self.network.classes.push(Class { ipv6: Some(settings(step).into()), ..class });
@@ -133,8 +133,8 @@ impl Importer6<'_, '_> {
         let valid = times.default.map(|seconds| seconds.clamp(1, SECONDS_MAX));
         let shown = format!("host {}", host.name);
         if times.renew.or(times.rebind).is_some() || valid.is_none() && own.preferred.is_some() {
-            let advice = "A host has only a valid lifetime, from which the other times follow. Set \
-                it with `leasehold host set NAME --lease6 TIME`.";
+            let advice = "A host has only a valid lifetime; the other times are derived from it. Set it \
+                 with `leasehold host set NAME --lease6 TIME`.";
             report.missing(&host.place, &shown, advice);
         }
         if let Some(valid) = valid
@@ -168,7 +168,7 @@ impl Importer6<'_, '_> {
         {
             own.subnet = Some(first.prefix);
             let advice =
-                format!("This Interface-Id now counts only on the link of {}.", first.prefix);
+                format!("This Interface-Id now applies only on the link of {}.", first.prefix);
             self.common.report.changed(&host.place, &format!("host {}", host.name), advice);
         }
     }

@@ -68,7 +68,7 @@ impl Importer6<'_, '_> {
         self.network.parameters = global;
         if let Some(node) = section.take("interfaces-config") {
             let advice =
-                "Addresses and interfaces belong to each server: see `[dhcp6]` in member.toml.";
+                "Addresses and interfaces are set per server: see `[dhcp6]` in member.toml.";
             self.common.report.changed(&node.place, "\"interfaces-config\"", advice);
         }
         let classes = section.sections("client-classes", &mut self.common.report);
@@ -114,8 +114,8 @@ impl Importer6<'_, '_> {
                 part.field.name.split_once('.').and_then(|(_, name)| option_code(name));
         }
         if parameter("replace-client-id") == Some("true") {
-            let advice = "Write `identify_by` into `[clients6]`. Kea's lease file does not have the \
-                DUIDs of these clients, so they get new leases.";
+            let advice = "Set `identify_by` in `[clients6]`. Kea's lease file does not have the DUIDs of \
+                 these clients, so they get new leases.";
             self.common.report.missing(&hook.place, "\"replace-client-id\": true", advice);
         }
     }
@@ -131,7 +131,8 @@ impl Importer6<'_, '_> {
                 "ipv6-link-local" => &["link-local"],
                 "client-link-addr-option" | "rfc6939" => &["relay"],
                 _ => {
-                    let advice = "No hardware address is read from there. Give these hosts a `duid` or a `remote-id`.";
+                    let advice = "This source of hardware addresses is not supported. Give these hosts a \
+                         `duid` or a `remote-id`.";
                     self.common.report.missing(
                         &section.place,
                         &format!("mac-sources: {source}"),
@@ -157,7 +158,8 @@ impl Importer6<'_, '_> {
             let [usual, min, max] =
                 ["", "min-", "max-"].map(|it| section.number(&format!("{it}{kind}-lifetime")));
             if [min, max].iter().any(|limit| limit.is_some() && *limit != usual) {
-                let advice = "All clients get the default lifetime, whichever they ask for.";
+                let advice =
+                    "All clients get the default lifetime, regardless of what they request.";
                 self.common.report.changed(
                     &section.place,
                     &format!("the limits of {kind}-lifetime"),
@@ -185,7 +187,8 @@ impl Importer6<'_, '_> {
     fn class(&mut self, mut section: KeaObject<'_>) {
         let (name, place) = (section.text("name").unwrap_or_default(), section.place.clone());
         if section.peek("test").is_some_and(|test| test.contains("relay6[0]")) {
-            let advice = "If several relay agents have added this value, that of the one nearest to the client counts now.";
+            let advice = "If several relay agents add this value, the one nearest to the client now takes \
+                 precedence.";
             self.common.report.changed(&place, name, advice);
         }
         let mut condition = self.common.class_condition(&mut section, name, true);
@@ -201,8 +204,8 @@ impl Importer6<'_, '_> {
             subnet.pools.iter().map(|pool| &pool.parameters).chain([&subnet.parameters])
         });
         if levels.any(|level| level.options.overlaps(&own.options)) {
-            let advice = "The options of this class now count before those of subnets and pools. \
-                Limit its `match` with `subnet` if they must not.";
+            let advice = "The options of this class now take precedence over those of subnets and pools. \
+                 To prevent that, restrict its `match` with `subnet`.";
             self.common.report.changed(&place, name, advice);
         }
         let rules = Vec::from_iter((name == "DROP").then(|| ("ignore", true.into())));
@@ -218,8 +221,8 @@ impl Importer6<'_, '_> {
             return report.unneeded(&section.place, shown, advice);
         }
         if self.global_hosts_len < self.network.subnets.len() {
-            let advice =
-                "This host counts in all subnets now, also in those without `reservations-global`.";
+            let advice = "This host now applies in all subnets, including those without \
+                 `reservations-global`.";
             report.changed(&section.place, shown, advice);
         }
         self.host(section, None);
@@ -249,7 +252,8 @@ impl Importer6<'_, '_> {
         let options = self.options(&mut section, false).options;
         section.finish(&mut self.common.report);
         let Some(leases) = leases.filter(|_| !host.keys.is_empty()) else {
-            let advice = "This host has a wrong address, or no key that Leasehold knows. Add it with `leasehold host add`.";
+            let advice = "This host has an invalid address, or no supported identifier. Add it with \
+                 `leasehold host add`.";
             return self.common.report.missing(&host.place, "a reservation", advice);
         };
         if let Some((kind, octets)) = host.keys.first().filter(|_| host.name.is_empty()) {

@@ -34,7 +34,7 @@ pub(super) struct Definition {
 impl Importer6<'_, '_> {
     pub(super) fn define(&mut self, mut section: KeaObject<'_>) {
         let name = section.text("name").unwrap_or_default().to_owned();
-        let advice = "The values of this option are written by number.";
+        let advice = "The values of this option are set by option code.";
         self.common.report.unneeded(&section.place, &format!("the definition of {name}"), advice);
         let space = section.text("space").unwrap_or(DHCP6).to_owned();
         let value_type =
@@ -68,8 +68,8 @@ impl Importer6<'_, '_> {
         level: &mut Parameters6,
         is_link: bool,
     ) -> Result<(), String> {
-        const NESTED: &str = "Options inside this one are not carried over. Write its whole value \
-            into `options6` (docs/reference/options.md).";
+        const NESTED: &str = "Sub-options of this option are not imported. Set its complete value in `options6` \
+             (docs/reference/options.md).";
         let space = option.text("space").unwrap_or(DHCP6);
         let enterprise = space.strip_prefix("vendor-").and_then(|number| number.parse().ok());
         if space != DHCP6 && enterprise.is_none() {
@@ -78,7 +78,7 @@ impl Importer6<'_, '_> {
         let code = option.number("code").and_then(|code| code.try_into().ok());
         let known = self.find(space, code, option.text("name").unwrap_or_default());
         let (code, value_type) =
-            known.ok_or("This option is not known. Write it by number into `options6`.")?;
+            known.ok_or("Unknown option. Set it by its code in `options6`.")?;
         let (data, is_csv) =
             (option.text("data").unwrap_or_default(), option.boolean("csv-format"));
         let (sending, standard) =
@@ -110,7 +110,7 @@ impl Importer6<'_, '_> {
             _ => return Err(NESTED.to_owned()),
         };
         let octets = octets.map_err(|reason| {
-            format!("This value cannot be carried over: {reason}. Write it into `options6`.")
+            format!("This value cannot be carried over: {reason}. Set it in `options6`.")
         })?;
         match (standard, &octets[..]) {
             (Some(OptionCode::PREFERENCE), [value]) if is_link => {

@@ -63,8 +63,8 @@ impl Softwire {
 
     /// Sets the containers, and reports the options that belong to none.
     pub(super) fn finish(mut self, options: &mut Options6, report: &mut ImportReport) {
-        const INCOMPLETE: &str = "An option inside this one is wrong, or missing from the same \
-            `option-data`. Write its whole value into `options6` (docs/reference/options.md).";
+        const INCOMPLETE: &str = "A sub-option of this option is invalid, or missing from the same `option-data`. Set \
+             its complete value in `options6` (docs/reference/options.md).";
         for ((code, format), sending, place) in std::mem::take(&mut self.containers) {
             let octets = self.inside(&code.to_string()).and_then(|texts| {
                 format.parse_text(&Vec::from_iter(texts.iter().map(String::as_str))).ok()
@@ -78,8 +78,8 @@ impl Softwire {
             }
         }
         for part in self.parts.iter().filter(|part| !part.is_used) {
-            let advice = "The option around this one is not in the same `option-data`. If clients \
-                need it, write the whole value into `options6` (docs/reference/options.md).";
+            let advice = "The enclosing option is not in the same `option-data`. If clients need it, set \
+                 the complete value in `options6` (docs/reference/options.md).";
             report.missing(&part.place, &format!("option {}", part.name), advice);
         }
     }

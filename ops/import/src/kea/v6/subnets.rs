@@ -43,7 +43,8 @@ impl Importer6<'_, '_> {
         link.relays = Some(relays(section)).filter(|own| !own.is_empty()).unwrap_or(link.relays);
         link.interface_id = section.text("interface-id").map(str::to_owned).or(link.interface_id);
         if let Some(name) = section.text("interface") {
-            let advice = "On a link of its own, a server needs an address of the subnet.";
+            let advice =
+                "To serve a directly attached link, a server needs an address in the subnet.";
             self.common.report.changed(&section.place, &format!("\"interface\": {name:?}"), advice);
         }
         link
@@ -59,7 +60,7 @@ impl Importer6<'_, '_> {
     pub(super) fn subnet(&mut self, mut section: KeaObject<'_>, outer: &Link) {
         let written = section.text("subnet").unwrap_or_default();
         let Some(prefix) = parse_prefix(written) else {
-            let advice = "This is no IPv6 prefix. Add the subnet by hand.";
+            let advice = "This is not a valid IPv6 prefix. Add the subnet manually.";
             return self.common.report.missing(
                 &section.place,
                 &format!("subnet {written}"),
@@ -102,7 +103,8 @@ impl Importer6<'_, '_> {
             None => section.text("pool").and_then(parse_range),
         };
         let Some(range) = range else {
-            let advice = "This is no range of IPv6 addresses or prefixes. Add the pool by hand.";
+            let advice =
+                "This is not a valid range of IPv6 addresses or prefixes. Add the pool manually.";
             self.common.report.missing(&section.place, "a pool", advice);
             return None;
         };
@@ -113,7 +115,7 @@ impl Importer6<'_, '_> {
                 pool.link_subnet = Some((address.to_bits() >> 64) as u64 & (u64::MAX >> length));
             }
             (Some(excluded), _) => {
-                let advice = "Only a /64 of each prefix can be set aside. Write `link_subnet`.";
+                let advice = "Only one /64 of each prefix can be excluded. Set `link_subnet`.";
                 self.common.report.missing(
                     &pool.place,
                     &format!("excluded-prefix {excluded}"),
@@ -122,7 +124,7 @@ impl Importer6<'_, '_> {
             }
         }
         for name in required(&mut section) {
-            let advice = "A class cannot be limited to a pool. Write its options into the pool.";
+            let advice = "A class cannot be limited to a pool. Set its options in the pool.";
             self.common.report.missing(&pool.place, &format!("class {name}"), advice);
         }
         let admitted = admitted(&[levels, &guards(&mut section)].concat());

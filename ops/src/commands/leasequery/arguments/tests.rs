@@ -99,14 +99,11 @@ fn wrong_usage_is_refused_with_what_to_do() {
         let found = planned(&format!("--server 192.0.2.1 {line}")).expect_err(line);
         assert_eq!(found, expected, "{line}");
     };
-    let one = "give exactly one key: --ip, --mac, --client-id, --remote-id, --relay-id or --all";
+    let one = "specify exactly one of --ip, --mac, --client-id, --remote-id, --relay-id or --all";
     check("--ip 10.0.0.1 --all", one);
     check("--ip 10.0.0.1 --mac 02:00:00:00:00:07", one);
-    check(
-        "--mac 2",
-        "--mac: `2` is not a hardware address; write for example \"00:16:3e:00:00:07\"",
-    );
-    check("--active --udp", "--active goes over TCP; leave --udp out");
+    check("--mac 2", "--mac: `2` is not a hardware address; for example, \"00:16:3e:00:00:07\"");
+    check("--active --udp", "--active requires TCP; omit --udp");
     check(
         "--all --tls --ca /nowhere/ca",
         "--ca: cannot use /nowhere/ca: I/O error: No such file or directory (os error 2)",
@@ -198,16 +195,16 @@ fn ipv6_servers_get_dhcpv6_queries() {
 #[test]
 fn arguments_of_the_other_family_are_refused_by_name() {
     for (line, expected) in [
-        ("--mac 02:00:00:00:00:07", "--mac needs DHCPv4"),
-        ("--ip 10.0.0.1", "--ip with an IPv4 address needs"),
-        ("--all --dialect draft", "--dialect draft needs"),
+        ("--mac 02:00:00:00:00:07", "--mac requires DHCPv4"),
+        ("--ip 10.0.0.1", "--ip with an IPv4 address requires"),
+        ("--all --dialect draft", "--dialect draft requires"),
         ("--all --server 192.0.2.1", "--server: IPv4 and IPv6"),
-        ("--all --request routers", "--request: `routers` is no option of DHCPv6"),
-        ("--all --ip ::1", "give one key"),
+        ("--all --request routers", "--request: `routers` is not a DHCPv6 option"),
+        ("--all --ip ::1", "specify one of"),
     ] {
         let error = planned6(line).expect_err(line);
         assert!(error.starts_with(expected), "{line}: {error}");
     }
     let error = planned("--server 192.0.2.1 --duid 000907").expect_err("it is for DHCPv6");
-    assert_eq!(error, "--duid needs DHCPv6; give --server an IPv6 address");
+    assert_eq!(error, "--duid requires DHCPv6; use an IPv6 address in --server");
 }

@@ -48,7 +48,7 @@ fn key(arguments: &Arguments) -> Result<QueryKey6> {
         ("--secret-file", arguments.secret_file.is_some()),
         ("--reservations", arguments.reservations),
     ]) {
-        bail!("{flag} needs DHCPv4; give --server an IPv4 address");
+        bail!("{flag} requires DHCPv4; use an IPv4 address in --server");
     }
     let mut keys = Vec::new();
     if let Some(IpAddr::V6(address)) = arguments.ip {
@@ -68,7 +68,7 @@ fn key(arguments: &Arguments) -> Result<QueryKey6> {
     }
     // With --active, --all asks for the present leases of any key first.
     if keys.len() + usize::from(arguments.all && !arguments.active) > 1 {
-        bail!("give one key: --ip, --duid, --remote-id, --relay-id or --all");
+        bail!("specify one of --ip, --duid, --remote-id, --relay-id or --all");
     }
     Ok(keys.pop().unwrap_or(QueryKey6::Link))
 }

@@ -167,7 +167,7 @@ impl Tls {
         shown: Option<&[CertificateDer<'_>]>,
     ) -> Result<ShownCertificate, TransportError> {
         let Some((leaf, issuers)) = shown.and_then(<[_]>::split_first) else {
-            return Err(unusable("certificate of the peer", "none was shown".to_owned()));
+            return Err(unusable("certificate of the peer", "none was presented".to_owned()));
         };
         let trusted = self.trusted.as_ref();
         let is_certified = trusted.is_some_and(|trusted| has_signed(&**trusted, leaf, issuers));

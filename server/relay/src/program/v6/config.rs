@@ -24,7 +24,7 @@ fn global(text: &str) -> Result<Ipv6Addr, String> {
             && it.to_ipv4_mapped().is_none()
     };
     text.parse().ok().filter(is_global).ok_or_else(|| {
-        format!("`{text}` is not a global IPv6 address; write for example \"2001:db8::1\"")
+        format!("`{text}` is not a global IPv6 address; for example, \"2001:db8::1\"")
     })
 }
 

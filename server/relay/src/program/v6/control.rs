@@ -71,7 +71,9 @@ fn status([no_lease, dhcp, discovery, looped, frames]: [u64; 5], device: &Device
     for (index, interface) in settings.all_interfaces() {
         let state = match (device.sockets.get(index), concentrator.agent.link_address(index)) {
             (Some(_), Some(address)) => &format!("up, link-address {address}"),
-            (Some(_), None) => "up, no global address: servers must know it by its Interface-Id",
+            (Some(_), None) => {
+                "up, no global address: servers must identify it by its Interface-Id"
+            }
             (None, _) => "DOWN or without a link-local address: its clients are not served",
         };
         lines.push(format!(
@@ -137,7 +139,7 @@ async fn ask(device: &RefCell<Device6>, address: Ipv6Addr) -> String {
             let answer = match answer {
                 ServerAnswer6::Known(records) => records.iter().find_map(lease),
                 ServerAnswer6::Unknown | ServerAnswer6::Links(_) => None,
-                ServerAnswer6::Refused(status) => Some(format!("the server refuses: {status}")),
+                ServerAnswer6::Refused(status) => Some(format!("the server refused: {status}")),
                 ServerAnswer6::Missing(_) => Some(NO_ANSWER.to_owned()),
             };
             text += &format!("{server}{vpn}: {}\n", answer.as_deref().unwrap_or("not leased"));

@@ -219,7 +219,7 @@ impl Device6 {
                 self.carry_out();
             }
             ThreadNotice::TableDamaged(reason) => {
-                tracing::warn!(event = "guard_damaged", reason, "the kernel gets the table again");
+                tracing::warn!(event = "guard_damaged", reason, "reloading the table");
                 self.load_kernel();
             }
             ThreadNotice::Kernel(KernelNotice::Refused(reason)) => {
@@ -229,7 +229,10 @@ impl Device6 {
             ThreadNotice::Kernel(KernelNotice::Retry) => self.load_kernel(),
             ThreadNotice::Kernel(KernelNotice::Loaded) if self.kernel_fault.is_some() => {
                 self.kernel_fault = None;
-                tracing::info!(event = "guard_works_again", "the kernel has the table for IPv6");
+                tracing::info!(
+                    event = "guard_works_again",
+                    "the kernel has accepted the IPv6 table"
+                );
             }
             ThreadNotice::Kernel(KernelNotice::Loaded) => {}
         }

@@ -45,7 +45,7 @@ pub(crate) fn update(
             SocketChange::Closed => tracing::warn!(
                 event = "interface6_down",
                 interface = name,
-                "no DHCPv6 client there is served"
+                "DHCPv6 clients on this interface are not served"
             ),
             SocketChange::None => {}
         }

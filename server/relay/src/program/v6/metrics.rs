@@ -16,21 +16,18 @@ pub(crate) fn describe() {
     );
     describe_counter!("leasehold_relay_messages6_total", "DHCPv6 messages that were relayed.");
     describe_counter!("leasehold_relay_dropped6_total", "DHCPv6 messages that were dropped.");
-    describe_counter!(
-        "leasehold_relay_asked6_total",
-        "IPv6 addresses that servers were asked about."
-    );
+    describe_counter!("leasehold_relay_asked6_total", "IPv6 addresses queried from the servers.");
     describe_counter!(
         "leasehold_relay_refused_packets6_total",
-        "IPv6 packets that the source guard refused, or would refuse if it did not learn."
+        "IPv6 packets that the source guard dropped, or would have dropped in learn mode."
     );
     describe_gauge!(
         "leasehold_relay_open6",
-        "1 while all IPv6 packets pass an interface that should filter them."
+        "1 while all IPv6 packets pass on an interface that should filter them."
     );
     describe_gauge!(
         "leasehold_relay_recovered6",
-        "1 after a server has sent all IPv6 leases since the start."
+        "1 once the complete IPv6 lease table has been received since startup."
     );
 }
 

@@ -108,8 +108,8 @@ fn open_tables(settings: &Arc<ConcentratorSettings>) -> Result<Tables6> {
     let port = settings.source_port.unwrap_or(PORT_SERVER);
     let udp = ServerSocket::bind6(port).with_context(|| {
         format!(
-            "cannot use UDP port {port} of IPv6: enable IPv6, end other DHCPv6 relay agents and \
-             servers on this machine, and run this program as root or with CAP_NET_BIND_SERVICE"
+            "cannot use IPv6 UDP port {port}: enable IPv6, stop other DHCPv6 relay agents and \
+             servers on this machine, and run as root or with CAP_NET_BIND_SERVICE"
         )
     })?;
     let vpns = Vpns::of(settings);

@@ -139,7 +139,7 @@ fn a_client_that_renews_adopts_one_address_within_the_limits() {
     fixture.mode = Mode::Quorum;
     fixture.pass(2 * 86_400);
     fixture.settle();
-    assert_eq!(granted(&mut fixture, Ask::renewing(4, ip("10.9.0.14"))), unknown, "it is over");
+    assert_eq!(granted(&mut fixture, Ask::renewing(4, ip("10.9.0.14"))), unknown, "it has expired");
 }
 
 // proves [AV-W4]

@@ -328,7 +328,7 @@ impl Format {
         let malformed = |wanted| TextError::Malformed { value: text.to_owned(), wanted };
         let octets = parse_hexadecimal(text)
             .filter(|octets| !octets.is_empty())
-            .ok_or_else(|| malformed("a row of octets in hexadecimal"))?;
+            .ok_or_else(|| malformed("a sequence of hexadecimal octets"))?;
         self.check_received(&octets).map_err(|_| malformed("a value of the option's format"))?;
         Ok(octets)
     }

@@ -128,7 +128,7 @@ impl SingleSignOn {
             Ok(Err(error @ SignInError::Unusable(_))) => (chain(&error), unusable(&chain(&error))),
             Ok(Err(error)) => (chain(&error), ApiError::SignInRefused { reason: chain(&error) }),
             Err(error) => {
-                (chain(&error), unusable("the member cannot read a file that `admin.oidc` names"))
+                (chain(&error), unusable("the member cannot read a file specified in `admin.oidc`"))
             }
         };
         self.record_failure(caller, &cause);
@@ -146,15 +146,18 @@ impl SingleSignOn {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::post(SIGN_IN_OIDC_PATH, "Begins single sign-on of a browser: sets a cookie")
+        Operation::post(SIGN_IN_OIDC_PATH, "Starts single sign-on for a browser and sets a cookie")
             .returns::<ProviderPage>()
             .refuses(&[403, 404, 503])
             .public_route(begin),
-        Operation::put(SIGN_IN_OIDC_PATH, "Signs a browser in with the code of the provider")
-            .body::<ProviderReply>()
-            .returns::<SignedInUser>()
-            .refuses(&[403, 404, 503])
-            .public_route(finish),
+        Operation::put(
+            SIGN_IN_OIDC_PATH,
+            "Signs a browser in with the provider's authorization code",
+        )
+        .body::<ProviderReply>()
+        .returns::<SignedInUser>()
+        .refuses(&[403, 404, 503])
+        .public_route(finish),
     ]
 }
 
@@ -221,8 +224,8 @@ fn session_of(sso: &SingleSignOn, person: Person, caller: SocketAddr) -> Result<
         );
         return Err(ApiError::SignInRefused {
             reason: format!(
-                "{name} is in no group that has a role here; the provider's claim `{}` has {groups}. \
-                 Ask an administrator of this cluster",
+                "{name} is not in any group that has a role; the provider's claim `{}` contains \
+                 {groups}. Ask an administrator of this cluster",
                 config.groups_claim
             ),
         });

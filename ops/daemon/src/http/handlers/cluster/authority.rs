@@ -18,28 +18,34 @@ use replication_ledger::{Command, Globals};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(AUTHORITY_PATH, "The authority that has signed this port's certificate")
-            .returns_text(200, "text/plain", "A certificate as PEM")
-            .refuses(&[404])
-            .route(Read, authority),
+        Operation::get(
+            AUTHORITY_PATH,
+            "Returns the CA certificate that signed this port's certificate",
+        )
+        .returns_text(200, "text/plain", "A certificate in PEM format")
+        .refuses(&[404])
+        .route(Read, authority),
         Operation::get(
             AUTHORITY_NAMES_PATH,
-            "Lists the DNS names that were added to the authority",
+            "Lists the DNS names that were added to the cluster's CA",
         )
         .returns::<AuthorityNames>()
         .route(Read, names),
-        Operation::post(AUTHORITY_NAMES_PATH, "Adds DNS names to the authority's name constraints")
-            .body::<NewAuthorityNames>()
-            .returns::<AuthorityNames>()
-            .refuses(CHANGE)
-            .route(Admin, add_names),
+        Operation::post(
+            AUTHORITY_NAMES_PATH,
+            "Adds DNS names to the name constraints of the cluster's CA",
+        )
+        .body::<NewAuthorityNames>()
+        .returns::<AuthorityNames>()
+        .refuses(CHANGE)
+        .route(Admin, add_names),
     ]
 }
 
 /// Sends the authority that callers of this port must trust, as a PEM text.
 async fn authority(State(api): State<Api>) -> Result<String, ApiError> {
     api.backend.renew_certificate();
-    let what = "authority: `admin.tls` names the certificate of this port, or it needs none";
+    let what = "built-in CA: this port uses the certificate in `admin.tls`, or does not use TLS";
     api.certificates.authority().ok_or_else(|| ApiError::NotFound { what: what.to_owned() })
 }
 

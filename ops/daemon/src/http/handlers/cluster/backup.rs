@@ -33,21 +33,21 @@ const CHUNKS_AHEAD: usize = 4;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct BackupQuery {
-    /// Also the keys of the cluster. Encrypt the file then.
+    /// Include the cluster's keys. Encrypt the file if you do.
     #[serde(default)]
     keys: bool,
-    /// False to leave out the ended leases.
+    /// False to omit the lease history.
     history: Option<bool>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(BACKUP_PATH, "The ledger as a file")
+        Operation::get(BACKUP_PATH, "Downloads a backup of the lease database")
             .query::<BackupQuery>()
             .returns_text(200, "application/octet-stream", "The file")
             .refuses(CHANGE)
             .route(Admin, send),
-        Operation::post(BACKUP_REPORT_PATH, "Records for the metrics that a backup was stored")
+        Operation::post(BACKUP_REPORT_PATH, "Records a successful backup in the metrics")
             .body::<BackupReport>()
             .returns_nothing()
             .route(Admin, record),

@@ -29,15 +29,15 @@ use serde::Deserialize;
 use status::{all_certificates, from_status};
 use utoipa::IntoParams;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct InitQuery {
-    /// Also if members of an existing cluster are calling this member.
+    /// Create it even if members of an existing cluster are connecting to this member.
     force: bool,
 }
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct TokenQuery {
@@ -53,42 +53,42 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Admin, address),
-        Operation::post(INIT_PATH, "Makes a cluster of this member alone")
+        Operation::post(INIT_PATH, "Creates a new cluster with this member as its only member")
             .added_query::<InitQuery>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Admin, init),
-        Operation::post(JOIN_TOKEN_PATH, "Makes a token with which one new member can join")
+        Operation::post(JOIN_TOKEN_PATH, "Creates a one-time join token")
             .added_query::<TokenQuery>()
             .returns::<JoinToken>()
             .refuses(MEMBERSHIP)
             .route(Admin, token),
-        Operation::post(JOIN_PATH, "Takes this member into the cluster of another one")
+        Operation::post(JOIN_PATH, "Joins this member to an existing cluster")
             .body::<Join>()
             .returns::<Joined>()
             .refuses(MEMBERSHIP)
             .route(Admin, join),
-        Operation::post(TRANSFER_PATH, "Makes another member the leader")
+        Operation::post(TRANSFER_PATH, "Transfers the leadership to another member")
             .body::<TargetMember>()
             .returns::<Transferred>()
             .refuses(MEMBERSHIP)
             .route(Operate, transfer),
-        Operation::post(DRAIN_PATH, "Moves clients away from a server that will be stopped")
+        Operation::post(DRAIN_PATH, "Drains a server before maintenance")
             .body::<DrainRequest>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Operate, drain),
-        Operation::post(UNDRAIN_PATH, "Takes a drain back")
+        Operation::post(UNDRAIN_PATH, "Ends a drain")
             .body::<TargetMember>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Operate, undrain),
-        Operation::post(REMOVE_PATH, "Removes a member for good")
+        Operation::post(REMOVE_PATH, "Removes a member permanently")
             .body::<TargetMember>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Admin, remove),
-        Operation::post(LEGACY_OUTPUT_PATH, "Turns the output of commit 9961a72 on or off")
+        Operation::post(LEGACY_OUTPUT_PATH, "Enables or disables the legacy output format")
             .body::<LegacyOutput>()
             .returns::<Cluster>()
             .refuses(CHANGE)
@@ -132,8 +132,9 @@ async fn address(
 ) -> Result<Json<Cluster>, ApiError> {
     if api.backend.status().me == MemberId(member) {
         let reason = format!(
-            "member {member} is the one that answers; `peer.advertise` in its member.toml is its \
-             address, and `cluster address` says where another member is"
+            "member {member} is the member that you called; to change its own address, edit \
+             `peer.advertise` in its member.toml. `cluster address` sets the address of another \
+             member"
         );
         return Err(ApiError::BadRequest { reason });
     }
@@ -274,7 +275,7 @@ async fn remove(
     Body(target): Body<TargetMember>,
 ) -> Result<Json<Cluster>, ApiError> {
     let member = target.member.map(MemberId).ok_or_else(|| ApiError::BadRequest {
-        reason: "member: missing; name the member to remove".to_owned(),
+        reason: "member: missing; specify the member to remove".to_owned(),
     })?;
     api.backend.remove(member).await?;
     let what = "cluster remove";

@@ -17,11 +17,14 @@ use replication_ledger::MemberId;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::post(REJOIN_PATH, "Takes the next step into a cluster under a new id")
-            .body::<Rejoin>()
-            .returns::<RejoinStep>()
-            .refuses(MEMBERSHIP)
-            .route(Admin, rejoin),
+        Operation::post(
+            REJOIN_PATH,
+            "Performs the next step of rejoining a cluster under a new id",
+        )
+        .body::<Rejoin>()
+        .returns::<RejoinStep>()
+        .refuses(MEMBERSHIP)
+        .route(Admin, rejoin),
     ]
 }
 

@@ -18,7 +18,7 @@ impl Brake {
     pub(crate) fn warning(self, count: u64) -> Option<String> {
         let max = self.0.filter(|max| count > *max)?;
         Some(format!(
-            "this would be refused: {count} leases would end, and max_leases_ended is {max}"
+            "this would be refused: {count} leases would be lost, and max_leases_ended is {max}"
         ))
     }
 }

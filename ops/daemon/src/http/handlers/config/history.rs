@@ -27,9 +27,9 @@ const PAGE_LEN_MAX: usize = 10_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<u64>,
-    /// The most revisions on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
@@ -52,7 +52,7 @@ pub(super) fn routes() -> Vec<Route> {
         .route(Read, list),
         Operation::post(
             CONFIG_ROLLBACK_PATH,
-            "Puts the text of an earlier revision in force again",
+            "Rolls the configuration back to an earlier revision",
         )
         .query::<RollbackQuery>()
         .if_match()

@@ -49,7 +49,8 @@ struct PutQuery {
     dry_run: bool,
     /// The reason for the change, for the history.
     message: String,
-    /// Refuses the change if more leases would end or not be renewed. There is no limit if absent.
+    /// Refuse the change if more leases than this would be lost or not renewed. The default is no
+    /// limit.
     #[serde(alias = "max-leases-ended")]
     max_leases_ended: Option<u64>,
 }
@@ -60,7 +61,7 @@ struct PutQuery {
 struct ShowQuery {
     /// Includes its secrets, for callers that may change it.
     secrets: bool,
-    /// An earlier revision. The default is the one in force.
+    /// An earlier revision. The default is the active one.
     revision: Option<u64>,
 }
 
@@ -105,7 +106,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns_tagged::<Config>()
             .refuses(&[403, 404, 409])
             .route(Read, show),
-        Operation::put(CONFIG_PATH, "Puts another configuration in force")
+        Operation::put(CONFIG_PATH, "Applies a new configuration")
             .query::<PutQuery>()
             .if_match()
             .body_or_text::<ops_api::config::ConfigSource>("text/toml")
@@ -293,7 +294,7 @@ pub(crate) fn in_force(api: &Api) -> ConfigRevision {
 pub(crate) async fn earlier(api: &Api, number: u64) -> Result<ConfigRevision, ApiError> {
     let backend = api.backend.clone();
     let found = blocking(move || backend.config_revision(number)).await?;
-    let what = || format!("revision {number} of the configuration, or it is not kept any more");
+    let what = || format!("revision {number} of the configuration; it may have been pruned");
     found.ok_or_else(|| ApiError::NotFound { what: what() })
 }
 

@@ -56,8 +56,9 @@ impl SideEffects {
             self.relay_sources::<4, _>(api, ServerQuestion::RelaySources).await.into_iter();
         let source = newly_in_pool(api, new, sources).into_iter().next()?;
         Some(format!(
-            "a relay agent sends from {source}; in a pool, that address counts as a client's, and \
-             the clients behind it get no answer; exclude it, or set clients.permitted_relays"
+            "a relay agent sends from {source}; an address in a pool is treated as a client, so \
+             the clients behind this relay agent would get no reply; exclude it, or set \
+             clients.permitted_relays"
         ))
     }
 
@@ -70,7 +71,7 @@ impl SideEffects {
         let source = sources.into_iter().find(|source| is_newly_in_pool6(api, new, *source))?;
         Some(format!(
             "a relay agent sends from {source}; if that address is leased, the clients behind it \
-             get no answer; exclude it, or set clients6.permitted_relays"
+             get no reply; exclude it, or set clients6.permitted_relays"
         ))
     }
 
@@ -105,7 +106,7 @@ fn covered_members6(api: &Api, new: &Settings6) -> Vec<String> {
     let addresses = members.filter_map(|it| Some(*it.address.parse::<SocketAddrV6>().ok()?.ip()));
     let covered = addresses.filter(|address| is_newly_in_pool6(api, new, *address));
     covered
-        .map(|address| format!("a pool has {address}, the address of a member; exclude it"))
+        .map(|address| format!("a pool includes {address}, the address of a member; exclude it"))
         .collect()
 }
 
@@ -129,7 +130,10 @@ fn covered_members(api: &Api, new: &Settings) -> Vec<String> {
         members.filter_map(|member| member.server_identifier).collect()
     });
     let warning = |address| {
-        format!("a pool has {address}, the address of a member, which no client gets; exclude it")
+        format!(
+            "a pool includes {address}, the address of a member, which is never assigned; exclude \
+             it"
+        )
     };
     newly_in_pool(api, new, addresses.into_iter()).into_iter().map(warning).collect()
 }
@@ -151,8 +155,8 @@ fn left_host(api: &Api, new: &Settings) -> Option<String> {
         for host in portion {
             if let Some(prefix) = host.scopes().find(|it| gone.contains(&(host.vpn, *it))) {
                 return Some(format!(
-                    "hosts of {prefix} would count in the next subnet with that prefix; remove them \
-                     first, such as {}",
+                    "hosts of {prefix} would apply to any later subnet with that prefix; remove \
+                     them first, such as {}",
                     host.name
                 ));
             }

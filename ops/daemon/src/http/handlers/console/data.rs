@@ -24,37 +24,37 @@ const POOLS: usize = 100;
 /// The most pools in one answer.
 const POOLS_MAX: usize = 10_000;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PoolQuery {
     /// Only pools with this text in their addresses, subnet, name, network or VPN.
     search: String,
-    /// The most pools in the answer: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(
-            CLUSTER_EVENTS_PATH,
-            "Lists what happened to the cluster lately, newest first",
-        )
-        .returns::<ClusterEventPage>()
-        .route(Read, events),
-        Operation::get(CONSOLES_PATH, "Lists the addresses of the consoles")
+        Operation::get(CLUSTER_EVENTS_PATH, "Lists recent cluster events, newest first")
+            .returns::<ClusterEventPage>()
+            .route(Read, events),
+        Operation::get(CONSOLES_PATH, "Lists the console URLs of the members")
             .returns::<ConsolePage>()
             .route(Read, consoles),
         Operation::get(
             POOLS_PATH,
-            "Lists pools with their free addresses; those that will be full soonest come first",
+            "Lists pools and their free addresses, ordered by time to exhaustion",
         )
         .query::<PoolQuery>()
         .returns::<PoolTrendPage>()
         .route(Read, pools),
-        Operation::get(SERIES_PATH, "Counts the replies to clients by five minutes for a day")
-            .returns::<ReplySeriesPage>()
-            .route(Read, series),
+        Operation::get(
+            SERIES_PATH,
+            "Returns reply counts for the last day, in five-minute intervals",
+        )
+        .returns::<ReplySeriesPage>()
+        .route(Read, series),
     ]
 }
 

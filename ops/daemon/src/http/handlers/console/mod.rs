@@ -17,10 +17,10 @@ use ops_console::files::{self, CONTENT_POLICY, File, PAGE};
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::get(CONSOLE_PATH, "The console, a page for people")
+        Operation::get(CONSOLE_PATH, "The web console")
             .returns_text(200, "text/html", "The page")
             .public_route(show),
-        Operation::get(CONSOLE_FILE_PATH, "A file of the console")
+        Operation::get(CONSOLE_FILE_PATH, "A static file of the console")
             .returns_text(200, "text/plain", "The file")
             .refuses(&[404])
             .public_route(file),

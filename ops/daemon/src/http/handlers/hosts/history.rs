@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
             .query::<HistoryQuery>()
             .returns::<HostHistory>()
             .route(Read, list),
-        Operation::post(HOST_ROLLBACK_PATH, "Makes a host again what it was")
+        Operation::post(HOST_ROLLBACK_PATH, "Rolls a host back to an earlier revision")
             .body::<HostRollback>()
             .returns::<HostOutcome>()
             .refuses(&[404, 412])

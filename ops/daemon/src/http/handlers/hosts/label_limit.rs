@@ -84,11 +84,11 @@ pub(super) fn confine(
         let Some(name) = host.host_name.as_ref().filter(|_| is_new) else { continue };
         if name.contains('.') {
             return refuse(format!(
-                "the host name {name} has dots, so it reaches into any DNS zone"
+                "the host name {name} contains dots, so it could be in any DNS zone"
             ));
         }
         if RESERVED_LABELS.iter().any(|it| it.eq_ignore_ascii_case(name.as_bytes())) {
-            return refuse(format!("the clients of all subnets trust the name {name}"));
+            return refuse(format!("clients in all subnets trust the name {name}"));
         }
         let hash = label_hash(name.as_bytes());
         if foreign_names.contains(&hash) {
@@ -127,7 +127,7 @@ impl Limit<'_> {
         host.scopes().find_map(|scope| self.scope_outside(host, scope)).or_else(|| {
             let lease = host.leases6().find(|lease| !self.may_reserve(host, *lease))?;
             Some(format!(
-                "{lease} of host {} is in no subnet or prefix pool that has it",
+                "{lease} of host {} is not in a subnet or prefix pool with that label",
                 host.name
             ))
         })
@@ -137,7 +137,7 @@ impl Limit<'_> {
         let (name, vpn) = (&host.name, host.vpn);
         let subnet = match scope {
             HostScope::Vpn => {
-                return Some(format!("host {name} names no `subnet`, so it counts in all of them"));
+                return Some(format!("host {name} has no `subnet`, so it applies to all subnets"));
             }
             HostScope::Subnet(prefix) => {
                 let around = self.settings.subnet_of(VpnAddress { vpn, ip: prefix.range().first });
@@ -149,9 +149,11 @@ impl Limit<'_> {
             }
         };
         let Some((_, network)) = subnet.filter(|(it, _)| it.has_label(self.label)) else {
-            return Some(format!("host {name} is in {scope}, which does not have it"));
+            return Some(format!("host {name} is in {scope}, which does not have that label"));
         };
         let link = network.as_deref().filter(|link| self.foreign_links.contains(link))?;
-        Some(format!("host {name} counts on the link {link}, whose subnets do not all have it"))
+        Some(format!(
+            "host {name} applies to the link {link}, where some subnets do not have that label"
+        ))
     }
 }

@@ -27,13 +27,13 @@ const PORTION_LEN: usize = 1_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct HostQuery {
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most hosts on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
     /// The name, or its start.
     name: Option<String>,
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client_id")]
@@ -53,7 +53,7 @@ struct HostQuery {
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// Only hosts with this text in their name, keys, addresses, host name, boot file, classes or
-    /// note, in upper or lower case.
+    /// note, ignoring case.
     search: String,
     /// Only hosts with this label.
     label: Option<String>,
@@ -72,7 +72,7 @@ pub(crate) enum HostKind {
     BootFile,
     /// It gets no address.
     Blocked,
-    /// It has the member `ipv6`.
+    /// It has an `ipv6` field.
     Ipv6,
 }
 
@@ -118,7 +118,7 @@ fn key(query: &HostQuery) -> Result<Option<ReservationKey>, ApiError> {
     let mut keys = ops_config::host_keys(&entry).map_err(bad_request)?;
     match keys.len() {
         0 | 1 => Ok(keys.pop()),
-        _ => Err(bad_request("name one key of the hosts, not several".to_owned())),
+        _ => Err(bad_request("specify only one host identifier".to_owned())),
     }
 }
 

@@ -41,7 +41,7 @@ use utoipa::IntoParams;
 struct PostQuery {
     /// Replaces hosts that exist already.
     replace: bool,
-    /// Removes these hosts instead. Only their names and versions count.
+    /// Remove these hosts instead. Only their names and versions are used.
     remove: bool,
 }
 
@@ -63,7 +63,7 @@ struct RemoveQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::post(HOSTS_PATH, "Adds, changes or removes several hosts, all or none")
+        Operation::post(HOSTS_PATH, "Adds, changes or removes several hosts atomically")
             .query::<PostQuery>()
             .body_records::<HostEntry>()
             .returns::<HostOutcome>()
@@ -71,7 +71,7 @@ pub(super) fn routes() -> Vec<Route> {
             .refuses(CHANGE)
             .route(Operate, post)
             .with_body_len_max(CHANGES_BODY_LEN_MAX),
-        Operation::post(HOST_FILE_PATH, "Returns the hosts of a file, and changes nothing")
+        Operation::post(HOST_FILE_PATH, "Parses a file of hosts without applying it")
             .body_records::<HostEntry>()
             .returns::<HostFile>()
             .route(Operate, async |file: Records<HostEntry>| {
@@ -134,7 +134,7 @@ async fn put(
     }
     if entry.name != name {
         return Err(bad_request(format!(
-            "the URL names {name}, and the host is {}; a host keeps its name",
+            "the URL names {name}, but the body names {}; a host cannot be renamed",
             entry.name
         )));
     }
@@ -227,7 +227,8 @@ pub(crate) async fn change(
             match ops_config::changed_host(entry, globals, |name| view.hosts().get(name).cloned()) {
                 Err(_) if wrong.len() == PROBLEMS_LEN_MAX => {
                     wrong.push(format!(
-                        "more wrong hosts follow; only the first {PROBLEMS_LEN_MAX} are listed"
+                        "further invalid hosts are omitted; only the first {PROBLEMS_LEN_MAX} are \
+                         listed"
                     ));
                     break;
                 }
@@ -276,7 +277,7 @@ fn check_count(entries: &[HostEntry]) -> Result<(), ApiError> {
     match entries.len() {
         0..=CHANGES_LEN_MAX => Ok(()),
         count => Err(bad_request(format!(
-            "{count} hosts are too many for one request; send at most {CHANGES_LEN_MAX}"
+            "the request has {count} hosts; the limit is {CHANGES_LEN_MAX}"
         ))),
     }
 }
@@ -290,9 +291,9 @@ fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, Ap
     Some(match parts {
         Some((of, index)) if of == epoch => Ok(ReplacedHost::Version(index)),
         Some(_) => Err(ApiError::Refused(Refusal::HostChanged)),
-        None => {
-            Err(bad_request(format!("`{version}` is not a version; send the one that was read")))
-        }
+        None => Err(bad_request(format!(
+            "`{version}` is not a valid version; send the version that you read"
+        ))),
     })
 }
 

@@ -111,7 +111,7 @@ fn reason(
             let host = change.host.as_deref()?;
             if let Some(rival) = earlier.rival(host).or_else(|| hosts.rival(host).filter(stays)) {
                 return said(&format!(
-                    "host {} has one of its keys; change that one first",
+                    "host {} has one of the same identifiers; change that host first",
                     rival.name
                 ));
             }
@@ -138,12 +138,12 @@ fn reason(
                 asked.is_some_and(|asked| Host { changed_index: version, ..asked } != *known)
             };
             if earlier.get(&change.name).is_some_and(|known| is_other(known)) {
-                return said("the request has it twice with different contents; remove one");
+                return said("it appears twice in the request with different contents; remove one");
             }
             hosts.get(&change.name).filter(|known| is_other(known))?;
             said(
-                "there is one with this name already; `host set` changes it, and `host import \
-                  --replace` replaces it",
+                "a host with this name already exists; change it with `host set`, or replace it \
+                 with `host import --replace`",
             )
         }
         Refusal::HostChanged => {
@@ -178,13 +178,13 @@ mod tests {
         check(
             host("b", 1, 2),
             Refusal::HostKeyTaken,
-            "host a has one of its keys; change that one first",
+            "host a has one of the same identifiers; change that host first",
         );
         check(host("b", 2, 1), Refusal::HostAddressTaken, "10.0.0.1 is reserved for host a");
         check(
             host("a", 2, 2),
             Refusal::HostExists,
-            "the request has it twice with different contents; remove one",
+            "it appears twice in the request with different contents; remove one",
         );
     }
 }

@@ -29,14 +29,17 @@ use std::sync::Arc;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::put(LABELLED_HOSTS_PATH, "Makes the hosts with a label equal to these")
-            .query::<ChangeQuery>()
-            .body_list::<HostEntry>()
-            .returns::<HostSyncOutcome>()
-            .refuses(&[412])
-            .refuses(CHANGE)
-            .route(Operate, synchronise)
-            .with_body_len_max(CONFIG_LEN_MAX),
+        Operation::put(
+            LABELLED_HOSTS_PATH,
+            "Replaces all hosts that have a label with the given list",
+        )
+        .query::<ChangeQuery>()
+        .body_list::<HostEntry>()
+        .returns::<HostSyncOutcome>()
+        .refuses(&[412])
+        .refuses(CHANGE)
+        .route(Operate, synchronise)
+        .with_body_len_max(CONFIG_LEN_MAX),
     ]
 }
 
@@ -83,9 +86,14 @@ fn plan(
     changes.extend(removals.collect::<Vec<_>>());
     for portion in changes.chunks_mut(SCAN_LEN) {
         api.backend.read(|view| {
-            let is_foreign = |it: &&HostChange| view.hosts().get(&it.name).is_some_and(|it| !it.has_label(label));
+            let is_foreign = |it: &&HostChange| {
+                view.hosts().get(&it.name).is_some_and(|it| !it.has_label(label))
+            };
             if let Some(HostChange { name, .. }) = portion.iter().find(is_foreign) {
-                let reason = format!("host {name} does not have the label `{label}`; give it the label, or leave it out");
+                let reason = format!(
+                    "host {name} does not have the label `{label}`; add the label, or omit the \
+                     host"
+                );
                 return Err(ApiError::NotNow { reason });
             }
             limit.map_or(Ok(()), |limit| label_limit::confine(portion, limit, view))
@@ -120,8 +128,8 @@ fn plan(
     outcome.leases_ended = leases_ended(api, &differing, &old);
     let parts = sync_order::parts(&differing, &old, CHANGES_LEN_MAX).ok_or_else(|| {
         let reason = format!(
-            "more than {CHANGES_LEN_MAX} hosts pass their keys or addresses around in a circle; leave \
-             one of them out, then synchronise all"
+            "more than {CHANGES_LEN_MAX} hosts exchange identifiers or addresses in a cycle; \
+             synchronize once without one of them, then again with all"
         );
         ApiError::NotNow { reason }
     })?;
@@ -155,7 +163,7 @@ fn wanted(api: &Api, label: &str, entries: Vec<HostEntry>) -> Result<Vec<HostCha
         let host = ops_config::changed_host(&entry, &globals, known).and_then(|host| {
             match names.insert(host.name.clone()) {
                 true => Ok(host),
-                false => Err("stands twice; remove one".to_owned()),
+                false => Err("is listed twice; remove one".to_owned()),
             }
         });
         match host {

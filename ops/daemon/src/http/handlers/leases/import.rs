@@ -25,7 +25,7 @@ const INFINITE_SECONDS: u32 = u32::MAX;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::post(LEASES_PATH, "Imports leases of another DHCP server")
+        Operation::post(LEASES_PATH, "Imports leases from another DHCP server")
             .body_records::<LeaseRecord>()
             .returns::<LeaseImport>()
             .refuses(CHANGE)
@@ -51,7 +51,7 @@ async fn post(
         })?;
         match read {
             Some(lease) => leases.push(lease),
-            None => left_out.push(left(record.ip, record.vpn.clone(), "it is over")),
+            None => left_out.push(left(record.ip, record.vpn.clone(), "it has expired")),
         }
     }
     let asked: Vec<(VpnAddress, ClientKey)> =
@@ -72,8 +72,7 @@ async fn post(
 }
 
 pub(super) fn check_len(len: usize) -> Result<(), ApiError> {
-    let reason =
-        format!("{len} leases are too many for one request; send at most {CHANGES_LEN_MAX}");
+    let reason = format!("the request has {len} leases; the limit is {CHANGES_LEN_MAX}");
     if len > CHANGES_LEN_MAX { Err(ApiError::BadRequest { reason }) } else { Ok(()) }
 }
 
@@ -118,9 +117,11 @@ fn lease(
     };
     // Both dhcpd and Kea forget the client that declined an address.
     if mac.is_none() && client_id.is_none() && !is_declined {
-        return Err("an active lease needs `mac` or `client_id`; with the state `declined` the \
-                    address is kept from all clients"
-            .to_owned());
+        return Err(
+            "an active lease needs `mac` or `client_id`; use the state `declined` to withhold the \
+             address from all clients"
+                .to_owned(),
+        );
     }
     let left = record.expires.map(|expires| expires.saturating_sub(now.seconds()));
     if left == Some(0) {
@@ -161,7 +162,7 @@ fn why_left_out(
     }
     Some(match (Reserved::of(view, address), view.globals().settings.in_pool(address)) {
         (Some(_), _) => "the address is reserved for another client",
-        (None, true) => "another client has the address, or had it until now",
-        (None, false) => "the address is in no pool of network.toml",
+        (None, true) => "the address is leased to another client, or was until recently",
+        (None, false) => "the address is not in any pool of network.toml",
     })
 }

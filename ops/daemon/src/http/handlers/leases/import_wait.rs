@@ -38,7 +38,7 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
     let ends = removed.iter().filter_map(|(id, it)| Some((authority_end(globals, it)?, *id, *it)));
     if let Some((end, id, server)) = ends.max_by_key(|(end, ..)| *end) {
         return format!(
-            "the removed server {} could still give the same addresses to other clients; repeat \
+            "the removed server {} could still assign the same addresses to other clients; repeat \
              the import in {}",
             name(id, server),
             left(globals, end)
@@ -52,10 +52,10 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
     let absent = named(&|id, _| report(id).is_none_or(|report| report.mode.is_none()));
     if !absent.is_empty() {
         return format!(
-            "the import waits for every server, and there is no contact with {absent}. Such a \
-             server could give the same addresses to other clients. Start it or restore its \
-             connection, then repeat the import. If it is lost for good, use `leasehold cluster \
-             replace`, or in a pair `leasehold cluster partner-down`, and import one mclt later"
+            "an import needs all servers, but cannot reach {absent}, which could assign the same \
+             addresses to other clients. Start it or restore its connection, then repeat the \
+             import. If it is permanently lost, use `leasehold cluster replace`, or in a pair \
+             `leasehold cluster partner-down`, and import one MCLT later"
         );
     }
     let behind = named(&|id, server| {
@@ -64,8 +64,8 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
         !server.serves() || !report(id).is_some_and(is_level)
     });
     format!(
-        "the import waits for every server, and lacks the confirmation of {}. Repeat the import \
-         when `leasehold cluster status` shows all servers with a quorum",
+        "an import needs all servers, but has no confirmation from {}. Repeat the import when \
+         `leasehold cluster status` shows that all servers have a quorum",
         if behind.is_empty() { "the leader" } else { &behind }
     )
 }

@@ -46,7 +46,7 @@ fn state_named(text: &str) -> Result<BindingState, String> {
     let known = BindingState::ALL.into_iter().find(|state| state.as_str() == text);
     known.ok_or_else(|| {
         let names = BindingState::ALL.map(BindingState::as_str);
-        format!("`{text}` is not a state; the states are {}", names.join(", "))
+        format!("`{text}` is not a lease state; use one of {}", names.join(", "))
     })
 }
 

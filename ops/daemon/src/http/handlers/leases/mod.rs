@@ -30,7 +30,7 @@ use serde::Deserialize;
 use std::net::Ipv4Addr;
 use utoipa::IntoParams;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct LeaseQuery {
@@ -39,7 +39,7 @@ struct LeaseQuery {
     /// This address.
     #[serde(alias = "address")]
     ip: Option<String>,
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
@@ -56,15 +56,15 @@ struct LeaseQuery {
     /// The relay-id, in the same form.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
-    /// The name that the client sent, or its start, in upper or lower case.
+    /// The name that the client sent, or its start, ignoring case.
     hostname: Option<String>,
     /// Addresses in this prefix, such as `10.20.0.0/16`.
     subnet: Option<String>,
     /// active, expired, released, declined, reset or free.
     state: Option<String>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most leases on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 

@@ -18,7 +18,7 @@ use ops_api::tokens::Permission::Operate;
 use server_rules::v6::NoReconfigure;
 
 pub(super) fn route() -> Route {
-    Operation::post(RECONFIGURE6_PATH, "Begins to send Reconfigure messages to a DHCPv6 client")
+    Operation::post(RECONFIGURE6_PATH, "Starts sending Reconfigure messages to a DHCPv6 client")
         .query::<VpnQuery>()
         .returns_nothing()
         .refuses(&[404, 409])
@@ -36,7 +36,7 @@ async fn reconfigure(
     let (binding, lease) = meant(&api, &ip, query, label)?;
     let address = lease.assignment.prefix;
     api.reconfigurer.start(binding.address).map_err(|refusal| ApiError::NotNow {
-        reason: format!("the client of {address} gets no Reconfigure: {}", explain(refusal)),
+        reason: format!("cannot send Reconfigure to the client of {address}: {}", explain(refusal)),
     })?;
     tracing::info!(
         target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0,
@@ -47,15 +47,15 @@ async fn reconfigure(
 
 fn explain(refusal: NoReconfigure) -> &'static str {
     match refusal {
-        NoReconfigure::NoLease => "its lease has ended",
+        NoReconfigure::NoLease => "its lease has expired or was released",
         NoReconfigure::NoKey => {
             "it has no key. With `clients6.reconfigure = true`, a client that sends Reconfigure \
              Accept gets one with its next Reply"
         }
         NoReconfigure::NoQuorum => "this member has no quorum; see `leasehold cluster status`",
         NoReconfigure::NoPath => {
-            "this member has no DHCPv6 socket that leads to it; call a server whose `[dhcp6]` has \
-             its link or a `listen` address"
+            "this member has no DHCPv6 socket that can reach it; use a server whose `[dhcp6]` has \
+             the client's link or a `listen` address"
         }
         NoReconfigure::TooMany => "too many clients have not answered yet; try again in 5 minutes",
     }

@@ -21,21 +21,27 @@ use replication_ledger::{
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::delete(LEASE_PATH, "Ends a lease or a quarantine")
-            .query::<VpnQuery>()
-            .returns_nothing()
-            .refuses(&[404])
-            .refuses(CHANGE)
-            .route(Operate, release)
-            .checking_label(),
-        Operation::post(VACATE_PATH, "Frees the address of a device that is gone, without a wait")
-            .query::<VpnQuery>()
-            .body::<Vacate>()
-            .returns_nothing()
-            .refuses(&[404])
-            .refuses(CHANGE)
-            .route(Operate, vacate)
-            .checking_label(),
+        Operation::delete(
+            LEASE_PATH,
+            "Releases a lease, or ends the quarantine of a declined address",
+        )
+        .query::<VpnQuery>()
+        .returns_nothing()
+        .refuses(&[404])
+        .refuses(CHANGE)
+        .route(Operate, release)
+        .checking_label(),
+        Operation::post(
+            VACATE_PATH,
+            "Frees the address of a device that is gone, without a hold-down",
+        )
+        .query::<VpnQuery>()
+        .body::<Vacate>()
+        .returns_nothing()
+        .refuses(&[404])
+        .refuses(CHANGE)
+        .route(Operate, vacate)
+        .checking_label(),
     ]
 }
 
@@ -99,7 +105,8 @@ pub(super) fn vacating(binding: &Binding) -> Command {
 }
 
 pub(super) fn is_in_use(by: &str) -> ApiError {
-    let reason = format!("{by} has got or renewed the address meanwhile, so it is not gone");
+    let reason =
+        format!("{by} has just acquired or renewed the address, so the device is not gone");
     ApiError::NotNow { reason }
 }
 

@@ -29,18 +29,18 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 use utoipa::IntoParams;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Lease6Query {
     /// Only leases of this VPN; empty for the global one. The default is all VPNs.
     vpn: Option<String>,
-    /// This address or prefix, and the delegated prefix around it.
+    /// This address or prefix, and the delegated prefix that contains it.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
@@ -54,15 +54,15 @@ struct Lease6Query {
     /// The Relay-ID, in the same form.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
-    /// The name that the client sent, or its start, in upper or lower case.
+    /// The name that the client sent, or its start, ignoring case.
     hostname: Option<String>,
     /// Leases inside this prefix, and prefixes that are delegated to clients in it.
     subnet: Option<String>,
     /// active, expired, released, declined, reset or free.
     state: Option<String>,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most leases on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
@@ -84,18 +84,27 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Lease6Page>()
             .refuses(&[404])
             .route(Read, list),
-        Operation::get(LEASE6_PATH, "Shows the lease of an IPv6 address, or the prefix around it")
-            .query::<VpnQuery>()
-            .returns::<Lease6>()
-            .refuses(&[404])
-            .route(Read, show),
-        ending(Operation::delete(LEASE6_PATH, "Ends an IPv6 lease or a quarantine"))
-            .route(Operate, release)
-            .checking_label(),
-        ending(Operation::post(VACATE6_PATH, "Frees an IPv6 address or prefix without a wait"))
-            .body::<Vacate6>()
-            .route(Operate, vacate)
-            .checking_label(),
+        Operation::get(
+            LEASE6_PATH,
+            "Shows the lease of an IPv6 address, or of the prefix that contains it",
+        )
+        .query::<VpnQuery>()
+        .returns::<Lease6>()
+        .refuses(&[404])
+        .route(Read, show),
+        ending(Operation::delete(
+            LEASE6_PATH,
+            "Releases an IPv6 lease, or ends the quarantine of a declined address",
+        ))
+        .route(Operate, release)
+        .checking_label(),
+        ending(Operation::post(
+            VACATE6_PATH,
+            "Frees an IPv6 address or prefix without a hold-down",
+        ))
+        .body::<Vacate6>()
+        .route(Operate, vacate)
+        .checking_label(),
     ]
 }
 
@@ -128,7 +137,7 @@ pub(crate) fn cursor(key: LeaseKey) -> String {
 
 pub(crate) fn parse_cursor(text: &str) -> Result<LeaseKey, String> {
     let key = u64::from_str_radix(text, 16).map(LeaseKey::from_bits);
-    key.map_err(|_| format!("`{text}` is not the `next` of a page"))
+    key.map_err(|_| format!("`{text}` is not a `next` value from a previous page"))
 }
 
 impl FamilyFilter for Filter6 {

@@ -35,8 +35,8 @@ pub(crate) struct ChangeQuery {
     dry_run: bool,
     /// The reason for the change, for the history. The default says what was changed.
     message: String,
-    /// Refuses the change if more leases would end or not be renewed. If absent, a synchronisation
-    /// ends none, and other changes have no limit.
+    /// Refuse the change if more leases than this would be lost or not renewed. The default is 0
+    /// for a synchronization, and no limit for other changes.
     #[serde(alias = "max-leases-ended")]
     max_leases_ended: Option<u64>,
 }
@@ -91,7 +91,7 @@ fn own_query<T: serde::de::DeserializeOwned>(query: &str) -> Result<T, ApiError>
     let query = axum::extract::Query::try_from_uri(&uri).map(|query| query.0);
     query.map_err(|error| {
         let reason = error.body_text().replace(", there are no fields", "");
-        bad_request(format!("{reason}; all changes take {}", COMMON.join(", ")))
+        bad_request(format!("{reason}; all changes accept {}", COMMON.join(", ")))
     })
 }
 
@@ -185,8 +185,8 @@ impl<T> Changer<T> {
                     ops_config::edit::SubnetName::new(&subnet.prefix.to_string(), vpn.as_deref());
                 removed.contains(&name.to_string()).then(|| {
                     format!(
-                        "hosts with addresses in {name} stay, such as {}; these addresses count \
-                         again when a subnet has them",
+                        "hosts with addresses in {name} are kept, such as {}; their addresses \
+                         apply again when a subnet contains them",
                         host.name
                     )
                 })

@@ -19,7 +19,8 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PlaceQuery {
-    /// Puts it before this class. Otherwise it keeps its place, and a new one comes last.
+    /// Place it before this class. Otherwise an existing class keeps its position, and a new one
+    /// comes last.
     before: Option<String>,
     /// Replaces only this version.
     version: Option<String>,
@@ -81,7 +82,7 @@ async fn put(
 ) -> Result<Json<NetworkOutcome>, ApiError> {
     if entry.name != name {
         let reason = format!(
-            "the URL names {name}, and the class is {}; a class keeps its name",
+            "the URL names {name}, but the body names {}; a class cannot be renamed",
             entry.name
         );
         return Err(ApiError::BadRequest { reason });

@@ -18,18 +18,15 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
     let all = family.pick(OPTIONS_PATH, OPTIONS6_PATH);
     let one = family.pick(OPTION_PATH, OPTION6_PATH);
     vec![
-        Operation::get(all, "Lists the options for all subnets")
-            .returns::<OptionPage>()
-            .route(Read, list),
-        Operation::get(one, "Shows an option for all subnets")
+        Operation::get(all, "Lists the global options").returns::<OptionPage>().route(Read, list),
+        Operation::get(one, "Shows a global option")
             .returns::<GlobalOption>()
             .refuses(&[404])
             .route(Read, show),
-        changing(Operation::put(one, "Sets an option for all subnets"))
+        changing(Operation::put(one, "Sets a global option"))
             .body::<GlobalOption>()
             .route(Network, put),
-        changing(Operation::delete(one, "Removes an option for all subnets"))
-            .route(Network, remove),
+        changing(Operation::delete(one, "Removes a global option")).route(Network, remove),
     ]
 }
 
@@ -59,7 +56,7 @@ async fn put(
     Body(option): Body<GlobalOption>,
 ) -> Result<Json<NetworkOutcome>, ApiError> {
     if !option.name.is_empty() && option.name != name {
-        let reason = format!("the URL names {name}, and the option is {}", option.name);
+        let reason = format!("the URL names {name}, but the body names {}", option.name);
         return Err(ApiError::BadRequest { reason });
     }
     changer.make(Edit::SetOption(name, Some(option.value)), "option set").await

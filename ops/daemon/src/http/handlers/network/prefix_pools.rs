@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 /// Subnets of several labels may share a pool, so a limited caller changes none.
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(PREFIX_POOLS_PATH, "Lists the prefix pools, and how much of each is used")
+        Operation::get(PREFIX_POOLS_PATH, "Lists the prefix pools and their utilization")
             .returns::<PrefixPoolPage>()
             .route(Read, list),
         Operation::get(PREFIX_POOL_PATH, "Shows a prefix pool")
@@ -84,8 +84,10 @@ async fn put(
     Body(entry): Body<PrefixPoolEntry>,
 ) -> Result<Json<NetworkOutcome>, ApiError> {
     if entry.name != name {
-        let reason =
-            format!("the URL names {name}, and the pool is {}; a pool keeps its name", entry.name);
+        let reason = format!(
+            "the URL names {name}, but the body names {}; a pool cannot be renamed",
+            entry.name
+        );
         return Err(ApiError::BadRequest { reason });
     }
     changer.make(Edit::PutPrefixPool(entry), "prefix-pool set").await

@@ -59,10 +59,13 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
         changing(Operation::delete(one, "Removes a subnet"))
             .query::<VersionQuery>()
             .route(Network, remove),
-        changing(Operation::put(labelled, "Makes the subnets with a label equal to these"))
-            .body_list::<SubnetEntry>()
-            .route(Network, synchronise)
-            .with_body_len_max(CONFIG_LEN_MAX),
+        changing(Operation::put(
+            labelled,
+            "Replaces all subnets that have a label with the given list",
+        ))
+        .body_list::<SubnetEntry>()
+        .route(Network, synchronise)
+        .with_body_len_max(CONFIG_LEN_MAX),
     ];
     [show].into_iter().chain(changes.map(Route::checking_label)).collect()
 }

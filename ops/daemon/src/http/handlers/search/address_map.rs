@@ -21,7 +21,7 @@ use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 use utoipa::IntoParams;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct MapQuery {
@@ -32,13 +32,16 @@ struct MapQuery {
 }
 
 pub(super) fn route() -> Route {
-    Operation::get(ADDRESS_MAP_PATH, "Counts the addresses of a subnet by their use, in cells")
-        .query::<MapQuery>()
-        .returns::<AddressCellPage>()
-        .refuses(&[404])
-        .route(Read, async |State(api): State<Api>, Query(query): Query<MapQuery>| {
-            blocking(move || count(&api, &query)).await.map(Json)
-        })
+    Operation::get(
+        ADDRESS_MAP_PATH,
+        "Returns the address map of a subnet: counts by state for each cell",
+    )
+    .query::<MapQuery>()
+    .returns::<AddressCellPage>()
+    .refuses(&[404])
+    .route(Read, async |State(api): State<Api>, Query(query): Query<MapQuery>| {
+        blocking(move || count(&api, &query)).await.map(Json)
+    })
 }
 
 fn bits(range: AddressRange) -> RangeInclusive<u32> {

@@ -20,14 +20,14 @@ use serde::Deserialize;
 use std::sync::Arc;
 use utoipa::{IntoParams, ToSchema};
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HostSearch {
-    /// Words, each of which must be in the name, keys, maker, addresses, host name, boot file,
-    /// classes, labels or note.
+    /// Search terms, each of which must occur in the name, keys, vendor, addresses, host name, boot
+    /// file, classes, labels or note.
     text: String,
-    /// Only hosts with an address in this prefix, or that count only in a subnet inside it.
+    /// Only hosts with an address in this prefix, or that are restricted to a subnet inside it.
     subnet: Option<String>,
     /// Only hosts of this VPN; empty for the global one. The default is all VPNs.
     vpn: Option<String>,
@@ -39,13 +39,13 @@ struct HostSearch {
     sort: Option<HostOrder>,
     /// Reverses the order.
     descending: bool,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most hosts on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
-/// The field by which hosts are sorted. Of several values, the first one counts.
+/// The field by which hosts are sorted. If it has several values, the first is used.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum HostOrder {
@@ -58,7 +58,7 @@ enum HostOrder {
 }
 
 pub(super) fn route() -> Route {
-    Operation::get(SEARCH_HOSTS_PATH, "Searches the hosts for words, and sorts them")
+    Operation::get(SEARCH_HOSTS_PATH, "Searches and sorts the hosts")
         .query::<HostSearch>()
         .returns::<FoundHostPage>()
         .refuses(&[404])

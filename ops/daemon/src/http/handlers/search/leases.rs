@@ -26,12 +26,12 @@ use utoipa::{IntoParams, ToSchema};
 /// The codes of Circuit ID, Remote ID and Subscriber-ID in option 82.
 const SUB_OPTIONS: [u8; 3] = [1, 2, 6];
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct LeaseSearch {
-    /// Words, each of which must be in the address, hardware address, maker, name, vendor class,
-    /// client identifier, Circuit ID, Remote ID or Subscriber-ID.
+    /// Search terms, each of which must occur in the address, hardware address, vendor, name,
+    /// vendor class, client identifier, Circuit ID, Remote ID or Subscriber-ID.
     text: String,
     /// Only addresses in this prefix.
     subnet: Option<String>,
@@ -44,9 +44,9 @@ struct LeaseSearch {
     sort: Option<LeaseOrder>,
     /// Reverses the order.
     descending: bool,
-    /// `next` of the page before.
+    /// The `next` value of the previous page.
     after: Option<String>,
-    /// The most leases on the page: 100 if absent, at most 10 000.
+    /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
 }
 
@@ -64,7 +64,7 @@ enum LeaseOrder {
 }
 
 pub(super) fn route() -> Route {
-    Operation::get(SEARCH_LEASES_PATH, "Searches the leases for words, and sorts them")
+    Operation::get(SEARCH_LEASES_PATH, "Searches and sorts the leases")
         .query::<LeaseSearch>()
         .returns::<FoundLeasePage>()
         .refuses(&[404])

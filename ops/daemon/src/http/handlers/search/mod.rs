@@ -44,7 +44,7 @@ fn bad_parameter(name: &str, reason: &str) -> ApiError {
 
 fn words(text: &str, makers: &Makers) -> Result<Vec<Term>, ApiError> {
     if text.split_whitespace().count() > TERMS_MAX {
-        return Err(bad_parameter("text", &format!("write at most {TERMS_MAX} words")));
+        return Err(bad_parameter("text", &format!("use at most {TERMS_MAX} search terms")));
     }
     Ok(terms(text, makers))
 }
@@ -64,7 +64,8 @@ fn ranking<T>(
     limit: Option<usize>,
 ) -> Result<Ranking<T>, ApiError> {
     let after = after.map(|text| value::hex(text).map(|key| key.to_vec())).transpose();
-    let after = after.map_err(|_| bad_parameter("after", "give `next` of the page before"))?;
+    let after =
+        after.map_err(|_| bad_parameter("after", "use the `next` value of the previous page"))?;
     Ok(Ranking::new(after, is_descending, limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX)))
 }
 

@@ -19,11 +19,12 @@ use utoipa::IntoParams;
 /// The most subnets that are read under one lock.
 const PORTION_LEN: usize = 256;
 
-/// The query of the URL.
+/// The query parameters.
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct SubnetSearch {
-    /// Words, each of which must be in the prefix, name, note, VLAN, labels, network or VPN.
+    /// Search terms, each of which must occur in the prefix, name, note, VLAN, labels, network or
+    /// VPN.
     text: String,
     /// Only subnets that have an address of this prefix.
     prefix: Option<String>,
@@ -32,7 +33,7 @@ struct SubnetSearch {
 }
 
 pub(super) fn route() -> Route {
-    Operation::get(SEARCH_SUBNETS_PATH, "Searches the subnets for words, and sums up their pools")
+    Operation::get(SEARCH_SUBNETS_PATH, "Searches the subnets, with totals for their pools")
         .query::<SubnetSearch>()
         .returns::<FoundSubnetPage>()
         .refuses(&[404])

@@ -41,12 +41,11 @@ const MILLIS_PER_SECOND: f64 = 1e3;
 /// The end of an identifier that was too long to be stored.
 const CUT: &str = "…";
 
-/// The query of the URL: one key of the client, or `unserved`. It is also the question to the
-/// servers.
+/// The query parameters: one identifier of the client, or `unserved`.
 #[derive(Debug, Default, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct WhyQuery {
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
@@ -114,7 +113,7 @@ async fn ask<E: DeserializeOwned>(
     for (id, answer) in api.backend.ask_all(&question).await {
         let answer = answer.and_then(|answer| {
             let read: Result<ServerAnswer<E>, String> =
-                serde_json::from_slice(&answer).map_err(|_| "its answer cannot be read")?;
+                serde_json::from_slice(&answer).map_err(|_| "its response cannot be decoded")?;
             read
         });
         let name = names.iter().find(|(known, _)| *known == id);
@@ -233,8 +232,8 @@ fn search_by<F: Family>(
     match (found.pop(), found.is_empty()) {
         (Some(search), true) => Ok(search),
         _ => Err(format!(
-            "name the client by one of mac, {identifier}, circuit_id, remote_id, subscriber_id \
-             and ip, or ask for all that are unserved"
+            "identify the client by one of mac, {identifier}, circuit_id, remote_id, \
+             subscriber_id or ip, or request all unserved clients"
         )),
     }
 }

@@ -19,11 +19,11 @@ use server_net::RecentClientTable;
 use server_rules::{ClientSearch, V6};
 use utoipa::IntoParams;
 
-/// The query of the URL: one key of the client, or `unserved`.
+/// The query parameters: one key of the client, or `unserved`.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Why6Query {
-    /// The hardware address, in any usual spelling.
+    /// The hardware address, in any common notation.
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
