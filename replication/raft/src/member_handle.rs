@@ -18,7 +18,7 @@ use replication_ledger::{
 };
 use replication_member::{
     DrainProgress, Event, LeaseClock, MemberView, Mode, Observation, PartnerDownCase,
-    PastWithJournal, PromiseLimit, Proposer, RepeatFacts, Sign,
+    PastWithJournal, PromiseLimit, Proposer, RepeatFacts, Sign, SilentReason,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
@@ -300,6 +300,12 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
     /// # Errors
     /// [`ReplicationError::AlreadyInitialized`] if this member belongs to a cluster already.
     pub async fn init(&self) -> Result<ClusterId, ReplicationError> {
+        // Raft has stopped in these modes, so it cannot tell that it is initialized.
+        if let Mode::Silent(SilentReason::Replaced | SilentReason::StateDiffers) = self.mode()
+            && let Some(cluster) = self.cluster_id()
+        {
+            return Err(ReplicationError::AlreadyInitialized { cluster });
+        }
         self.context.found().await
     }
 
