@@ -4,7 +4,7 @@ use crate::running_member::RunningMember;
 use replication_ledger::Timestamp;
 use serde::{Deserialize, Serialize};
 use server_net::SharedPathLog;
-use server_rules::coverage::PathChanges;
+use server_rules::coverage::{PathChanges, PathCursor};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -32,7 +32,7 @@ impl Abilities {
 pub(crate) struct Cursor {
     /// Changes are counted anew in each process.
     pub(super) process: u64,
-    pub(super) change: u64,
+    pub(super) paths: PathCursor,
 }
 
 /// One answer of a server.
@@ -73,7 +73,7 @@ impl OwnPaths {
     ) -> Vec<u8> {
         let member = &running.member;
         let process = member.process_of(member.member_id()).unwrap_or_default();
-        let after = if cursor.process == process { cursor.change } else { 0 };
+        let after = if cursor.process == process { cursor.paths } else { PathCursor::default() };
         let since = self.connected_since.load(Ordering::Relaxed);
         let (is_stopping, tracks_paths) = (member.is_leaving(), !self.is_off);
         storage::encoding::encode(&ServerReport {

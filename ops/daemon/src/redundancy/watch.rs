@@ -167,8 +167,8 @@ impl CoverageWatch {
                 paths.clear();
             }
             paths.append(&mut report.changes.paths);
-            next = Cursor { process: report.process, change: report.changes.last };
-            if !report.changes.has_more {
+            next = Cursor { process: report.process, paths: report.changes.next };
+            if !next.paths.has_more() {
                 let is_complete = std::mem::replace(cursor, next).process != next.process;
                 let mut state = lock(&self.state);
                 state.has_news |= state.coverage.update(server, paths, is_complete);

@@ -12,7 +12,7 @@ use crate::limits::{PATH_CLOCK_SKEW_MILLIS, PATH_CONFIRMATION_MILLIS, PATHS_MAX}
 use replication_ledger::{MemberId, Timestamp};
 use replication_member::BootTime;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// Whether the clients of a path reach one server.
@@ -136,13 +136,15 @@ impl Coverage {
         is_complete: bool,
     ) -> bool {
         let mut has_news = is_complete;
-        let listed: BTreeMap<ClientPath, Heard> = paths.into_iter().collect();
-        for (path, state) in self.paths.iter_mut().filter(|_| is_complete) {
-            if !listed.contains_key(path) && state.at(server).is_some() {
-                state.at_mut(server).heard = Heard::default();
+        if is_complete {
+            let listed: BTreeSet<&ClientPath> = paths.iter().map(|(path, _)| path).collect();
+            for (path, state) in &mut self.paths {
+                if !listed.contains(path) && state.at(server).is_some() {
+                    state.at_mut(server).heard = Heard::default();
+                }
             }
         }
-        for (path, heard) in listed {
+        for (path, heard) in paths {
             if self.paths.len() >= PATHS_MAX && !self.paths.contains_key(&path) {
                 continue;
             }

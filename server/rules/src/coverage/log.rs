@@ -102,69 +102,126 @@ pub(super) fn is_obsolete(heard: &Heard, paths: usize, now: Timestamp) -> bool {
         || paths > PATHS_MAX / 10 * 9 && heard.several_since().is_none()
 }
 
-/// The paths that have changed, in the order of their changes.
+/// The position up to which a reader has copied a [`PathLog`]. It reads in passes over all slots.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PathCursor {
+    /// The reader has all changes up to this one.
+    copied: u64,
+    /// The next slot of an unfinished pass, and the last change before that pass began.
+    pass: Option<(u32, u64)>,
+}
+
+impl PathCursor {
+    /// True if a pass is unfinished.
+    pub fn has_more(&self) -> bool {
+        self.pass.is_some()
+    }
+}
+
+/// Some of the paths that have changed.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PathChanges {
     /// The paths.
     pub paths: Vec<(ClientPath, Heard)>,
-    /// The number of the last change among them, after which the next call continues.
-    pub last: u64,
-    /// True if there are further changes.
-    pub has_more: bool,
+    /// Where the next call continues.
+    pub next: PathCursor,
 }
 
-/// The paths of one server, each with the number of its last change.
+#[derive(Debug)]
+struct Slot {
+    path: ClientPath,
+    /// The number of its last change; 0 if the slot is free.
+    change: u64,
+    heard: Heard,
+}
+
+/// The paths of one server. A path keeps its slot, so that a pass in several steps misses none.
 #[derive(Debug, Default)]
 pub struct PathLog {
-    paths: BTreeMap<ClientPath, (u64, Heard)>,
+    positions: BTreeMap<ClientPath, u32>,
+    slots: Vec<Slot>,
+    free: Vec<u32>,
     changes: u64,
+    /// The number of paths whose last clients have ignored repeated offers.
+    passed_over: usize,
     offers: OpenOffers,
 }
 
 impl PathLog {
     /// Continues with the paths from before a restart.
     pub fn restore(paths: impl Iterator<Item = (ClientPath, Heard)>) -> PathLog {
-        let paths: BTreeMap<_, _> =
-            paths.zip(1..).map(|((path, heard), change)| (path, (change, heard))).collect();
-        PathLog { changes: paths.len() as u64, paths, offers: OpenOffers::default() }
+        let mut log = PathLog::default();
+        for (path, heard) in paths {
+            log.add(path, heard);
+        }
+        log
+    }
+
+    fn add(&mut self, path: ClientPath, heard: Heard) -> u32 {
+        self.changes += 1;
+        self.passed_over += usize::from(heard.passed_over > 0);
+        let slot = Slot { path, change: self.changes, heard };
+        let position = self.free.pop().unwrap_or(self.slots.len() as u32);
+        match self.slots.get_mut(position as usize) {
+            Some(free) => *free = slot,
+            None => self.slots.push(slot),
+        }
+        self.positions.insert(path, position);
+        position
     }
 
     /// Notes a message. A full table takes no new paths.
     pub fn take(&mut self, message: &PathMessage, now: Timestamp) {
-        let is_search = matches!(message.step, Step::Search | Step::Offered);
         let offers = self.offers.take(message);
-        let known = match is_search && self.paths.len() < PATHS_MAX {
-            true => Some(self.paths.entry(message.path).or_default()),
-            false => self.paths.get_mut(&message.path),
+        // Nearly all requests change nothing, and a search of a large table is slow.
+        let is_search = match message.step {
+            Step::Search | Step::Offered => true,
+            Step::Chosen if self.passed_over > 0 => false,
+            Step::PassedOver if offers > 1 => false,
+            Step::Chosen | Step::PassedOver => return,
         };
-        if let Some((change, heard)) = known
-            && heard.take(message, offers, now)
-        {
+        let position = match self.positions.get(&message.path) {
+            Some(position) => *position,
+            None if is_search && self.positions.len() < PATHS_MAX => {
+                self.add(message.path, Heard::default())
+            }
+            None => return,
+        };
+        let slot = &mut self.slots[position as usize];
+        self.passed_over -= usize::from(slot.heard.passed_over > 0);
+        if slot.heard.take(message, offers, now) {
             self.changes += 1;
-            *change = self.changes;
+            slot.change = self.changes;
         }
+        self.passed_over += usize::from(slot.heard.passed_over > 0);
     }
 
-    /// Returns the first `limit` paths that have changed after the change with this number.
-    pub fn changes_after(&self, after: u64, limit: usize) -> PathChanges {
-        if after >= self.changes {
-            return PathChanges { last: self.changes, ..PathChanges::default() };
-        }
-        let changed = self.paths.iter().filter(|(_, (change, _))| *change > after);
-        let mut changed: Vec<_> = changed.map(|(path, (change, _))| (*change, path)).collect();
-        let mut last = self.changes;
-        let has_more = changed.len() > limit;
-        if has_more {
-            last = changed.select_nth_unstable_by_key(limit, |(change, _)| *change).1.0 - 1;
-            changed.truncate(limit);
-        }
-        let paths = changed.into_iter().map(|(_, path)| (*path, self.paths[path].1)).collect();
-        PathChanges { paths, last, has_more }
+    /// Returns the next `limit` paths that have changed since a reader has copied them.
+    pub fn changes_after(&self, cursor: PathCursor, limit: usize) -> PathChanges {
+        let (first, began) = cursor.pass.unwrap_or((0, self.changes));
+        let slots = if cursor.copied < self.changes { &self.slots[..] } else { &[] };
+        let unread = (first..).zip(slots.get(first as usize..).unwrap_or_default());
+        let mut changed = unread.filter(|(_, slot)| slot.change > cursor.copied);
+        let paths = changed.by_ref().take(limit).map(|(_, it)| (it.path, it.heard)).collect();
+        let next = match changed.next() {
+            Some((position, _)) => PathCursor { pass: Some((position, began)), ..cursor },
+            None => PathCursor { copied: began, pass: None },
+        };
+        PathChanges { paths, next }
     }
 
     /// Forgets obsolete paths.
     pub fn expire(&mut self, now: Timestamp) {
-        let len = self.paths.len();
-        self.paths.retain(|_, (_, heard)| !is_obsolete(heard, len, now));
+        let len = self.positions.len();
+        self.positions.retain(|_, position| {
+            let slot = &mut self.slots[*position as usize];
+            let is_obsolete = is_obsolete(&slot.heard, len, now);
+            if is_obsolete {
+                self.passed_over -= usize::from(slot.heard.passed_over > 0);
+                self.free.push(*position);
+                slot.change = 0;
+            }
+            !is_obsolete
+        });
     }
 }

@@ -10,7 +10,7 @@ mod log;
 mod tests;
 
 pub use comparison::{Coverage, PathState, Reach};
-pub use log::{Heard, PathChanges, PathLog};
+pub use log::{Heard, PathChanges, PathCursor, PathLog};
 
 use replication_ledger::{VpnNumber, stable_hash_64};
 use serde::{Deserialize, Serialize};
@@ -31,7 +31,7 @@ pub struct ClientPath {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PathMessage {
     pub(crate) path: ClientPath,
-    /// An address of the client's subnet.
+    /// An address of the client's subnet. Only that of a search is used.
     pub(crate) subnet: IpAddr,
     /// A hash of the client that is the same at all servers.
     pub(crate) client: u32,

@@ -37,7 +37,7 @@ impl Pair {
     fn read(&mut self) -> [Reach; 2] {
         self.now += 1_000;
         for (id, log) in IDS.into_iter().zip(&self.logs) {
-            self.coverage.update(id, log.changes_after(0, 10).paths, true);
+            self.coverage.update(id, log.changes_after(PathCursor::default(), 10).paths, true);
         }
         for (id, since) in IDS.into_iter().zip(self.since) {
             self.coverage.compare(id, |_| true, Timestamp(since), BootTime(self.now as i64));
@@ -138,14 +138,26 @@ fn the_table_is_bounded_and_forged_paths_give_way() {
     let (mut log, now) = (PathLog::default(), Timestamp(1));
     (1..=20).for_each(|client| log.take(&message(0, client, Step::Search), now));
     (1..100_000).for_each(|relay| log.take(&message(relay, 1, Step::Search), now));
-    let (mut paths, mut changes) = (0, PathChanges { has_more: true, ..PathChanges::default() });
-    while changes.has_more {
-        changes = log.changes_after(changes.last, 5_000);
-        paths += changes.paths.len();
-    }
+    let paths = pass(&log, &mut PathCursor::default());
     assert_eq!(paths, PATHS_MAX);
     log.expire(now);
-    assert_eq!(log.changes_after(0, 10).paths.len(), 1);
+    assert_eq!(log.changes_after(PathCursor::default(), 10).paths.len(), 1);
     log.expire(now.plus_seconds(PATH_EXPIRY_SECONDS + 1));
-    assert_eq!(log.changes_after(0, 10).paths, []);
+    assert_eq!(log.changes_after(PathCursor::default(), 10).paths, []);
+}
+
+/// Reads to the end of a pass. Returns the number of paths.
+fn pass(log: &PathLog, cursor: &mut PathCursor) -> usize {
+    let changes = log.changes_after(*cursor, 5_000);
+    *cursor = changes.next;
+    changes.paths.len() + if cursor.has_more() { pass(log, cursor) } else { 0 }
+}
+
+#[test]
+fn a_change_behind_a_reader_comes_with_its_next_pass() {
+    let (mut log, now) = (PathLog::default(), Timestamp(1));
+    (0..3).for_each(|relay| log.take(&message(relay, 1, Step::Search), now));
+    let mut cursor = log.changes_after(PathCursor::default(), 2).next;
+    log.take(&message(0, 2, Step::Search), now);
+    assert_eq!([(); 3].map(|()| pass(&log, &mut cursor)), [1, 1, 0]);
 }

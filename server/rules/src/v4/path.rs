@@ -26,13 +26,17 @@ pub fn path_message<V: LedgerView>(
         }
         _ => return None,
     };
-    let (arrival, is_direct) = (arrival(), header.giaddr.is_unspecified());
-    if is_direct && arrival.link.is_none() {
-        return None;
-    }
+    let is_direct = header.giaddr.is_unspecified();
     let vpn = vpn_of(message, parsed.relay.vss, context.settings())?;
-    let link = link_named(message, &parsed.relay, arrival, vpn, context)?;
-    let subnet = link.subnets().map(|subnet| subnet.prefix.address).min()?;
+    let subnet = match step {
+        // A request never adds a path, so its subnet need not be searched.
+        Step::Chosen | Step::PassedOver if !is_direct => header.giaddr,
+        _ => {
+            let arrival = Some(arrival()).filter(|it| !is_direct || it.link.is_some())?;
+            let link = link_named(message, &parsed.relay, arrival, vpn, context)?;
+            link.subnets().map(|subnet| subnet.prefix.address).min()?
+        }
+    };
     let address = if is_direct { subnet } else { header.giaddr };
     let path = ClientPath { vpn, address: address.into(), is_direct };
     let client = client_hash(parsed.client_id.unwrap_or(header.chaddr()));
