@@ -11,11 +11,11 @@ pub const AUTHORITY_PATH: &str = "/v1/cluster/authority";
 pub struct Certificate {
     /// The member.
     pub member: u64,
-    /// peer (towards other members), admin or leasequery.
+    /// The port: peer (between members), admin or leasequery.
     pub port: String,
-    /// The common name of the CA that signed it.
+    /// The common name of the CA that signed the certificate.
     pub issuer: String,
-    /// Its expiry time, as a Unix timestamp; null if it never expires.
+    /// The expiry time, as a Unix timestamp; null if it never expires.
     pub end: Option<i64>,
     /// The file with the certificate; null if the cluster issues and renews it.
     pub file: Option<String>,
@@ -31,7 +31,7 @@ pub const AUTHORITY_NAMES_PATH: &str = "/v1/cluster/authority/names";
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAuthorityNames {
-    /// The names. One with a dot includes the names below it.
+    /// The DNS names. A name that contains a dot also covers its subdomains.
     pub names: Vec<String>,
 }
 
@@ -40,6 +40,6 @@ pub struct NewAuthorityNames {
 pub struct AuthorityNames {
     /// The added names.
     pub added: Vec<String>,
-    /// The names of the answering member's machine that its certificate lacks.
+    /// Host names of the responding member that are missing from its certificate.
     pub lacking: Vec<String>,
 }

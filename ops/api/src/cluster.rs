@@ -40,17 +40,17 @@ pub struct Cluster {
     pub cluster: Option<String>,
     /// The member that served this request.
     pub member: u64,
-    /// quorum, isolated, silent or sole.
+    /// The member's mode: quorum, isolated, silent or sole.
     pub mode: MemberMode,
-    /// Why it is not serving (mode `silent`); null otherwise.
+    /// Why the member is not serving (mode `silent`); null otherwise.
     pub reason: Option<String>,
-    /// The seconds for which it may still serve clients without a quorum; null if it is not
+    /// How many more seconds the member may serve clients without a quorum; null if it is not
     /// isolated, or if there is no limit.
     pub isolated_seconds_left: Option<u64>,
     /// True while the member rebuilds damaged files from the other members.
     #[serde(default)]
     pub rebuilding: bool,
-    /// The member lost leases with a damaged file. Their addresses are held until this Unix
+    /// The member lost leases because of a damaged file. Their addresses are held until this Unix
     /// timestamp; null if none are held.
     #[serde(default)]
     pub keeps_back_until: Option<u64>,
@@ -64,15 +64,16 @@ pub struct Cluster {
     pub committed_index: u64,
     /// The newest applied entry.
     pub applied_index: u64,
-    /// The newest log entry that is durable on this member and the same at the leader.
+    /// The newest log entry that is durable on this member and matches the leader's log.
     pub settled_index: u64,
     /// The revision of the active configuration.
     pub config_revision: u64,
     /// The data format version that members write. It is raised when all of them can read a higher
     /// one.
     pub version: u8,
-    /// True if leases, subnets and the configuration are returned in the legacy format of commit
-    /// 9961a72. Calls with `Prefer: return=minimal` always get the format described here.
+    /// True if leases, subnets and the configuration are returned in the legacy format of the
+    /// pre-release version (data format 5). Calls with `Prefer: return=minimal` always get the
+    /// format described here.
     #[serde(default)]
     pub legacy_output: bool,
     /// Addresses available to new clients, across all pools.
@@ -95,82 +96,84 @@ pub struct Cluster {
     /// /v1/cluster/rejoin`.
     #[serde(default)]
     pub needs_id: bool,
-    /// The keys of all members, and the certificates of the member that answers.
+    /// The keys of all members, and the certificates of the responding member.
     pub certificates: Vec<Certificate>,
 }
 
 /// A removed server whose addresses are not free yet, because clients may still use its leases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Removed {
-    /// Its id, which is never reused.
+    /// The member id, which is never reused.
     pub id: u64,
-    /// Its name.
+    /// The name.
     pub name: String,
-    /// When it was removed, as a Unix timestamp.
+    /// When the server was removed, as a Unix timestamp.
     pub removed: u64,
-    /// When its addresses become free, as a Unix timestamp.
+    /// When the server's addresses become free, as a Unix timestamp.
     pub waits_until: u64,
 }
 
 /// One member.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Member {
-    /// Its id.
+    /// The member id.
     pub id: u64,
-    /// Its name.
+    /// The name.
     pub name: String,
-    /// server or witness.
+    /// The role: server or witness.
     pub role: MemberRole,
-    /// The address for the other members.
+    /// The peer address, to which other members connect.
     pub address: String,
-    /// Its server identifier; null for a witness.
+    /// The DHCP server identifier; null for a witness.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub server_id: Option<std::net::Ipv4Addr>,
-    /// True if it is the leader.
+    /// True if the member is the leader.
     pub leader: bool,
-    /// True if it is a voter.
+    /// True if the member is a voter.
     pub voter: bool,
-    /// True if it is reachable from the responding member.
+    /// True if the member is reachable from the responding member.
     pub contact: bool,
-    /// True if the responding member can connect to it.
+    /// True if the responding member can connect to this member.
     pub hears: bool,
-    /// True if it can connect to the responding member.
+    /// True if the member can connect to the responding member.
     pub heard: bool,
-    /// Seconds since its last message; null for the responding member, and if none has arrived
-    /// since startup.
+    /// Seconds since the member's last message; null for the responding member, and if none has
+    /// arrived since startup.
     pub heard_seconds_ago: Option<u64>,
     /// The ids of reachable members that cannot connect to its address. If one of them is a voter,
     /// this member cannot become one.
     pub unreached_from: Vec<u64>,
-    /// The newest log entry that is durable on it and the same at the leader.
+    /// The newest log entry that is durable on the member and matches the leader's log.
     pub settled_index: u64,
-    /// Its replication lag in log entries; null if the responding member is not the leader.
+    /// The member's replication lag in log entries; null if the responding member is not the
+    /// leader.
     pub lag_entries: Option<u64>,
-    /// The clock skew between it and the responding member, in seconds.
+    /// The clock skew between this member and the responding member, in seconds.
     pub clock_skew_seconds: Option<f64>,
-    /// The round-trip time to it, in seconds.
+    /// The round-trip time to the member, in seconds.
     pub round_trip_seconds: Option<f64>,
-    /// The transfer rate of its last large message to the responding member; null unless that was
-    /// too slow, and within the last hour.
+    /// The transfer rate of the member's last large message to the responding member; null unless a
+    /// slow transfer was detected within the last hour.
     pub slow_link_bits_per_second: Option<u64>,
-    /// The number of free addresses that it can assign.
+    /// The number of free addresses that the server can assign.
     pub free_addresses: u64,
-    /// Its mode: quorum, isolated, silent or sole; null if it is unreachable.
+    /// The member's mode: quorum, isolated, silent or sole; null if it is unreachable.
     pub mode: Option<MemberMode>,
-    /// Why it is not serving (mode `silent`); null otherwise.
+    /// Why the member is not serving (mode `silent`); null otherwise.
     pub reason: Option<String>,
-    /// The number of its client buckets, of 256.
+    /// The number of load-balancing buckets assigned to the server, out of 256.
     pub buckets: u64,
-    /// The newest data format that its program can read; null if it is unreachable.
+    /// The newest data format that the member can read; null if it is unreachable.
     pub reads_version: Option<u8>,
-    /// The release of its program, such as 0.2.0; null if it is unreachable.
+    /// The member's software release, such as 0.2.0; null if it is unreachable.
     pub release: Option<String>,
-    /// The progress of its drain; null if it is not drained.
+    /// The progress of the member's drain; null if it is not drained.
     pub drain: Option<Drain>,
-    /// True if its drain ends when it has restarted; absent otherwise.
+    /// True if the drain ends when the member has restarted; absent otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drained_until_restart: bool,
-    /// The server after whose restart its drain resumes; absent unless the drain is suspended.
+    /// The server that must restart before this member's drain resumes; absent unless the drain is
+    /// suspended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drain_suspended_by: Option<u64>,
 }
@@ -224,17 +227,17 @@ impl From<Role> for MemberRole {
 pub struct Drain {
     /// True if the member can be stopped without affecting clients.
     pub done: bool,
-    /// True if it is still the leader.
+    /// True if the member is still the leader.
     pub leads: bool,
-    /// The number of client buckets that it still has.
+    /// The number of load-balancing buckets still assigned to the member.
     pub buckets: u64,
-    /// Number of free addresses that it still owns.
+    /// Number of free addresses that the member still owns.
     pub owned_addresses: u64,
-    /// The number of addresses that it has released and that have no new owner yet.
+    /// The number of addresses that the member has released and that have no new owner yet.
     pub moving_addresses: u64,
     /// The number of other servers that have not confirmed the transfer.
     pub unsettled_members: u64,
-    /// True if the other reachable members have no quorum without its vote.
+    /// True if the other reachable members have no quorum without this member's vote.
     pub vote_needed: bool,
 }
 
@@ -271,12 +274,12 @@ pub struct HandedOver {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DrainRequest {
-    /// The id of the server; null for the one that answers.
+    /// The id of the server; null for the responding member.
     pub member: Option<u64>,
     /// Ends the drain when the server has restarted and caught up.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_restart: bool,
-    /// Drains it even if a relay agent or an address family has no other server.
+    /// Drains the server even if a relay agent or an address family has no other server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub force: bool,
 }
@@ -295,7 +298,7 @@ pub struct TargetMember {
 pub struct NewAddress {
     /// The id of the member.
     pub member: u64,
-    /// The host and port of its peer port.
+    /// The member's peer address, as host and port.
     pub address: String,
 }
 
@@ -335,6 +338,6 @@ pub struct BackupReport {
 pub enum BackupKind {
     /// A single backup.
     Manual,
-    /// One of a series. An alert fires if the series stops.
+    /// A scheduled backup. An alert fires if scheduled backups stop.
     Scheduled,
 }

@@ -14,7 +14,7 @@ pub const CONFIG_ROLLBACK_PATH: &str = "/v1/config/rollback";
 /// A revision of the configuration, with its text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Config {
-    /// Its number and origin.
+    /// The revision's number and origin.
     #[serde(flatten)]
     pub entry: ConfigRevisionEntry,
     /// The unique tag of this revision. It is also the `ETag` of the response.
@@ -34,13 +34,13 @@ pub struct ConfigSource {
 /// A revision of the configuration in a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigRevisionEntry {
-    /// The number of changes up to this one.
+    /// The revision number, which increases with each change.
     pub revision: u64,
     /// The time of the change, as a Unix timestamp.
     pub changed: u64,
-    /// The name of the token and the address of the caller that made it.
+    /// The name of the token and the address of the caller that made the change.
     pub caller: String,
-    /// The message of the caller; empty if there is none.
+    /// The caller's description of the change; empty if there is none.
     pub message: String,
 }
 
@@ -75,10 +75,10 @@ pub struct ConfigEffect {
     pub leases_not_renewed: u64,
     /// The number of IPv4 addresses that become available to new clients.
     pub addresses_freed: u64,
-    /// The effect on each pool with such leases.
+    /// The effect on each pool that has affected leases.
     pub pools: Vec<PoolEffect>,
-    /// The same for IPv6, whose leases the totals include. For a prefix pool, `pool` is its name and
-    /// `subnet` its prefix.
+    /// The effect on each IPv6 pool. IPv6 leases are included in the totals. For a prefix pool,
+    /// `pool` is its name and `subnet` its prefix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools6: Vec<PoolEffect>,
     /// Seconds until the last overlapping lease of a different prefix length expires, for new IPv6
@@ -90,7 +90,7 @@ pub struct ConfigEffect {
 /// The effect of a configuration on the clients of one pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolEffect {
-    /// The VPN; null for the global one.
+    /// The VPN; null for the global address space.
     pub vpn: Option<String>,
     /// The prefix of the subnet.
     pub subnet: String,
@@ -108,7 +108,7 @@ pub struct PoolEffect {
 pub struct ConfigRollback {
     /// The revision to roll back to.
     pub revision: u64,
-    /// The message of the new revision. The default names the old one.
+    /// The message of the new revision. The default refers to the restored revision.
     #[serde(default)]
     pub message: String,
 }

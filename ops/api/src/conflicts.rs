@@ -16,9 +16,9 @@ pub const CONFLICTS_PATH: &str = "/v1/conflicts";
 pub struct Conflicts {
     /// The newest conflicts, latest first.
     pub items: Vec<Conflict>,
-    /// Always null: older ones are not kept.
+    /// Always null: older entries are not kept.
     pub next: Option<String>,
-    /// The number of all conflicts of both families since the cluster exists.
+    /// The total number of IPv4 and IPv6 conflicts since the cluster was created.
     pub total: u64,
 }
 
@@ -29,21 +29,21 @@ pub struct Conflict {
     /// The address.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// Its VPN, as in a lease; null for the global one.
+    /// The VPN, as in a lease; null for the global address space.
     pub vpn: Option<String>,
-    /// The time at which it was found, as a Unix timestamp.
+    /// The time at which the conflict was detected, as a Unix timestamp.
     pub found: u64,
-    /// The log entry in which it was found.
+    /// The log entry in which the conflict was detected.
     pub log_index: u64,
     /// The member that granted the void lease.
     pub member: u64,
-    /// The session in which that member granted it.
+    /// The session in which that member granted the lease.
     pub session: u64,
     /// The number of the record in that member's journal.
     pub sequence: u64,
     /// The client identifier of the void lease in hexadecimal; null if the client sent none.
     pub client_id: Option<String>,
-    /// The hardware address of that client.
+    /// The MAC address of that client.
     pub mac: String,
     /// The expiry time of that lease, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
@@ -58,13 +58,13 @@ pub struct Conflict {
 pub struct CommittedBinding {
     /// The client identifier in hexadecimal; null if the client sent none.
     pub client_id: Option<String>,
-    /// The hardware address.
+    /// The MAC address.
     pub mac: String,
-    /// active, expired, released, declined, reset or free.
+    /// The lease state: active, expired, released, declined, reset or free.
     pub state: LeaseState,
     /// The expiry time of the lease, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// The member that granted it.
+    /// The member that granted the lease.
     pub member: u64,
 }
 

@@ -68,17 +68,17 @@ pub struct PoolTrendPage {
 /// The free addresses of a pool, and how they change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolTrend {
-    /// The VPN in network.toml; null for the global one.
+    /// The VPN in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The prefix of its subnet.
+    /// The prefix of the subnet.
     pub subnet: String,
-    /// The name of its subnet; null if it has none.
+    /// The name of the subnet; null if it has none.
     pub name: Option<String>,
     /// The shared network of the subnet; null if it is alone on its link.
     pub network: Option<String>,
     /// First and last address.
     pub range: String,
-    /// The number of its addresses.
+    /// The number of addresses in the pool.
     pub size: u64,
     /// The number of addresses that new clients can get.
     pub free: u64,
@@ -115,8 +115,8 @@ pub struct ConsolePage {
 pub struct Console {
     /// The server.
     pub member: u64,
-    /// The URL of its admin port, such as `https://192.0.2.2:6780`; null if the server did not
-    /// respond. A loopback address is reachable only from its own machine.
+    /// The URL of the server's admin port, such as `https://192.0.2.2:6780`; null if the server did
+    /// not respond. A loopback address is reachable only from its own machine.
     pub url: Option<String>,
 }
 

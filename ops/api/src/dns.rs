@@ -40,13 +40,13 @@ macro_rules! shapes {
             pub waiting: u64,
         }
 
-        /// The names of one address in DNS.
+        /// The DDNS names of one address.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
         pub struct $name {
             /// The address.
             #[schema(value_type = String, format = $format)]
             pub ip: $address,
-            /// Its VPN, as in a lease; null for the global one.
+            /// The VPN, as in a lease; null for the global address space.
             pub vpn: Option<String>,
             /// The requested name; null if the address gets none.
             pub name: Option<String>,

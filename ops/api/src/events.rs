@@ -17,9 +17,10 @@ pub struct EventEntry {
     pub id: String,
     /// The kind: lease_began, lease_ended, conflict, host_changed, host_removed, config_changed,
     /// member_lost, member_back, partner_down or gap. A gap means that events before the next one
-    /// are missing, so read all leases once. Listeners get these only if they name them: lease6_began,
-    /// lease6_ended, conflict6, address_registered, member_started, member_stopped, member_joined,
-    /// member_removed, drain_started, drain_ended, drain_suspended, leader_elected, quorum_restored.
+    /// are missing, so read all leases once. The following kinds are sent only if requested
+    /// explicitly: lease6_began, lease6_ended, conflict6, address_registered, member_started,
+    /// member_stopped, member_joined, member_removed, drain_started, drain_ended, drain_suspended,
+    /// leader_elected, quorum_restored.
     pub kind: String,
     /// The time, as a Unix timestamp.
     pub at: u64,
@@ -27,7 +28,7 @@ pub struct EventEntry {
     /// ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<HeldLease>,
-    /// The same for an IPv6 address or prefix.
+    /// The lease of an IPv6 address or prefix.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease6: Option<HeldLease6>,
     /// The reason why the lease ended: released, expired, declined, reset (by an operator, a new
@@ -41,7 +42,7 @@ pub struct EventEntry {
     /// The revision of the configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<u64>,
-    /// The author of the change of the configuration.
+    /// The author of the configuration change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<String>,
     /// The id of the member.

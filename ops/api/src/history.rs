@@ -27,27 +27,28 @@ pub struct HeldLease {
     /// The address.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// The name of its VPN in network.toml; null for the global one.
+    /// The name of the VPN (VRF) in network.toml; null for the global address space.
     pub vpn: Option<String>,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client could use it, as a Unix timestamp; null if it still may.
+    /// The time until which the client could use the address, as a Unix timestamp; null if the
+    /// lease is still active.
     pub end: Option<u64>,
-    /// The hardware address.
+    /// The MAC address.
     pub mac: String,
     /// The client identifier in hexadecimal; null if the client sent none.
     pub client_id: Option<String>,
     /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
     pub hostname: Option<String>,
-    /// The same name for display: unchanged if it is valid UTF-8, except for control characters.
+    /// The host name for display: unchanged if it is valid UTF-8, except for control characters.
     #[serde(default)]
     pub hostname_text: Option<String>,
-    /// The relay agent; null if the client was on a link of a member.
+    /// The relay agent; null if the client was directly attached.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
     /// The circuit-id: text, or hexadecimal after `0x`.
     pub circuit_id: Option<String>,
-    /// The remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     pub remote_id: Option<String>,
     /// The member that last granted or renewed the lease.
     pub member: u64,

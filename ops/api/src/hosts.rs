@@ -27,7 +27,7 @@ pub struct HostPage {
     pub items: Vec<HostEntry>,
     /// The value of `after` for the next page; null on the last page.
     pub next: Option<String>,
-    /// The number of all hosts.
+    /// The total number of hosts.
     pub total: u64,
 }
 
@@ -41,7 +41,7 @@ pub struct HostFile {
     pub warnings: Vec<String>,
 }
 
-/// The result of a change of hosts.
+/// The result of a change to hosts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostOutcome {
     /// The number of hosts that were changed. Those that already matched are not counted.
@@ -49,7 +49,7 @@ pub struct HostOutcome {
     /// Reserved addresses that their hosts cannot get yet; absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied: Vec<OccupiedAddress>,
-    /// The same for IPv6 addresses and prefixes.
+    /// Reserved IPv6 addresses and prefixes that cannot be assigned to their hosts yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied6: Vec<OccupiedLease6>,
     /// Ambiguous cells of an imported file, with their line numbers; absent if there are none.
@@ -60,11 +60,12 @@ pub struct HostOutcome {
 /// A reserved IPv6 address or prefix that overlaps a lease which a client may still use.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OccupiedLease6 {
-    /// The name of the host that waits.
+    /// The name of the host whose reservation is blocked.
     pub host: String,
-    /// The address or prefix of that lease. Of several, it is the one that ends last.
+    /// The address or prefix of the overlapping lease. If there are several, this is the last to
+    /// expire.
     pub prefix: String,
-    /// The DUID of its client.
+    /// The DUID of the client.
     pub duid: String,
     /// The end of the lease, as a Unix timestamp.
     pub until: u64,
@@ -75,20 +76,20 @@ pub struct OccupiedLease6 {
 /// A reserved address that another client has, or may still use.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OccupiedAddress {
-    /// The name of the host for which it is reserved.
+    /// The name of the host for which the address is reserved.
     pub host: String,
     /// The address.
     #[schema(value_type = String, format = Ipv4)]
     pub address: Ipv4Addr,
-    /// The hardware address of the other client.
+    /// The MAC address of the other client.
     pub mac: String,
-    /// The end of its lease, as a Unix timestamp; null if never.
+    /// The expiry time of the other client's lease, as a Unix timestamp; null if it never expires.
     pub until: Option<u64>,
     /// The consequence and the next step, as text.
     pub detail: String,
 }
 
-/// One page of changes of a host, newest first.
+/// One page of changes to a host, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostHistory {
     /// The changes.
@@ -97,7 +98,7 @@ pub struct HostHistory {
     pub next: Option<String>,
 }
 
-/// A change of a host.
+/// A change to a host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostRevisionEntry {
     /// The revision that the change created. A host's revision numbers increase, with gaps.
@@ -106,7 +107,7 @@ pub struct HostRevisionEntry {
     pub replaced: Option<u64>,
     /// The time of the change, as a Unix timestamp.
     pub changed: u64,
-    /// The name of the token and the address of the caller that made it.
+    /// The name of the token and the address of the caller that made the change.
     pub caller: String,
     /// The reason for the change; empty if there is none.
     pub message: String,

@@ -17,7 +17,7 @@ pub struct LeaseRecord6 {
     #[serde(alias = "ip", alias = "address")]
     #[schema(example = "2001:db8:100::/56")]
     pub prefix: String,
-    /// The name of its VPN in network.toml; null for the global one.
+    /// The name of the VPN (VRF) in network.toml; null for the global address space.
     #[serde(default)]
     pub vpn: Option<String>,
     /// The client's DUID in hexadecimal. It may be null if the address is declined.
@@ -26,7 +26,7 @@ pub struct LeaseRecord6 {
     /// The IAID of the client's IA_NA or IA_PD. It may be null if the address is declined.
     #[serde(default)]
     pub iaid: Option<u32>,
-    /// The hardware address; null if it is unknown.
+    /// The MAC address; null if it is unknown.
     #[serde(default)]
     pub mac: Option<String>,
     /// The name that the client sent.
@@ -147,9 +147,9 @@ pub struct LeaseImport6 {
 /// An IPv6 lease that was not imported.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeftOut6 {
-    /// The address or prefix, as the request has it.
+    /// The address or prefix, as specified in the request.
     pub prefix: String,
-    /// Its VPN.
+    /// The VPN.
     pub vpn: Option<String>,
     /// The reason.
     pub reason: String,

@@ -21,40 +21,40 @@ pub struct Lease {
     /// The address.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// The name of its VPN in network.toml; null for the global one. If the name is unknown, `%`
-    /// and the number of the VPN.
+    /// The name of the VPN (VRF) in network.toml; null for the global address space. If the name is
+    /// unknown, `%` and the number of the VPN.
     pub vpn: Option<String>,
-    /// active, expired, released, declined, reset or free.
+    /// The lease state: active, expired, released, declined, reset or free.
     pub state: LeaseState,
     /// The client identifier in hexadecimal; null if the client sent none.
     pub client_id: Option<String>,
-    /// The hardware address.
+    /// The MAC address.
     pub mac: String,
     /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
     pub hostname: Option<String>,
-    /// The same name for display: unchanged if it is valid UTF-8, except for control characters.
+    /// The host name for display: unchanged if it is valid UTF-8, except for control characters.
     #[serde(default)]
     pub hostname_text: Option<String>,
-    /// When the lease ends, as a Unix timestamp; null if never.
+    /// When the lease ends, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// The start of the state, as a Unix timestamp.
+    /// When the lease entered its current state, as a Unix timestamp.
     pub starts: u64,
     /// client-last-transaction-time (RFC 4388), as a Unix timestamp.
     pub cltt: u64,
     /// Seconds until the lease ends, 0 if it has ended; null if it never expires.
     pub remaining: Option<u64>,
-    /// The relay agent; null if the client was on a link of a member.
+    /// The relay agent; null if the client was directly attached.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
     /// Option 82 in hexadecimal; null if there was none.
     pub relay_agent_information: Option<String>,
-    /// Its circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id: text, or hexadecimal after `0x`.
     pub circuit_id: Option<String>,
-    /// Its remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     pub remote_id: Option<String>,
-    /// Its subscriber-id, in the same form.
+    /// The subscriber-id: text, or hexadecimal after `0x`.
     pub subscriber_id: Option<String>,
-    /// Its relay-id, in the same form.
+    /// The relay-id: text, or hexadecimal after `0x`.
     pub relay_id: Option<String>,
     /// The member that last granted or renewed the lease.
     pub member: u64,
@@ -159,10 +159,10 @@ pub struct LeaseRecord {
     #[schema(value_type = String, format = Ipv4)]
     #[serde(alias = "address")]
     pub ip: Ipv4Addr,
-    /// The name of its VPN in network.toml; null for the global one.
+    /// The name of the VPN (VRF) in network.toml; null for the global address space.
     #[serde(default)]
     pub vpn: Option<String>,
-    /// The hardware address. It may be null if the address is declined, or if there is a client
+    /// The MAC address. It may be null if the address is declined, or if there is a client
     /// identifier.
     #[serde(default)]
     pub mac: Option<String>,
@@ -179,7 +179,7 @@ pub struct LeaseRecord {
     /// client-last-transaction-time, as a Unix timestamp.
     #[serde(default)]
     pub cltt: Option<u64>,
-    /// The relay agent; null if the client was on a link of the server.
+    /// The relay agent; null if the client was directly attached.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
@@ -206,7 +206,7 @@ pub struct LeftOut {
     /// The address.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// Its VPN.
+    /// The VPN.
     pub vpn: Option<String>,
     /// The reason.
     pub reason: String,

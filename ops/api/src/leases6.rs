@@ -42,30 +42,30 @@ open_enum! {
 pub struct Assignment6 {
     /// The delegated prefix with its length, or the address without one.
     pub prefix: String,
-    /// address or prefix.
+    /// The kind of lease: address or prefix.
     pub kind: Lease6Kind,
-    /// The name of its VPN in network.toml; null for the global one.
+    /// The name of the VPN (VRF) in network.toml; null for the global address space.
     pub vpn: Option<String>,
     /// The DUID in hexadecimal.
     pub duid: String,
     /// The IAID.
     pub iaid: u32,
-    /// The hardware address; null if it is unknown.
+    /// The MAC address; null if it is unknown.
     pub mac: Option<String>,
     /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
     pub hostname: Option<String>,
-    /// The same name for display: unchanged if it is valid UTF-8, except for control characters.
+    /// The host name for display: unchanged if it is valid UTF-8, except for control characters.
     pub hostname_text: Option<String>,
     /// The link-address of the relay agent; null if there was none.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub link_address: Option<Ipv6Addr>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     pub circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, in the same form.
+    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
     pub remote_id: Option<String>,
-    /// The Subscriber-ID, in the same form.
+    /// The Subscriber-ID: text, or hexadecimal after `0x`.
     pub subscriber_id: Option<String>,
-    /// The Relay-ID, in the same form.
+    /// The Relay-ID: text, or hexadecimal after `0x`.
     pub relay_id: Option<String>,
 }
 
@@ -126,14 +126,14 @@ pub struct Lease6 {
     /// The address or prefix, and its client.
     #[serde(flatten)]
     pub assignment: Assignment6,
-    /// active, expired, released, declined, reset or free.
+    /// The lease state: active, expired, released, declined, reset or free.
     pub state: LeaseState,
     /// The end of the valid lifetime, as a Unix timestamp. For a lease that has ended, the time
     /// until which it is held.
     pub expires: u64,
     /// The end of the preferred lifetime, as a Unix timestamp.
     pub preferred_until: u64,
-    /// The start of the state, as a Unix timestamp.
+    /// When the lease entered its current state, as a Unix timestamp.
     pub starts: u64,
     /// The client's last transaction, as a Unix timestamp.
     pub cltt: u64,
@@ -150,7 +150,7 @@ pub struct Lease6 {
     pub subnet: Option<String>,
     /// The name of the pool of a delegated prefix; null if it is in none.
     pub prefix_pool: Option<String>,
-    /// Its hold-down; absent if there is none.
+    /// The hold-down; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -194,7 +194,7 @@ impl Lease6 {
     }
 }
 
-/// One page of IPv6 bindings. Their order is stable, but not that of the addresses.
+/// One page of IPv6 bindings. The order is stable, but not sorted by address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Lease6Page {
     /// The bindings.
@@ -233,7 +233,8 @@ pub struct HeldLease6 {
     pub assignment: Assignment6,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client could use it, as a Unix timestamp; null if it still may.
+    /// The time until which the client could use the address, as a Unix timestamp; null if the
+    /// lease is still active.
     pub end: Option<u64>,
     /// The member that last granted or renewed the lease.
     pub member: u64,
@@ -260,9 +261,9 @@ impl HeldLease6 {
 pub struct Conflicts6 {
     /// The newest conflicts, latest first.
     pub items: Vec<Conflict6>,
-    /// Always null: older ones are not kept.
+    /// Always null: older entries are not kept.
     pub next: Option<String>,
-    /// The number of all conflicts of both families since the cluster exists.
+    /// The total number of IPv4 and IPv6 conflicts since the cluster was created.
     pub total: u64,
 }
 
@@ -272,9 +273,9 @@ pub struct Conflict6 {
     /// The address or prefix of the void lease, and its client.
     #[serde(flatten)]
     pub assignment: Assignment6,
-    /// The time at which it was found, as a Unix timestamp.
+    /// The time at which the conflict was detected, as a Unix timestamp.
     pub found: u64,
-    /// The log entry in which it was found.
+    /// The log entry in which the conflict was detected.
     pub log_index: u64,
     /// The member that granted the void lease.
     pub member: u64,
@@ -289,13 +290,13 @@ pub struct Conflict6 {
 /// The committed lease with which a void IPv6 lease conflicts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CommittedBinding6 {
-    /// The hardware address; null if it is unknown.
+    /// The MAC address; null if it is unknown.
     pub mac: Option<String>,
-    /// active, expired, released, declined, reset or free.
+    /// The lease state: active, expired, released, declined, reset or free.
     pub state: LeaseState,
     /// The expiry time of the lease, as a Unix timestamp.
     pub expires: u64,
-    /// The member that granted it.
+    /// The member that granted the lease.
     pub member: u64,
 }
 

@@ -25,7 +25,7 @@ pub const LABELLED_SUBNETS_PATH: &str = "/v1/labels/{label}/subnets";
 /// All hosts with a label.
 pub const LABELLED_HOSTS_PATH: &str = "/v1/labels/{label}/hosts";
 
-/// The result of a change of subnets, pools, classes or options.
+/// The result of a change to subnets, pools, classes or options.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NetworkOutcome {
     /// The active revision after the call. It is unchanged if nothing differs.
@@ -36,9 +36,9 @@ pub struct NetworkOutcome {
     pub effect: ConfigEffect,
     /// The prefixes or names of the new objects.
     pub added: Vec<String>,
-    /// Those of the changed objects.
+    /// The prefixes or names of the changed objects.
     pub changed: Vec<String>,
-    /// Those of the removed objects.
+    /// The prefixes or names of the removed objects.
     pub removed: Vec<String>,
     /// Warnings about settings that are valid, but may be mistakes.
     pub warnings: Vec<String>,
@@ -92,9 +92,9 @@ pub struct OptionPage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GlobalOption {
-    /// Its name. A request may leave it out, because the URL has it.
+    /// The option name. It is optional in a request, because it is part of the URL.
     #[serde(default)]
     pub name: String,
-    /// Its value as in network.toml, such as `["10.0.0.53"]`.
+    /// The value as in network.toml, such as `["10.0.0.53"]`.
     pub value: Value,
 }

@@ -23,7 +23,8 @@ pub struct PartnerDownCase {
     /// For how many seconds the addresses of the other members, and the leases that they may have
     /// renewed, are held.
     pub wait_seconds: u64,
-    /// The same for IPv6 addresses and prefixes. Missing unless it is longer.
+    /// The hold-down for IPv6 addresses and prefixes, in seconds; absent unless it is longer than
+    /// for IPv4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ipv6_wait_seconds: Option<u64>,
 }
@@ -31,9 +32,9 @@ pub struct PartnerDownCase {
 /// An unreachable member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnreachableMember {
-    /// Its id.
+    /// The member id.
     pub id: u64,
-    /// Seconds since its last message; null if none came since the start.
+    /// Seconds since the member's last message; null if none has arrived since startup.
     pub heard_seconds_ago: Option<u64>,
 }
 

@@ -29,7 +29,7 @@ pub struct ProblemLine {
     /// The name of the file, if there are several.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// The line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
     /// The key as a path.
     pub key: String,

@@ -15,7 +15,7 @@ pub const RELAYS_PATH: &str = "/v1/cluster/relays";
 pub struct Redundancy {
     /// True if each member can be stopped.
     pub redundant: bool,
-    /// The same in a sentence.
+    /// A one-sentence summary.
     pub headline: String,
     /// True if the configuration has IPv4 subnets.
     pub ipv4: bool,
@@ -28,13 +28,13 @@ pub struct Redundancy {
 /// What stopping one member would break.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StopCheck {
-    /// Its id.
+    /// The member id.
     pub member: u64,
-    /// Its name.
+    /// The name.
     pub name: String,
     /// True if there are no obstacles.
     pub can_stop: bool,
-    /// The reasons not to stop it.
+    /// The reasons not to stop the member.
     pub obstacles: Vec<Obstacle>,
     /// Consequences that do not keep clients from being served.
     pub notes: Vec<String>,
@@ -73,10 +73,10 @@ open_enum! {
     }
 }
 
-/// The relay agents and direct links that have sent clients within the last week.
+/// The relay agents and direct links from which client requests arrived within the last week.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayAgents {
-    /// All of them, by VPN and address.
+    /// The relay agents and links, ordered by VPN and address.
     pub items: Vec<RelayAgent>,
     /// Always null.
     pub next: Option<String>,
@@ -85,22 +85,22 @@ pub struct RelayAgents {
 /// A relay agent or a direct link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayAgent {
-    /// Its giaddr or link-address. Without one, the subnet address of the link.
+    /// The giaddr or link-address. Without one, the subnet address of the link.
     #[schema(value_type = String)]
     pub address: IpAddr,
-    /// The VPN of its clients; null for the global one.
+    /// The VPN of the clients; null for the global address space.
     pub vpn: Option<String>,
     /// True for a link to which servers are attached.
     pub direct: bool,
-    /// Whether its clients have a failover.
+    /// Whether failover is available to the clients of this relay agent or link.
     pub coverage: RelayCoverage,
-    /// The names of the servers that it reaches.
+    /// The names of the servers that the relay agent or link reaches.
     pub reaches: Vec<String>,
-    /// The servers that were running, and have not received its last clients.
+    /// The servers that were running, but did not receive the most recent client requests.
     pub misses: Vec<String>,
-    /// The servers that receive its messages, but whose offers are not taken.
+    /// The servers that receive the requests, but whose offers no client accepts.
     pub replies_lost: Vec<String>,
-    /// The time of its last client, as a Unix timestamp.
+    /// The time of the last client request, as a Unix timestamp.
     pub last_client: u64,
 }
 

@@ -65,24 +65,24 @@ pub struct FoundSubnetPage {
     pub next: Option<String>,
 }
 
-/// A subnet with the sums of its pools.
+/// A subnet with totals for its pools.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundSubnet {
-    /// Its prefix.
+    /// The prefix.
     pub prefix: String,
-    /// The VPN in network.toml; null for the global one.
+    /// The VPN in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// Its name; null if it has none.
+    /// The name; null if it has none.
     pub name: Option<String>,
     /// A free-form note; null if it has none.
     pub note: Option<String>,
-    /// The number of its VLAN; null if it has none.
+    /// The VLAN ID; null if it has none.
     pub vlan: Option<u16>,
-    /// Its labels.
+    /// The labels.
     pub labels: Vec<String>,
-    /// Its shared network; null if it is alone on its link.
+    /// The shared network; null if it is alone on its link.
     pub network: Option<String>,
-    /// Its active default lease time, such as `12h`.
+    /// The active default lease time, such as `12h`.
     pub lease: String,
     /// The number of addresses in its pools.
     pub size: u64,
@@ -108,22 +108,22 @@ pub struct AddressCellPage {
 /// The number of addresses of a cell in each state. Each address is counted once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCell {
-    /// Its first address.
+    /// The first address.
     #[schema(value_type = String, format = Ipv4)]
     pub first: Ipv4Addr,
-    /// Not reserved, with an active lease.
+    /// Unreserved addresses with an active lease.
     pub leased: u64,
-    /// Reserved, with an active lease.
+    /// Reserved addresses with an active lease.
     pub reserved_leased: u64,
-    /// Reserved, without an active lease.
+    /// Reserved addresses without an active lease.
     pub reserved: u64,
-    /// In quarantine.
+    /// Quarantined addresses.
     pub declined: u64,
-    /// With a lease that has ended, and not free yet.
+    /// Addresses whose lease has ended, but that are not free yet.
     pub ended: u64,
-    /// All others in a pool.
+    /// All other addresses in a pool.
     pub unused: u64,
-    /// All others outside the pools.
+    /// All other addresses outside the pools.
     pub outside: u64,
 }
 

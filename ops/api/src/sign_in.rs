@@ -14,9 +14,9 @@ pub const SIGN_IN_OIDC_PATH: &str = "/sign-in/oidc";
 /// The user that is signed in with a browser.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignedInUser {
-    /// The name of the member that answers.
+    /// The name of the responding member.
     pub member: String,
-    /// True if it serves clients.
+    /// True if the member serves clients.
     pub serves: bool,
     /// The name of the token or person; null if no user is signed in.
     pub name: Option<String>,
@@ -48,14 +48,14 @@ pub struct SignInLink {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OpenedLink {
-    /// Its secret.
+    /// The secret.
     pub secret: String,
 }
 
-/// A sign-in at the OpenID Connect provider that has begun.
+/// A pending sign-in at the OpenID Connect provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProviderPage {
-    /// The page to which the browser goes.
+    /// The URL to redirect the browser to.
     pub url: String,
 }
 
@@ -65,6 +65,6 @@ pub struct ProviderPage {
 pub struct ProviderReply {
     /// The authorization code.
     pub code: String,
-    /// The state.
+    /// The OAuth `state` parameter.
     pub state: String,
 }

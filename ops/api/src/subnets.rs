@@ -19,29 +19,29 @@ pub struct SubnetPage {
 /// The utilization of all pools of a subnet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subnet {
-    /// The VPN in network.toml; null for the global one.
+    /// The VPN in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// Its prefix.
+    /// The prefix.
     pub prefix: String,
-    /// Its name.
+    /// The name.
     pub name: Option<String>,
     /// A free-form note.
     pub note: Option<String>,
-    /// The number of its VLAN.
+    /// The VLAN ID.
     pub vlan: Option<u16>,
-    /// Its labels.
+    /// The labels.
     #[serde(default)]
     pub labels: Vec<String>,
-    /// Its shared network; null if it is alone on its link.
+    /// The shared network; null if it is alone on its link.
     pub network: Option<String>,
     /// The number of addresses that are reserved for known clients.
     pub reservations: u64,
-    /// Its pools.
+    /// The pools.
     pub pools: Vec<Pool>,
     /// IPv6 only: the names of its prefix pools.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prefix_pools: Vec<String>,
-    /// Its table in network.toml, if the call asks for it.
+    /// The corresponding table in network.toml, if the call asks for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<SubnetEntry>,
 }
@@ -51,10 +51,10 @@ pub struct Subnet {
 pub struct Pool {
     /// First and last address, or an IPv6 prefix.
     pub range: String,
-    /// The number of its addresses. An IPv6 pool leases at most 2^32 of them at once.
+    /// The number of addresses in the pool. An IPv6 pool leases at most 2^32 of them at once.
     pub size: u64,
     /// The number of bindings in each state.
     pub states: std::collections::BTreeMap<String, u64>,
-    /// The addresses that each server can give to new clients, by member id.
+    /// The addresses that each server can assign to new clients, by member id.
     pub free: std::collections::BTreeMap<String, u64>,
 }

@@ -36,11 +36,11 @@ pub struct PrefixPoolPage {
 /// A prefix pool and its utilization.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PrefixPool {
-    /// Its table in network.toml.
+    /// The corresponding table in network.toml.
     pub settings: PrefixPoolEntry,
-    /// The prefixes of the subnets that delegate from it.
+    /// The prefixes of the subnets that delegate from this pool.
     pub subnets: Vec<String>,
-    /// Its utilization, in delegated prefixes.
+    /// The utilization, in delegated prefixes.
     pub usage: Pool,
     /// The number of prefixes that are blocked by an overlapping lease of a different length.
     pub waiting: u64,

@@ -13,19 +13,19 @@ pub const SUBSCRIBERS_PATH: &str = "/v1/subscribers";
 /// The hosts, leases and history of one device or line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subscriber {
-    /// The hosts that have one of its keys or addresses.
+    /// The hosts that match one of the subscriber's identifiers or addresses.
     pub hosts: Vec<HostEntry>,
-    /// Its IPv4 leases that are not free, the active ones first.
+    /// The subscriber's IPv4 leases that are not free, the active ones first.
     pub leases: Vec<Lease>,
-    /// Its IPv6 addresses and prefixes that are not free, the active ones first.
+    /// The subscriber's IPv6 addresses and prefixes that are not free, the active ones first.
     pub leases6: Vec<Lease6>,
-    /// Its ended IPv4 leases, newest first.
+    /// The subscriber's past IPv4 leases, newest first.
     pub history: Vec<HeldLease>,
-    /// Its ended IPv6 leases, newest first.
+    /// The subscriber's past IPv6 leases, newest first.
     pub history6: Vec<HeldLease6>,
     /// Leases that ended before this time may be missing. A Unix timestamp.
     pub complete_since: u64,
-    /// True if records were left out, because there are more than 100 of a kind. The calls for
-    /// leases and history list all.
+    /// True if records were left out, because there are more than 100 of a kind. Use the lease and
+    /// history endpoints for complete lists.
     pub truncated: bool,
 }

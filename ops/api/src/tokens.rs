@@ -16,7 +16,7 @@ pub const ADOPT_TOKENS_PATH: &str = "/v1/cluster/adopt-tokens";
 /// separated by commas.
 pub const AWAY_HEADER: &str = "Leasehold-Away";
 
-/// The permission of a token. Each one includes those before it.
+/// The role of a token. Each role includes the permissions of the roles listed before it.
 #[derive(
     Clone,
     Copy,
@@ -101,19 +101,19 @@ open_enum! {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewToken {
-    /// Its name in listings and in the log.
+    /// The token name, shown in listings and in the log.
     pub name: String,
-    /// The permission of its holder.
+    /// The token's role.
     pub role: Permission,
-    /// Its lifetime in seconds. Without it, the token never expires.
+    /// The token's lifetime in seconds. Without it, the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_seconds: Option<u32>,
-    /// Limits its changes to the subnets with this label, with their hosts and leases. Only for the
-    /// roles `operate` and `network`.
+    /// Limits the token's changes to the subnets with this label, with their hosts and leases. Only
+    /// for the roles `operate` and `network`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
-    /// Its secret, such as one from a vault: at least 32 random printable characters. With it, the
-    /// call can be repeated. Without it, the member generates one.
+    /// The token's secret, for example from a vault: at least 32 random printable characters.
+    /// Supplying a secret makes the call idempotent. Otherwise the member generates one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
 }
@@ -145,32 +145,32 @@ pub struct TokenPage {
 /// A token in a listing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenEntry {
-    /// Its name.
+    /// The name.
     pub name: String,
-    /// The permission of its holder.
+    /// The token's role.
     pub role: Permission,
-    /// cluster or member.
+    /// Where the token is valid: cluster or member.
     #[serde(default)]
     pub scope: TokenScope,
-    /// valid, expired or removed.
+    /// The token's state: valid, expired or removed.
     #[serde(default)]
     pub state: TokenState,
-    /// The id of the member at which it was made.
+    /// The id of the member on which the token was created.
     pub member: Option<u64>,
-    /// When it expires, as a Unix timestamp; null if never.
+    /// When the token expires, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// When it was last used, as a Unix timestamp. A use at another member may show a minute later.
-    /// For a token in a file, only uses since the member's start count.
+    /// When the token was last used, as a Unix timestamp. A use at another member may show a minute
+    /// later. For a token in a file, only uses since the member's start count.
     pub last_used: Option<u64>,
     /// The label of the subnets to which its changes are limited; null if there is no limit.
     #[serde(default)]
     pub label: Option<String>,
 }
 
-/// The result of an adoption.
+/// The result of moving tokens from token files into the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Adoption {
-    /// The tokens that the cluster has taken, or would take.
+    /// The tokens that were moved into the cluster, or would be in a dry run.
     pub adopted: Vec<TokenEntry>,
     /// The tokens that remain in a file, and the members that did not respond, as text.
     pub left: Vec<String>,

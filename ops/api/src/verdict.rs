@@ -12,12 +12,13 @@ pub const PROBLEMS_PATH: &str = "/v1/problems";
 pub struct Verdict {
     /// True if a server is serving, and no problem prevents a client from getting an address.
     pub all_served: bool,
-    /// The same in a sentence.
+    /// A one-sentence summary.
     pub headline: String,
-    /// True if they would still be served after any one member has stopped; absent before 0.3.0.
+    /// True if all clients would still be served after any one member has stopped; absent before
+    /// 0.3.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundant: Option<bool>,
-    /// The same in a sentence.
+    /// A one-sentence summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundancy: Option<String>,
     /// The problems, the most urgent first.
@@ -31,17 +32,17 @@ pub struct Verdict {
 pub struct ServiceProblem {
     /// The kind of problem.
     pub kind: ProblemKind,
-    /// Its severity.
+    /// The severity.
     pub severity: Severity,
-    /// The member that it concerns, if there is one.
+    /// The affected member, if there is one.
     pub member: Option<u64>,
-    /// `ipv6` if it concerns only DHCPv6; absent otherwise.
+    /// `ipv6` if the problem affects only DHCPv6; absent otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub family: Option<String>,
-    /// The prefix of the subnet that it concerns; absent if there is none.
+    /// The prefix of the affected subnet; absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
-    /// The VPN of that subnet; absent for the global one.
+    /// The VPN of that subnet; absent for the global address space.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
     /// The reason code of `leasehold why`, or the reason why the member is not serving, if there is
@@ -49,13 +50,13 @@ pub struct ServiceProblem {
     pub reason: Option<String>,
     /// The problem in one line.
     pub title: String,
-    /// Its impact.
+    /// The impact.
     pub detail: String,
     /// What to do.
     pub advice: String,
-    /// When it gets worse, as a Unix timestamp.
+    /// When the problem will get worse, as a Unix timestamp.
     pub deadline: Option<u64>,
-    /// When it ends automatically, as a Unix timestamp.
+    /// When the problem will clear automatically, as a Unix timestamp.
     pub until: Option<u64>,
 }
 

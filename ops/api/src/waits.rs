@@ -26,23 +26,23 @@ pub const RESUME_COMMAND: &str = "leasehold cluster resume";
 /// A hold-down: a period during which addresses are not assigned, to prevent duplicates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Wait {
-    /// Its cause.
+    /// The cause.
     pub kind: WaitKind,
     /// What is held, as text.
     pub scope: String,
-    /// The address; null if the wait concerns many.
+    /// The address; null if the hold-down covers many addresses.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub ip: Option<Ipv4Addr>,
-    /// The IPv6 address or prefix; absent unless the wait concerns one.
+    /// The IPv6 address or prefix; absent unless the hold-down covers a single one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
-    /// The VPN of the address; null for the global one.
+    /// The VPN of the address; null for the global address space.
     pub vpn: Option<String>,
-    /// The server that it concerns, if there is one.
+    /// The affected server, if there is one.
     pub member: Option<u64>,
-    /// Its end, as a Unix timestamp; null if it does not end automatically.
+    /// When the hold-down ends, as a Unix timestamp; null if it does not end automatically.
     pub until: Option<u64>,
-    /// The command that ends it earlier.
+    /// The command that ends the hold-down early.
     pub command: String,
     /// What the operator confirms by running that command.
     pub statement: String,
@@ -144,16 +144,14 @@ impl Wait {
                 };
             }
             ledger::WaitKind::EndedLease if ipv6.is_some() && is_hold => {
-                (WaitKind::Hold, " --now", "its subscriber line does not need it back")
+                (WaitKind::Hold, " --now", "the subscriber line no longer needs the same prefix")
             }
             ledger::WaitKind::EndedLease => {
                 (WaitKind::EndedLease, " --now", "the device no longer uses the address")
             }
-            ledger::WaitKind::Quarantine => (
-                WaitKind::Quarantine,
-                "",
-                "the address is no longer used by a host without a lease",
-            ),
+            ledger::WaitKind::Quarantine => {
+                (WaitKind::Quarantine, "", "the conflicting device no longer uses the address")
+            }
             _ => return Some(Wait::of_cluster(wait, globals)),
         };
         let quoted = |vpn: &String| format!(" --vpn '{}'", vpn.replace('\'', "'\\''"));
@@ -177,10 +175,10 @@ fn wall_seconds(moment: Timestamp, globals: &Globals) -> Option<u64> {
     (moment != Timestamp::NEVER).then(|| globals.log_time.to_wall(moment).seconds())
 }
 
-/// One page of waits: first those that concern many addresses, then single addresses in order.
+/// One page of hold-downs: first those that concern many addresses, then single addresses in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WaitPage {
-    /// The waits.
+    /// The hold-downs.
     pub items: Vec<Wait>,
     /// The value of `after` for the next page; null on the last page.
     pub next: Option<String>,
@@ -190,8 +188,8 @@ pub struct WaitPage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Resume {
-    /// `applied_index` of the `GET /v1/cluster` response that showed the waits. Later waits are not
-    /// ended.
+    /// `applied_index` of the `GET /v1/cluster` response that showed the hold-downs. Later
+    /// hold-downs are not ended.
     pub applied_index: u64,
 }
 

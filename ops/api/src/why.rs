@@ -25,24 +25,24 @@ pub struct Why {
 pub struct ClientExchange {
     /// Seconds since the newest of the messages.
     pub seconds_ago: f64,
-    /// The number of the messages.
+    /// The number of messages.
     pub count: u32,
-    /// The server that received them.
+    /// The server that received the messages.
     pub member: u64,
-    /// The hardware address; null if the messages could not be decoded.
+    /// The MAC address; null if the messages could not be decoded.
     pub mac: Option<String>,
     /// The client identifier in hexadecimal; null if the client sent none. If it was too long to be
-    /// stored, it ends with `…`. The same applies to the next three.
+    /// stored, it ends with `…`. The same applies to the circuit-id, remote-id and subscriber-id.
     pub client_id: Option<String>,
     /// The circuit-id: text, or hexadecimal after `0x`.
     pub circuit_id: Option<String>,
-    /// The remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     pub remote_id: Option<String>,
-    /// The subscriber-id, in the same form.
+    /// The subscriber-id: text, or hexadecimal after `0x`.
     pub subscriber_id: Option<String>,
-    /// The VPN; null for the global one.
+    /// The VPN; null for the global address space.
     pub vpn: Option<String>,
-    /// The subnet of the client's link; null if there is none, or if the server did not search it.
+    /// The subnet of the client's link; null if there is none, or if the server did not look it up.
     pub subnet: Option<String>,
     /// The classes of the client; null if the configuration has changed since its last message.
     pub classes: Option<Vec<String>>,
@@ -68,12 +68,12 @@ pub struct ClientExchange {
 /// A server that was asked about the client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AskedServer {
-    /// Its id.
+    /// The member id.
     pub member: u64,
-    /// Its name.
+    /// The name.
     pub name: String,
-    /// Its uptime in seconds; it has no earlier data. Null if it did not respond.
+    /// The server's uptime in seconds; it has no earlier data. Null if it did not respond.
     pub started_seconds_ago: Option<u64>,
-    /// The reason why it did not answer; null if it did.
+    /// Why the server did not respond; null if it did.
     pub problem: Option<String>,
 }

@@ -26,24 +26,24 @@ pub struct Why6 {
 pub struct ClientExchange6 {
     /// Seconds since the newest of the messages.
     pub seconds_ago: f64,
-    /// The number of the messages.
+    /// The number of messages.
     pub count: u32,
-    /// The server that received them.
+    /// The server that received the messages.
     pub member: u64,
-    /// The hardware address; null if it is unknown.
+    /// The MAC address; null if it is unknown.
     pub mac: Option<String>,
     /// The DUID in hexadecimal; null if the client sent none. If it was too long to be stored, it
-    /// ends with `…`. The same applies to the next three.
+    /// ends with `…`. The same applies to the circuit-id, remote-id and subscriber-id.
     pub duid: Option<String>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     pub circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, in the same form.
+    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
     pub remote_id: Option<String>,
-    /// The Subscriber-ID, in the same form.
+    /// The Subscriber-ID: text, or hexadecimal after `0x`.
     pub subscriber_id: Option<String>,
-    /// The VPN; null for the global one.
+    /// The VPN; null for the global address space.
     pub vpn: Option<String>,
-    /// The subnet of the client's link; null if there is none, or if the server did not search it.
+    /// The subnet of the client's link; null if there is none, or if the server did not look it up.
     pub subnet: Option<String>,
     /// The classes of the client; null if the configuration has changed since its last message.
     pub classes: Option<Vec<String>>,

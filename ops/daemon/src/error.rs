@@ -117,8 +117,8 @@ pub enum ServeError {
     },
     /// The data directory has format 5.
     #[error(
-        "{path} has format 5, which needs a migration; nothing was changed. Stop all members, and \
-         run `leasehold cluster restore {path} OTHER_DATA_DIR... --config FILE` with the data \
+        "{path} has data format 5, which must be migrated; nothing was changed. Stop all members, \
+         and run `leasehold cluster restore {path} OTHER_DATA_DIR... --config FILE` with the data \
          directories of all of them. FILE is a member.toml with a new `member.id` and a new \
          `member.data_dir`",
         path = path.display()
@@ -149,7 +149,7 @@ pub enum ServeError {
         path: PathBuf,
     },
     /// The member cannot listen on an address.
-    #[error("cannot listen on {address} (`{key}`); free the port or change the key")]
+    #[error("cannot listen on {address} (`{key}`); free the port or change this setting")]
     Listen {
         /// The key of member.toml.
         key: &'static str,

@@ -34,7 +34,7 @@ const CAUSE_LEN_MAX: usize = 400;
 #[derive(Debug, Error)]
 pub enum SignInError {
     /// The provider does not answer, or not as the standard says.
-    #[error("the provider cannot be used: {0}")]
+    #[error("the identity provider cannot be used: {0}")]
     Unusable(String),
     /// The provider does not accept the code or this client.
     #[error("the provider has refused the sign-in: {0}")]
@@ -235,7 +235,9 @@ impl Provider {
         attempt: &Attempt,
         now: SystemTime,
     ) -> Result<Claims, SignInError> {
-        let token = tokens.id_token().ok_or(SignInError::Invalid("it is missing".to_owned()))?;
+        let token = tokens
+            .id_token()
+            .ok_or(SignInError::Invalid("the response contains no ID token".to_owned()))?;
         let token: Token = token.to_string().parse().map_err(invalid)?;
         let verifier = client.id_token_verifier().set_time_fn(move || now.into());
         let verifier = verifier.set_other_audience_verifier_fn(|_| true);

@@ -13,7 +13,7 @@ pub fn render() -> String {
         gauge("resident_memory_bytes", now.resident_memory_bytes, "Resident memory."),
         gauge("virtual_memory_bytes", now.virtual_memory_bytes, "Virtual memory."),
         gauge("open_fds", now.open_fds, "Open file descriptors."),
-        gauge("max_fds", now.max_fds, "The limit of open file descriptors."),
+        gauge("max_fds", now.max_fds, "Maximum number of open file descriptors."),
         gauge("threads", now.threads, "Threads."),
         gauge(
             "start_time_seconds",

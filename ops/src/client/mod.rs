@@ -288,19 +288,19 @@ impl AdminClient {
 
     /// Sends a POST request with a JSON body.
     pub(crate) fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T> {
-        let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;
+        let body = serde_json::to_string(body).context("cannot encode the request as JSON")?;
         self.decode(self.call(Method::POST, path, "application/json", body)?)
     }
 
     /// Does the same as [`AdminClient::post`] for a response without a body.
     pub(crate) fn post_for_nothing(&self, path: &str, body: &impl Serialize) -> Result<()> {
-        let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;
+        let body = serde_json::to_string(body).context("cannot encode the request as JSON")?;
         self.call(Method::POST, path, "application/json", body).map(drop)
     }
 
     /// Sends a PUT request with a JSON body.
     pub(crate) fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> Result<T> {
-        let body = serde_json::to_string(body).context("the request cannot be written as JSON")?;
+        let body = serde_json::to_string(body).context("cannot encode the request as JSON")?;
         self.decode(self.call(Method::PUT, path, "application/json", body)?)
     }
 
@@ -410,7 +410,7 @@ impl AdminClient {
         let mut text = format!("{}: {}", self.base, document.detail);
         if status == StatusCode::UNAUTHORIZED {
             text.push_str(match self.token {
-                Some(_) => "; the member does not know the token that was sent",
+                Some(_) => "; the member does not recognize the token that was sent",
                 None => {
                     "; run this as root on the member's machine, or specify a token with \
                      --token-file"

@@ -12,7 +12,7 @@ use ops_api::dns::{DNS_PATH, DNS_SYNC_PATH, DNS6_PATH, DNS6_SYNC_PATH, Name, Nam
 pub(crate) enum Command {
     /// List the DNS names of leased addresses
     List(ListArguments),
-    /// Repeat all DNS updates, for example after the DNS server has lost its records
+    /// Resend all DNS updates, for example after the DNS server has lost its records
     Sync {
         #[command(flatten)]
         family: FamilyArgument,

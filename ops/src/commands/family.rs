@@ -27,7 +27,9 @@ impl Family {
         ipv6: impl FnOnce(&mut Printed) -> Result<()>,
     ) -> Result<()> {
         if self == Family::All && format == OutputFormat::Csv {
-            bail!("the families have different columns; for CSV, use --family ipv4 or ipv6");
+            bail!(
+                "IPv4 and IPv6 listings have different columns; for CSV, use --family ipv4 or ipv6"
+            );
         }
         let mut listing = Listing::new(BufWriter::new(io::stdout().lock()), format);
         if self != Family::Ipv6 {
@@ -74,7 +76,7 @@ impl FamilyArgument {
     /// or only in IPv6.
     pub(crate) fn choose(self, needs_ipv4: bool, needs_ipv6: bool) -> Result<Family> {
         match (self.family, needs_ipv4, needs_ipv6) {
-            (_, true, true) => bail!("no client matches both an IPv4 and an IPv6 argument"),
+            (_, true, true) => bail!("IPv4 and IPv6 arguments cannot be combined"),
             (Some(Family::Ipv4), _, true) => {
                 bail!("an IPv6 address or a DUID cannot be combined with --family ipv4")
             }

@@ -92,7 +92,7 @@ enum Command {
     /// Show which addresses are held, and until when
     #[command(subcommand)]
     Wait(wait::Command),
-    /// Show and repeat dynamic DNS (DDNS) updates
+    /// Show and resend dynamic DNS (DDNS) updates
     #[command(subcommand)]
     Dns(dns::Command),
     /// Print a sign-in link for the web console
@@ -109,12 +109,12 @@ enum Command {
     Support(support::Arguments),
     /// Print a shell completion script
     Completions {
-        /// The shell
+        /// The shell to generate completions for
         shell: Shell,
     },
     /// Write the man pages to a directory
     Man {
-        /// The directory
+        /// The output directory
         folder: PathBuf,
     },
 }

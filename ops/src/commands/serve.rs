@@ -18,7 +18,8 @@ use tokio::signal::unix::{SignalKind, signal};
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
-    /// member.toml. Variables `LEASEHOLD_<SECTION>__<KEY>` override its keys, and can replace it
+    /// Path to member.toml. Environment variables `LEASEHOLD_<SECTION>__<KEY>` override its keys,
+    /// and can be used instead of the file
     #[arg(long, value_name = "FILE", required = ConfigSource::new(None).is_empty())]
     config: Option<PathBuf>,
     /// Stop when standard input is closed, so that members do not outlive their parent process

@@ -51,7 +51,9 @@ fn text(verdict: &Verdict) -> String {
         lines.extend([String::new(), format!("{}: {title}", severity.to_string().to_uppercase())]);
         lines.push(format!("  {detail}"));
         lines.extend(deadline.map(|at| format!("  Act before {}.", date(at))));
-        lines.extend(until.map(|at| format!("  It ends automatically at {}.", date(at))));
+        lines.extend(
+            until.map(|at| format!("  This condition clears automatically at {}.", date(at))),
+        );
         lines.push(format!("  What to do: {advice}"));
     }
     // Names of members and networks are the text of users.

@@ -15,7 +15,7 @@ pub(crate) struct Arguments {
     /// An IPv4 or IPv6 address, a delegated prefix, or any address inside one
     #[arg(long, group = "key")]
     ip: Option<Leased>,
-    /// The hardware address
+    /// The MAC address
     #[arg(long, group = "key")]
     mac: Option<String>,
     /// The DUID
@@ -27,7 +27,7 @@ pub(crate) struct Arguments {
     /// The Remote ID
     #[arg(long, value_name = "TEXT|0xHEX", group = "key")]
     remote_id: Option<String>,
-    /// Only this VPN. Default: the global one for --ip, and otherwise all
+    /// Only this VPN. Default: the global address space for --ip, and otherwise all
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
     /// The output format
@@ -42,7 +42,7 @@ enum Format {
     /// Human-readable tables.
     #[default]
     Table,
-    /// One object.
+    /// A single JSON object.
     Json,
 }
 

@@ -97,7 +97,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
          addresses and the log, which may identify clients: review it before you send it"
     );
     for (name, reason) in missing {
-        println!("without {name}: {reason}");
+        println!("the archive omits {name}: {reason}");
     }
     Ok(())
 }

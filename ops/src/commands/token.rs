@@ -32,22 +32,22 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct NewArguments {
-    /// Name in listings and in the log
+    /// The token name, shown in listings and in the log
     name: String,
-    /// Its role; each role includes those before it
+    /// The token's role. Each role includes the permissions of the roles listed before it
     #[arg(long, value_enum)]
     role: Permission,
-    /// Its lifetime, such as 90d. Default: it never expires
+    /// The token's lifetime, such as 90d. Default: it never expires
     #[arg(long, value_name = "DURATION", value_parser = ops_config::value::duration)]
     expires: Option<u32>,
-    /// Restrict it to changing the subnets with this label, and their hosts and leases
+    /// Restrict the token to changing the subnets with this label, and their hosts and leases
     #[arg(long)]
     label: Option<String>,
     /// Write a profile instead: a file with the URL, token and CA, which lets `leasehold` commands
     /// on another machine run without arguments
     #[arg(long, value_name = "FILE")]
     profile: Option<PathBuf>,
-    /// Use the secret in this file instead of generating one. The command can then be repeated
+    /// Use the secret in this file instead of generating one. This makes the command idempotent
     #[arg(long, value_name = "FILE", conflicts_with = "profile")]
     secret_file: Option<PathBuf>,
     #[command(flatten)]

@@ -40,7 +40,7 @@ pub(crate) fn run(Command::List(arguments): Command) -> Result<()> {
 pub(crate) fn text(wait: &Wait) -> String {
     let Wait { kind, scope, command, statement, .. } = wait;
     let until = wait.until.map(|until| format!(" until {}", date(until))).unwrap_or_default();
-    format!("{kind}: held{until}: {scope}. If {statement}: `{command}`")
+    format!("{kind}: held{until}: {scope}. If {statement}, run `{command}`")
 }
 
 impl Row for Wait {

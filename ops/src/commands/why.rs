@@ -48,7 +48,7 @@ struct ClientArguments {
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
     /// The client that has or requests this address, or a prefix that contains it. For a relay
-    /// agent's address, its messages that could not be decoded
+    /// agent's address, show the relayed messages that could not be decoded
     #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
 }

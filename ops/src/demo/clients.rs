@@ -187,7 +187,7 @@ impl DemoClients {
         let xid = 0x4c51_0000 | self.queries;
         // RFC 4388 §6.2: the answer goes to giaddr, and ciaddr is the key.
         let Access::RelayAgent(giaddr, ref socket) = self.access else {
-            bail!("clients on a link send no leasequeries");
+            bail!("directly attached clients cannot send leasequeries");
         };
         let header = Header { xid, ciaddr: address, giaddr, ..Header::new(Op::BootRequest) };
         let mut information = Vec::new();
@@ -199,7 +199,9 @@ impl DemoClients {
             writer.header(&header);
             put(&mut writer, OptionCode::DHCP_MESSAGE_TYPE, &[LEASE_QUERY])?;
             put(&mut writer, OptionCode::PARAMETER_REQUEST_LIST, &wanted)?;
-            writer.relay_agent_information(&information).context("option 82 does not fit")?;
+            writer
+                .relay_agent_information(&information)
+                .context("option 82 does not fit in the message")?;
             socket.send_to(writer.finish().octets, server)?;
             if let Some(answer) = await_answer(socket, xid) {
                 return Ok(Some(answer));
@@ -326,7 +328,9 @@ impl DemoClients {
             Access::RelayAgent(_, socket) => socket,
         };
         let information = relay_information(number);
-        writer.relay_agent_information(&information).context("option 82 does not fit")?;
+        writer
+            .relay_agent_information(&information)
+            .context("option 82 does not fit in the message")?;
         let octets = writer.finish().octets;
         for server in &self.servers {
             // A server that was killed refuses the datagram. The other one receives it.
@@ -382,7 +386,7 @@ const LEASE_QUERY: u8 = 10;
 const SOURCE_PORT: SubOptionCode = SubOptionCode(19);
 
 fn put(writer: &mut MessageWriter<'_>, code: OptionCode, value: &[u8]) -> Result<()> {
-    writer.option(code, value).with_context(|| format!("option {code} does not fit"))
+    writer.option(code, value).with_context(|| format!("option {code} does not fit in the message"))
 }
 
 pub(super) fn remote_id(number: usize) -> String {

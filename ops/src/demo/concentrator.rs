@@ -57,7 +57,7 @@ impl Namespace {
             .spawn()
             .context("cannot run `unshare` (Debian: util-linux)")?;
         let namespace = Namespace(holder);
-        let own = fs::read_link("/proc/self/ns/net").context("no /proc")?;
+        let own = fs::read_link("/proc/self/ns/net").context("cannot read /proc/self/ns/net")?;
         let began = Instant::now();
         while fs::read_link(namespace.path()).map_or(true, |other| other == own) {
             ensure!(
@@ -119,7 +119,11 @@ fn ensure_unused(network: &str) -> Result<()> {
         let routes = output(&mut command, "ip route show")?;
         let routes = String::from_utf8_lossy(&routes.stdout);
         let taken = routes.lines().find(|route| !route.starts_with("default"));
-        ensure!(taken.is_none(), "this machine uses {network}: {}", taken.unwrap_or_default());
+        ensure!(
+            taken.is_none(),
+            "this machine already uses {network}: {}",
+            taken.unwrap_or_default()
+        );
     }
     Ok(())
 }
@@ -154,7 +158,7 @@ impl DemoConcentrator {
     pub(super) fn new(directory: &Path) -> Result<DemoConcentrator> {
         let is_root = fs::metadata("/proc/self")
             .is_ok_and(|process| std::os::unix::fs::MetadataExt::uid(&process) == 0);
-        ensure!(is_root, "this requires root, for network namespaces");
+        ensure!(is_root, "creating network namespaces requires root");
         let program =
             std::env::current_exe().context("cannot determine the path of this program")?;
         let program = program.with_file_name("leasehold-relay");

@@ -35,7 +35,8 @@ impl BroadcastLink {
         let to = SocketAddrV4::new(Ipv4Addr::BROADCAST, BOOTP_PORT_SERVER);
         // A client's DHCP message fits into one frame.
         frame::write(&mut octets, from, to, message);
-        send(self.frames.as_raw_fd(), &octets, MsgFlags::empty()).context("the link is gone")?;
+        send(self.frames.as_raw_fd(), &octets, MsgFlags::empty())
+            .context("the simulated link was closed")?;
         Ok(())
     }
 }
@@ -43,7 +44,7 @@ impl BroadcastLink {
 /// Returns a socket for whole frames on an interface.
 pub(super) fn frame_socket(interface: &str, protocol: SockProtocol) -> Result<OwnedFd> {
     let frames = socket(AddressFamily::Packet, SockType::Raw, SockFlag::SOCK_CLOEXEC, protocol)
-        .context("no packet socket")?;
+        .context("cannot open a packet socket")?;
     let address = getifaddrs()?
         .filter(|each| each.interface_name == interface)
         .find_map(|each| each.address?.as_link_addr().copied())

@@ -53,7 +53,7 @@ impl Process {
         dhcp6: Option<SocketAddrV6>,
     ) -> Result<Process> {
         let home = directory.join(name);
-        fs::create_dir_all(&home).with_context(|| format!("cannot make {}", home.display()))?;
+        fs::create_dir_all(&home).with_context(|| format!("cannot create {}", home.display()))?;
         let peer = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port(0)?);
         let admin = SocketAddrV4::new(Ipv4Addr::LOCALHOST, free_tcp_port(6779 + id as u16)?);
         let config = home.join("member.toml");
@@ -61,7 +61,7 @@ impl Process {
             .with_context(|| format!("cannot write {}", config.display()))?;
         let log = home.join(LOG);
         let events =
-            File::create(&log).with_context(|| format!("cannot make {}", log.display()))?;
+            File::create(&log).with_context(|| format!("cannot create {}", log.display()))?;
         let program =
             std::env::current_exe().context("cannot determine the path of this program")?;
         let child = Command::new(&program)
@@ -153,7 +153,7 @@ impl Members {
         let name = format!("leasehold-demo-{}", std::process::id());
         let directory = std::env::temp_dir().join(name);
         fs::create_dir(&directory)
-            .with_context(|| format!("cannot make {}", directory.display()))?;
+            .with_context(|| format!("cannot create {}", directory.display()))?;
         Ok(Members { processes: Vec::new(), directory })
     }
 
@@ -206,7 +206,10 @@ pub(super) fn free_sockets6(addresses: Option<[Ipv6Addr; 2]>) -> Result<[SocketA
         return Ok(addresses.map(|address| SocketAddrV6::new(address, port, 0, 0)));
     }
     // Loopback has only one address, so the ports differ.
-    let bind = || UdpSocket::bind((Ipv6Addr::LOCALHOST, 0)).context("loopback has no ::1");
+    let bind = || {
+        UdpSocket::bind((Ipv6Addr::LOCALHOST, 0))
+            .context("the loopback interface does not have the address ::1")
+    };
     let (first, second) = (bind()?, bind()?);
     Ok([first.local_addr()?, second.local_addr()?]
         .map(|it| SocketAddrV6::new(Ipv6Addr::LOCALHOST, it.port(), 0, 0)))
@@ -216,8 +219,8 @@ pub(super) fn free_sockets6(addresses: Option<[Ipv6Addr; 2]>) -> Result<[SocketA
 fn free_tcp_port(wanted: u16) -> Result<u16> {
     let socket = TcpListener::bind((Ipv4Addr::LOCALHOST, wanted))
         .or_else(|_| TcpListener::bind((Ipv4Addr::LOCALHOST, 0)))
-        .context("loopback has no free port")?;
-    Ok(socket.local_addr().context("a socket without address")?.port())
+        .context("the loopback interface has no free port")?;
+    Ok(socket.local_addr().context("cannot determine the local address of a socket")?.port())
 }
 
 /// Returns a port that is free at these addresses for UDP and TCP, because DHCP and leasequery over
@@ -228,7 +231,8 @@ fn free_dhcp_port(addresses: [IpAddr; 2]) -> Result<u16> {
     for _ in 0..ATTEMPTS {
         let socket = UdpSocket::bind((addresses[0], 0));
         let socket = socket.with_context(|| format!("{} has no free port", addresses[0]))?;
-        let port = socket.local_addr().context("a socket without address")?.port();
+        let port =
+            socket.local_addr().context("cannot determine the local address of a socket")?.port();
         let is_free = |address| TcpListener::bind((address, port)).is_ok();
         if UdpSocket::bind((addresses[1], port)).is_ok() && addresses.into_iter().all(is_free) {
             return Ok(port);

@@ -113,7 +113,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     let addresses = concentrator.as_ref().map_or(SERVERS, |_| concentrator::SERVERS);
     let addresses6 = concentrator.as_ref().map(DemoConcentrator::add_ipv6).transpose();
     let servers6 = addresses6.and_then(members::free_sockets6);
-    let servers6 = servers6.inspect_err(|error| println!("left out    IPv6: {error:#}")).ok();
+    let servers6 = servers6.inspect_err(|error| println!("skipped     IPv6: {error:#}")).ok();
     members.start(addresses, servers6)?;
     form_cluster(&mut members, &stop)?;
     let servers: Vec<SocketAddrV4> = members.servers().map(|server| server.dhcp).collect();
@@ -163,10 +163,10 @@ fn replace_concentrator(
         return Ok(()); // Fewer clients were wanted.
     };
     ensure!(concentrator.passes(host)?, "{host} has a lease, but is blocked");
-    println!("passes      {host}, which has a lease");
+    println!("allowed     traffic from {host}, which has a lease");
     let (by_hand, passes) = concentrator.passes_by_hand()?;
     ensure!(!passes, "{by_hand} has no lease, but is not blocked");
-    println!("refused     {by_hand}, which the same host configured manually");
+    println!("blocked     traffic from {by_hand}, which the same host configured manually");
     let before = concentrator.ask(&["list", "--json"])?.lines().count();
     let routes = if concentrator.servers6.is_empty() { 0 } else { concentrator.route_count()? };
     concentrator.lose_everything()?;
@@ -174,10 +174,14 @@ fn replace_concentrator(
     let began = Instant::now();
     concentrator.start(servers)?;
     while concentrator.ask(&["list", "--json"])?.lines().count() < before {
-        ensure!(began.elapsed() < KNOWN_EVERYWHERE_AFTER, "the servers did not send its leases");
+        ensure!(
+            began.elapsed() < KNOWN_EVERYWHERE_AFTER,
+            "the concentrator did not recover its leases from the servers"
+        );
     }
     println!(
-        "started     a new one: the servers sent it {before} leases after {:.2} s",
+        "started     a new concentrator, which recovered {before} leases from the servers in \
+         {:.2} s",
         began.elapsed().as_secs_f64()
     );
     if routes > 0 {
@@ -188,10 +192,10 @@ fn replace_concentrator(
             );
         }
         let seconds = began.elapsed().as_secs_f64();
-        println!("            and the routes of {routes} prefixes were back after {seconds:.2} s");
+        println!("            and the routes of {routes} prefixes were restored in {seconds:.2} s");
     }
-    ensure!(concentrator.passes(host)?, "{host} is blocked now");
-    println!("passes      {host} again");
+    ensure!(concentrator.passes(host)?, "{host} is blocked after the concentrator's restart");
+    println!("allowed     traffic from {host} again");
     print!(
         "leasequery  about {host}\n{}",
         indented(&concentrator.ask(&["ask", &host.to_string()])?)
@@ -228,7 +232,7 @@ fn show_where(members: &mut Members, concentrator: Option<&DemoConcentrator>, pl
         println!("            leasehold console --data {}", process.data().display());
     }
     match plan.exit_after {
-        Some(after) => println!("up          until {after:?} have passed since the start"),
+        Some(after) => println!("up          until {after:?} after startup"),
         None => println!("up          until Ctrl-C"),
     }
 }
@@ -268,7 +272,7 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
             Role::Server => {
                 println!("started     {} serves DHCP at {}", process.name, process.dhcp)
             }
-            Role::Witness => println!("started     {} votes", process.name),
+            Role::Witness => println!("started     {} as a witness", process.name),
         }
     }
     let peer = members.processes[0].peer.to_string();
@@ -279,7 +283,7 @@ fn form_cluster(members: &mut Members, stop: &AtomicBool) -> Result<()> {
         let join = Join { peer: peer.clone(), token };
         let _: Joined = api.post(JOIN_PATH, &join)?;
     }
-    println!("cluster     {} of a pair and a witness", cluster.cluster.unwrap_or_default());
+    println!("cluster     {} with two servers and a witness", cluster.cluster.unwrap_or_default());
     let (more, also) = match members.processes[0].dhcp6 {
         Some(_) => (NETWORK6, " and 2001:db8:77::/64"),
         None => ("", ""),
@@ -319,7 +323,7 @@ fn serve_routers(mut routers: DemoRouters, stop: &AtomicBool) -> Result<DemoRout
     let began = Instant::now();
     routers.round(&[MessageType::SOLICIT, MessageType::REQUEST], began + ROUND_DEADLINE, stop)?;
     let (count, seconds) = (routers.leases.len(), began.elapsed().as_secs_f64());
-    println!("DHCPv6      {count} got an address and a prefix in {seconds:.2} s");
+    println!("DHCPv6      {count} clients got an address and a prefix in {seconds:.2} s");
     if let Some([address, prefix]) = routers.leases.first().map(Vec::as_slice) {
         println!("            such as {} and {prefix}", address.address);
     }
@@ -365,7 +369,8 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
             std::thread::sleep(POLL);
         };
         println!(
-            "leasequery  {address} by {}: {:?}, client {}, {} s left, {} s ago, behind {}",
+            "leasequery  {address} by {}: {:?}, client {}, {} s left, last seen {} s ago, \
+             remote-id {}",
             server.name,
             answer.message_type,
             answer.hardware,

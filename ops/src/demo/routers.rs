@@ -146,7 +146,7 @@ impl DemoRouters {
                 to,
                 &message,
             );
-            return self.socket.send(&frame).map(drop).context("the link is gone");
+            return self.socket.send(&frame).map(drop).context("the simulated link was closed");
         };
         let mut forward = Vec::new();
         Writer::append(&mut forward, |writer| {

@@ -15,7 +15,7 @@ impl Changed {
 
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct ExitCodeArgument {
-    /// Exit with status 3 instead of 0 if this changes something or would change it
+    /// Exit with status 3 instead of 0 if the command makes, or would make, a change
     #[arg(long)]
     exit_code: bool,
 }

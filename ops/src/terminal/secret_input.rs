@@ -12,7 +12,7 @@ pub(crate) fn from_stdin(name: &str) -> Result<String> {
         false => io::read_to_string(io::stdin()),
     };
     let text = text.with_context(|| format!("cannot read the {name}"))?;
-    not_empty(&text).with_context(|| format!("standard input has no {name}"))
+    not_empty(&text).with_context(|| format!("no {name} was provided on standard input"))
 }
 
 /// Reads a password from a file, or from the terminal. `argument` names the file.

@@ -37,7 +37,7 @@ pub(super) fn next_step<'c>(
             Ok(Answer::Empty(_)) => {
                 Some(format!("{name} has a different `bootstrap.members` list"))
             }
-            Ok(Answer::Refused(reason)) => Some(format!("{name} says: {reason}")),
+            Ok(Answer::Refused(reason)) => Some(format!("{name} reports: {reason}")),
             Ok(Answer::Witness) => {
                 Some(format!("{name} belongs to a cluster, but only a server can admit members"))
             }
@@ -49,7 +49,7 @@ pub(super) fn next_step<'c>(
         false => Step::Wait(reasons.join("; ")),
         true if founder != me => Step::Wait(format!("{founder} has not created the cluster yet")),
         true if !config.create => {
-            Step::Wait("all members are empty, and `bootstrap.create` is false".to_owned())
+            Step::Wait("no member has cluster data, and `bootstrap.create` is false".to_owned())
         }
         true => Step::Create,
     }
@@ -76,7 +76,7 @@ pub(super) fn admits(
         Some(known) if known.contact => Err(format!("a member named {name} is running")),
         Some(_) if !has_quorum => Err(replace("there is no quorum")),
         Some(known) if known.address != caller.address.to_string() => {
-            Err(replace("its address was different"))
+            Err(replace("the cluster has a different address on record for this name"))
         }
         Some(_) => Ok(true),
         None if is_barred => Err(format!(

@@ -164,7 +164,7 @@ impl Bootstrap {
         let called =
             api.backend.call(|it| async move { it.call_for_bootstrap(&address, message).await });
         let (bytes, binding) =
-            called.await.map_err(|error| format!("does not answer ({})", chain(&error)))?;
+            called.await.map_err(|error| format!("is not responding ({})", chain(&error)))?;
         let answer = protocol::open(&bytes, |_| key, Side::Called, binding);
         let unproven = "has a different name or secret, or does not list this member";
         answer.map(|(answer, _)| answer).ok_or_else(|| unproven.to_owned())

@@ -62,7 +62,7 @@ pub(super) fn send(
     let retry_after = answer.headers().get(header::RETRY_AFTER);
     let retry_after = retry_after.and_then(|value| seconds_until(value.to_str().ok()?, now));
     Err(Failure {
-        cause: format!("it answered {}", answer.status()),
+        cause: format!("the endpoint returned HTTP status {}", answer.status()),
         retry_after: Duration::from_secs(retry_after.unwrap_or_default()),
         is_gone: answer.status() == StatusCode::GONE,
     })

@@ -125,7 +125,7 @@ async fn copy_events(member: &RunningMember, server: MemberId, gap: Gap) -> Resu
         }
         let Events { has_last, records, next, missing: theirs } = decode(&answer)?;
         if !has_last {
-            return Err(format!("member {server} is behind this one"));
+            return Err(format!("member {server} lags behind this member"));
         }
         missing = missing.max(theirs);
         if records.is_empty() {

@@ -46,7 +46,11 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (422, "InvalidConfiguration", "The configuration is invalid; the problems are listed"),
     (428, "NoBase", "The `If-Match` header is missing"),
     (429, "TooManyConnections", "Too many authenticated connections are open"),
-    (503, "NotCommitted", "No quorum, busy members, or incomplete data on this member; try again"),
+    (
+        503,
+        "NotCommitted",
+        "There is no quorum, the members are busy, or this member's data is incomplete; try again",
+    ),
 ];
 
 /// The refusals of a change that needs a quorum.
@@ -307,7 +311,7 @@ pub(super) fn text(routes: Vec<Route>) -> String {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(OPENAPI_PATH, "This description")
+        Operation::get(OPENAPI_PATH, "Returns this OpenAPI document")
             .returns_text(200, "application/json", "OpenAPI 3.1")
             .public_route(show),
     ]

@@ -102,7 +102,7 @@ fn describe() {
     );
     gauge(
         "leasehold_peer_slow_link",
-        "1 for an hour after a large message from the member arrived slowly.",
+        "1 if a slow link to the member was detected within the last hour.",
     );
     gauge(
         "leasehold_peer_lag_entries",
@@ -162,7 +162,7 @@ fn describe() {
         "leasehold_problems",
         "Problems that `leasehold status` reports on this member, by kind.",
     );
-    gauge("leasehold_redundant", "1 if any one member can be stopped without effect on clients.");
+    gauge("leasehold_redundant", "1 if any one member can be stopped without affecting clients.");
     gauge(
         "leasehold_member_can_stop",
         "1 if `leasehold cluster can-stop` reports that the member is safe to stop.",
@@ -171,22 +171,22 @@ fn describe() {
     gauge("leasehold_cluster_info", "Always 1; the label is the cluster ID.");
     gauge(
         "leasehold_pool_size",
-        "Addresses or delegated prefixes of a pool. `kind` is ipv4, ipv6 or prefix, and `name` that \
-         of the subnet or the prefix pool.",
+        "Number of addresses or delegated prefixes in a pool. `kind` is ipv4, ipv6 or prefix, and \
+         `name` is the name of the subnet or the prefix pool.",
     );
-    gauge("leasehold_pool_leased", "Active leases of a pool.");
+    gauge("leasehold_pool_leased", "Active leases in a pool.");
     gauge(
         "leasehold_pool_available",
-        "Addresses or prefixes of a pool that are available to new clients, across all servers.",
+        "Addresses or prefixes in a pool that are available to new clients, across all servers.",
     );
-    gauge("leasehold_addresses", "Leases of a pool by state.");
-    gauge("leasehold_free_addresses", "Free addresses of a pool that a server can assign.");
-    gauge("leasehold_leases6", "IPv6 addresses or delegated prefixes of a pool by state.");
-    gauge("leasehold_free_addresses6", "Free addresses of an IPv6 pool that a server can assign.");
-    gauge("leasehold_free_prefixes", "Free prefixes of a pool that a server can delegate.");
+    gauge("leasehold_addresses", "Leases in a pool by state.");
+    gauge("leasehold_free_addresses", "Free addresses in a pool that a server can assign.");
+    gauge("leasehold_leases6", "IPv6 addresses or delegated prefixes in a pool by state.");
+    gauge("leasehold_free_addresses6", "Free addresses in an IPv6 pool that a server can assign.");
+    gauge("leasehold_free_prefixes", "Free prefixes in a pool that a server can delegate.");
     gauge(
         "leasehold_waiting_prefixes",
-        "Prefixes of a pool that are blocked by overlapping leases of a different length.",
+        "Prefixes in a pool that are blocked by overlapping leases of a different length.",
     );
     // The exporter keeps one text for each name, whatever the kind of the metric.
     for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {

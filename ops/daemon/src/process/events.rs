@@ -97,7 +97,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         MEMBER_ID_CHANGED,
         "The member has a new id and will rejoin under it. The directory `old_data` holds the \
-         data of the id `former`. Delete it when the member is serving again.",
+         data of its previous id (`former`). Delete it when the member is serving again.",
     ),
     (
         LEADER_CHANGED,
@@ -111,8 +111,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         ADMIN_REFUSED,
         "Rejected an admin API request with a missing or insufficient token; see `reason`. \
-         `count` is the number of such requests from this address since the previous line. It is \
-         logged at most once a minute per address.",
+         `count` is the number of such requests from this address since the previous line. This \
+         event is logged at most once a minute per address.",
     ),
     (
         SIGNED_IN,
@@ -122,7 +122,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         SIGN_IN_FAILED,
         "Single sign-on failed; see `cause`. Tokens still work. `count` is the number of failures \
-         for this address since the previous line. It is logged at most once a minute per address.",
+         for this address since the previous line. This event is logged at most once a minute per \
+         address.",
     ),
     (
         SIGN_IN_WITHOUT_ROLE,
@@ -163,8 +164,8 @@ pub const EVENTS: &[(&str, &str)] = &[
         CERTIFICATE_ENDS,
         "A certificate has expired or expires within two weeks. The port is `peer`, `admin` or \
          `leasequery`, and `end` is the expiry time. API clients and requestors reject an expired \
-         certificate; members do not. Replace `file` and run `systemctl reload leasehold`. It is \
-         logged once a day.",
+         certificate; members do not. Replace `file` and run `systemctl reload leasehold`. This \
+         event is logged once a day.",
     ),
     (
         CERTIFICATE_LACKS_NAMES,
@@ -187,15 +188,17 @@ pub const EVENTS: &[(&str, &str)] = &[
     (PEER_BACK, "Another member is reachable again."),
     (
         COVERAGE_NOT_STORED,
-        "Relay coverage could not be saved. After a restart, relay agents may show as unconfirmed.",
+        "Cannot save the record of which relay agents reach this server. After a restart, relay \
+         agents may show as unconfirmed.",
     ),
     (
         BOOTSTRAP_WAITS,
-        "The cluster of `[bootstrap]` cannot be formed or joined yet; `reason` says why.",
+        "The cluster defined in `[bootstrap]` cannot be formed or joined yet; see `reason`.",
     ),
     (
         BOOTSTRAP_REFUSED,
-        "An empty member of `[bootstrap]` was not admitted; `reason` says what to do.",
+        "A new or reinstalled member listed in `[bootstrap]` was not admitted; see `reason` for \
+         the next step.",
     ),
     (STOP_OVERDUE, "A component did not stop within its deadline and was abandoned."),
     (
@@ -225,8 +228,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         TEST_VERSION_SET,
-        "LEASEHOLD_PRETEND_VERSION is set, which is for tests only. The release that really has \
-         that version may be unable to read this member's data. Unset it.",
+        "LEASEHOLD_PRETEND_VERSION is set, which is for tests only. The release that it imitates \
+         may be unable to read this member's data. Unset the variable.",
     ),
     (
         "mode_changed",
@@ -264,14 +267,14 @@ pub const EVENTS: &[(&str, &str)] = &[
         "sender_rate_exceeded",
         "A client, circuit or relay agent exceeds its rate limit; `reason` says which. The limits \
          are the `rates` of the subnet or the server. Excess messages are dropped and counted in \
-         leasehold_dhcp_drops_total. It is logged once, when the limiting starts.",
+         leasehold_dhcp_drops_total. This event is logged once, when the limiting starts.",
     ),
     (
         "default_limit_reached",
-        "A client was refused because its line or MAC address has reached the default address \
-         limit. If the line serves a whole network, or the machine needs more addresses, set \
-         `key` in `[clients]` of its subnet; 0 means no limit. It is logged once an hour for each \
-         line or MAC address.",
+        "A client was refused because its subscriber line or MAC address has reached the default \
+         address limit. If the line serves a whole network, or the machine needs more addresses, \
+         set `key` in `[clients]` of its subnet; 0 means no limit. This event is logged once an \
+         hour for each line or MAC address.",
     ),
     (
         "member_found",
@@ -284,7 +287,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "peer_report_of_another",
-        "Dropped a status report that one member sent on behalf of another. A correct member \
+        "Dropped a status report that one member sent on behalf of another. A healthy member \
          never does this: check what is running on `member`.",
     ),
     ("join_refused", "A join request was refused; see `reason`. Nothing was changed."),
@@ -350,7 +353,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "proposal_refused",
         "Dropped a command from another member that is not permitted or cannot be decoded; see \
-         `reason`. A correct member never sends one: check what is running on `member`.",
+         `reason`. A healthy member never sends one: check what is running on `member`.",
     ),
     ("snapshot_refused", "Cannot install a snapshot; see `reason`. The leader will send it again."),
     (
@@ -371,9 +374,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ("interface_serving", "Serving clients on this interface, from the subnet of its addresses."),
     (
         "interface_not_serving",
-        "Not serving clients on this interface; see `reason`. It is absent, down, no_carrier, \
-         not_ethernet, no_address, or an error from the system. Service resumes automatically \
-         when the cause is fixed.",
+        "Not serving clients on this interface; see `reason`. The reason is absent, down, \
+         no_carrier, not_ethernet, no_address, or an error from the system. Service resumes \
+         automatically when the cause is fixed.",
     ),
     (
         "interface_addresses_changed",
@@ -484,8 +487,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "return_timed_out",
-        "This member's return to the quorum was not committed in time. It stays in its current \
-         mode and retries later.",
+        "This member timed out while returning to the quorum. It stays in its current mode and \
+         retries later.",
     ),
     (
         "member_replaced",
@@ -526,9 +529,10 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "partner_may_serve",
-        "The partner may be serving alone; `sign` is the evidence. After a sign from the partner \
-         itself, this server stops at its time limit. Signs from clients only restrict new \
-         leases. `leasehold status` says what to do.",
+        "The partner may be serving alone; `sign` is the evidence. If the evidence came from the \
+         partner itself, this server stops serving when it reaches its time limit without a \
+         quorum. Evidence from clients only restricts new leases. Run `leasehold status` for the \
+         next step.",
     ),
     (
         "store_damaged",
@@ -549,9 +553,9 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "history_end_lost",
-        "The lease history lost its last `writes`, although they were synced. The member replays \
-         them from its log. Under heavy load, events of the last minute may be missing. Check the \
-         disk.",
+        "The lease history lost its most recent writes, although they were synced; see `writes`. \
+         The member replays them from its log. Under heavy load, events of the last minute may be \
+         missing. Check the disk.",
     ),
     (
         "store_damage_kept",
@@ -633,7 +637,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "drain_suspended",
-        "The last server that is not drained is stopping, so this drained `member` serves clients until it is back.",
+        "Drain suspended, because the last active server is stopping. The drained `member` serves \
+         clients until that server is back.",
     ),
     ("drain_resumed", "This server is back, so the suspended drain of `member` has resumed."),
     (

@@ -105,7 +105,8 @@ impl<'e> Stop<'e> {
         let Member { id, name, role, contact, mode, reason, .. } = self.member;
         let is_server = *role == MemberRole::Server;
         if !contact || !self.evidence.servers.contains_key(id) {
-            let advice = "Start it, or repair its network. It may be serving clients by itself.";
+            let advice = "Start the member, or restore its network connection. It may be serving clients \
+                 in isolation.";
             return Some(obstacle(
                 ObstacleKind::NoReport,
                 format!("{name} is not responding"),
@@ -115,7 +116,11 @@ impl<'e> Stop<'e> {
         let is_merging = reason.as_deref() == Some(SilentReason::Returning.as_str());
         (is_server && (is_merging || *mode == Some(MemberMode::Isolated))).then(|| {
             let title = format!("{name} may have leases that no other member has");
-            obstacle(ObstacleKind::UnmergedLeases, title, "Wait until it has a quorum again.")
+            obstacle(
+                ObstacleKind::UnmergedLeases,
+                title,
+                "Wait until the member has a quorum again.",
+            )
         })
     }
 
@@ -132,7 +137,7 @@ impl<'e> Stop<'e> {
             }
             Some(Member { name, .. }) => (
                 format!("{name} is not ready to take over"),
-                "Wait for it. `leasehold status` shows its state.".to_owned(),
+                "Wait until the server is ready. `leasehold status` shows its state.".to_owned(),
             ),
         };
         obstacle(ObstacleKind::NoOtherServer, title, advice)
@@ -156,7 +161,10 @@ impl<'e> Stop<'e> {
             _ if !self.member.voter || voters().count() == 1 => Ok(None),
             _ if !staying.is_empty() && staying.iter().all(has_majority) => Ok(None),
             [other] if voters().count() == 2 => Ok((other.role == MemberRole::Server).then(|| {
-                format!("Meanwhile, {} grants leases of at most `cluster.mclt`.", other.name)
+                format!(
+                    "While the member is stopped, {} grants leases of at most `cluster.mclt`.",
+                    other.name
+                )
             })),
             _ => Err(obstacle(
                 ObstacleKind::Quorum,
@@ -207,9 +215,9 @@ impl<'e> Stop<'e> {
         let unconfirmed = first_of(&unconfirmed).map(|relays| {
             obstacle(
                 ObstacleKind::UnconfirmedRelay,
-                format!("{relays} has not sent a client to another server yet"),
-                "Check that it has the addresses of all servers, and wait for its next client. \
-                 `leasehold cluster relays` lists them.",
+                format!("{relays} has not forwarded a client request to another server yet"),
+                "Check that the relay agent forwards to all servers, and wait for its next client \
+                 request. `leasehold cluster relays` lists the relay agents.",
             )
         });
         certain.into_iter().chain(unconfirmed)

@@ -144,7 +144,7 @@ pub(crate) fn provider_files(config: &OidcConfig) -> Result<ProviderFiles, Serve
     let secret = config.client_secret_file.as_deref();
     let secret = secret.map(|path| read("admin.oidc.client_secret_file", path)).transpose()?;
     let authority = config.authority.as_deref().map(|path| {
-        let (key, reason) = ("admin.oidc.ca", "it contains no PEM certificate");
+        let (key, reason) = ("admin.oidc.ca", "the file contains no PEM certificate");
         let text = read(key, path)?;
         match CertificateDer::from_pem_slice(text.as_bytes()) {
             Ok(_) => Ok(text),

@@ -50,7 +50,11 @@ fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceP
         |id| evidence.findings.get(&id).is_some_and(|it| it.missing_sections.contains(section));
     let (severity, detail) = match evidence.allocating().all(|server| lacks(server.id)) {
         true => (Critical, "No server answers the clients of these subnets."),
-        false => (Warning, "Its share of the clients is delayed until another server takes over."),
+        false => (
+            Warning,
+            "Clients that this server would normally answer must wait until another server takes \
+             over.",
+        ),
     };
     let family = if section == "dhcp" { "IPv4" } else { "IPv6" };
     let title = format!("{name} does not serve the {family} subnets");
@@ -81,7 +85,7 @@ fn wait(wait: &Wait) -> Option<ServiceProblem> {
         _ => return None,
     };
     let detail = format!("Not available to clients: {}.", wait.scope);
-    let advice = format!("If {}: `{}`.", wait.statement, wait.command);
+    let advice = format!("If {}, run `{}`.", wait.statement, wait.command);
     let found = problem(kind, severity, title.to_owned(), detail, advice);
     Some(ServiceProblem { member: wait.member, until: wait.until, ..found })
 }
@@ -175,7 +179,7 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             ProblemKind::Link,
             Warning,
             format!("{name} is not serving clients on {interface} (`{reason}`)"),
-            "Its clients depend on another server on that link.",
+            "Clients on that link are served only if another server is attached to it.",
             format!(
                 "Bring {interface} up, and check that it has a carrier and {address}. No restart \
                  is needed."
@@ -201,7 +205,7 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             ProblemKind::Buffer,
             Warning,
             format!("{name} has dropped client messages"),
-            "They arrived faster than it could read them.",
+            "The messages arrived faster than the server could read them.",
             match findings.is_buffer_small {
                 true => server_rules::advice("socket_full"),
                 false => "Clients retransmit. If this happens often, the machine needs more CPU.",

@@ -22,7 +22,7 @@ const SILENT: [(&str, &str, &str); 8] = [
     (
         "returning",
         "is replicating the leases that it granted without a quorum",
-        "Wait. It resumes service automatically.",
+        "No action is needed. The member resumes service automatically.",
     ),
     (
         "not_a_voter",
@@ -49,9 +49,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             ProblemKind::NoCluster,
             Critical,
             "This member is waiting to bootstrap".to_owned(),
-            format!("It serves no clients: {reason}."),
-            "Fix this cause. All members of `[bootstrap]` must run with the same list and secret. \
-             The bootstrap then continues automatically.",
+            format!("The member serves no clients: {reason}."),
+            "Fix the reported problem. All members of `[bootstrap]` must run with the same list \
+             and secret. The bootstrap then continues automatically.",
         )];
     }
     if cluster.cluster.is_none() {
@@ -59,8 +59,8 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             ProblemKind::NoCluster,
             Critical,
             "This member does not belong to a cluster yet".to_owned(),
-            "It serves no clients.",
-            "Create one with `leasehold cluster init`. To join an existing cluster, run \
+            "The member serves no clients.",
+            "Create a cluster with `leasehold cluster init`. To join an existing cluster, run \
              `leasehold cluster token` on one of its members, and `leasehold cluster join` here.",
         )];
     }
@@ -82,7 +82,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             ProblemKind::Silent,
             Critical,
             "This member is waiting for a copy of the database".to_owned(),
-            "It serves no clients, and does not know the state of the other members.",
+            "The member serves no clients, and does not know the state of the other members.",
             advice,
         )];
     }
@@ -132,9 +132,9 @@ fn with_absent_address(
     let absent = evidence.findings.get(&member.id).map_or(&[][..], |it| &it.absent);
     let Some(address) = peer.filter(|address| absent.contains(address)) else { return found };
     let advice = format!(
-        "Its machine does not have the address {address}. If that has changed, correct \
-         `peer.listen`, `peer.advertise`, `dhcp.listen` and `dhcp.server_id` in member.toml, and \
-         restart the service."
+        "The member's machine does not have the address {address}. If its address has changed, \
+         correct `peer.listen`, `peer.advertise`, `dhcp.listen` and `dhcp.server_id` in \
+         member.toml, and restart the service."
     );
     ServiceProblem { advice, ..found }
 }
@@ -143,7 +143,7 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let cluster = &evidence.cluster;
     let advice = match cluster.members.iter().all(|other| other.contact) {
         true => {
-            "Check the load and the disks of the members. It returns to normal service \
+            "Check the load and the disks of the members. The server returns to normal service \
              automatically."
         }
         false => PARTNER_DOWN,
@@ -155,7 +155,8 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
             ProblemKind::Isolated,
             Critical,
             format!("{} is serving without a quorum (`isolated`)", member.name),
-            "It grants only short leases, and assigns new clients addresses from its own share.",
+            "The server grants only short leases, and serves new clients from its own share of \
+             the free addresses.",
             advice,
         )
     }
@@ -164,7 +165,8 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
 fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let reason = member.reason.as_ref().map(|reason| reason.replace(' ', "_"));
     let known = SILENT.iter().find(|(known, ..)| Some(*known) == reason.as_deref());
-    let (_, state, advice) = known.unwrap_or(&("", "serves nobody", "Check its log."));
+    let (_, state, advice) =
+        known.unwrap_or(&("", "is not serving clients", "Check the member's log."));
     let severity = if evidence.serving().is_empty() { Critical } else { Warning };
     let title = format!("{} {state}", member.name);
     let found = problem(ProblemKind::Silent, severity, title, stand_ins(evidence), *advice);
@@ -192,9 +194,9 @@ fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) ->
 
 fn stand_ins(evidence: &Evidence) -> String {
     match &evidence.serving()[..] {
-        [] => "No reachable server is answering its clients.".to_owned(),
-        [only] => format!("{only} is answering its clients."),
-        all => format!("{} are answering its clients.", all.join(" and ")),
+        [] => "No reachable server is answering that member's clients.".to_owned(),
+        [only] => format!("{only} is answering that member's clients."),
+        all => format!("{} are answering that member's clients.", all.join(" and ")),
     }
 }
 
@@ -204,14 +206,14 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         let since = member.heard_seconds_ago.map(|ago| format!(" for {}", display_duration(ago)));
         let detail = match member.role {
             MemberRole::Server => stand_ins(evidence),
-            _ => "It serves no clients.".to_owned(),
+            _ => "The member serves no clients.".to_owned(),
         };
         return Some(problem(
             ProblemKind::NoContact,
             Warning,
             format!("{name} has been unreachable{}", since.unwrap_or_default()),
             detail + " If another member also fails, clients may lose service.",
-            "Start its machine or its service. It catches up automatically.",
+            "Start the member's machine or service. The member catches up automatically.",
         ));
     }
     let (from, to) = if member.heard { (name, &me) } else { (&me, name) };
@@ -220,7 +222,7 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             ProblemKind::OneWay,
             Notice,
             format!("{from} can connect to {to}, but not the reverse"),
-            "Both serve clients, but the connection between them is less resilient.",
+            "Clients are not affected, but the connection between them is less resilient.",
             format!("Allow traffic from {to} to the peer port of {from} in firewalls and routes."),
         )
     })
@@ -245,30 +247,33 @@ fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             ProblemKind::Drained,
             Notice,
             format!("The drain of {name} is suspended"),
-            format!("It is serving clients until {server}, which was stopped, is back."),
-            format!("To keep it in service afterwards: `leasehold cluster undrain {}`.", member.id),
+            format!("The drained server is serving clients until {server} is running again."),
+            format!(
+                "To keep the server in service afterwards, run `leasehold cluster undrain {}`.",
+                member.id
+            ),
         ));
     }
     member.drain.as_ref().filter(|drain| drain.done)?;
     let advice = match member.drained_until_restart {
-        true => "It returns to service after its restart. To end the drain earlier",
+        true => "The server returns to service after its restart. To end the drain earlier",
         false => "When the maintenance is done",
     };
     Some(problem(
         ProblemKind::Drained,
         Notice,
         format!("{} is out of service", member.name),
-        "It was drained for maintenance. Until it is back, the failure of another server may \
-         cause an outage.",
-        format!("{advice}: `leasehold cluster undrain {}`.", member.id),
+        "The server was drained for maintenance. Until it is back, the failure of another server \
+         may cause an outage.",
+        format!("{advice}, run `leasehold cluster undrain {}`.", member.id),
     ))
 }
 
 fn certificate(certificate: &Certificate, evidence: &Evidence) -> Option<ServiceProblem> {
     let end = u64::try_from(certificate.end?).unwrap_or(0);
     let (severity, state) = match end.checked_sub(evidence.now) {
-        None => (Critical, "has ended"),
-        Some(left) if left < SOON_SECONDS => (Warning, "ends soon"),
+        None => (Critical, "has expired"),
+        Some(left) if left < SOON_SECONDS => (Warning, "expires soon"),
         Some(_) => return None,
     };
     let advice = match &certificate.file {
@@ -279,7 +284,8 @@ fn certificate(certificate: &Certificate, evidence: &Evidence) -> Option<Service
         Some(file) => {
             format!("Install a new certificate in {file}, and run `systemctl reload leasehold`.")
         }
-        None => "The cluster renews it automatically. If this persists, check the member's log."
+        None => "The cluster renews the certificate automatically. If this persists, check the \
+             member's log."
             .to_owned(),
     };
     let (name, port) = (evidence.name_of(certificate.member), &certificate.port);

@@ -95,7 +95,7 @@ fn each_state_of_a_member_is_named() {
     let skewed = "notice: The clocks of m1 and m2 differ by 1m30s";
     check(usual(), [usual(), json!({ "clock_skew_seconds": -90 })], &[well, skewed]);
     let ended = json!([{ "member": 2, "port": "admin", "issuer": "", "end": NOW - 5 }]);
-    let title = "critical: The certificate of m2 for its admin port has ended";
+    let title = "critical: The certificate of m2 for its admin port has expired";
     check(json!({ "certificates": ended }), [usual(), usual()], &[well, title]);
 }
 
@@ -155,7 +155,7 @@ fn after_a_restore_the_one_problem_is_the_wait() {
     let [only] = &verdict.items[..] else { panic!("{verdict:?}") };
     assert_eq!(
         (verdict.all_served, only.until, &only.advice[..]),
-        (false, Some(NOW + 9), "If s: `c`.")
+        (false, Some(NOW + 9), "If s, run `c`.")
     );
 }
 

@@ -24,11 +24,13 @@ pub(crate) enum AgeError {
     WrongPassword,
     #[error("the file is truncated or damaged")]
     Damaged,
-    #[error("it is encrypted with a key, not a password; decrypt it with `age --decrypt` first")]
+    #[error(
+        "the file is encrypted with a key, not a password; decrypt it with `age --decrypt` first"
+    )]
     NoPassword,
     #[error(
-        "its password has the scrypt work factor {0}, and the limit is {WORK_FACTOR_MAX}; if you \
-         trust the file, decrypt it with `age --decrypt` first"
+        "the file is encrypted with scrypt work factor {0}, but the limit is {WORK_FACTOR_MAX}; \
+         if you trust the file, decrypt it with `age --decrypt` first"
     )]
     TooExpensive(u8),
     #[error(transparent)]

@@ -72,7 +72,7 @@ pub(super) fn wait_after(restored: &Restored) -> Option<String> {
     time.extend(
         restored.ipv6_wait_until.map(|it| format!(" (IPv6: {})", display_duration(left(it)))),
     );
-    let next = "`leasehold cluster resume` ends this wait";
+    let next = "`leasehold cluster resume` ends this hold-down early";
     (seconds > 0).then(|| format!("new clients get no address for {time}\n{next}"))
 }
 
@@ -167,7 +167,8 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
             restored => break restored?,
         }
     };
-    let wait = wait_after(&restored).unwrap_or_else(|| "it serves all clients".to_owned());
+    let wait =
+        wait_after(&restored).unwrap_or_else(|| "it is ready to serve all clients".to_owned());
     let (id, epoch) = (config.id, restored.epoch);
     println!("member {id} is now the only member of the cluster, in epoch {epoch}; {wait}");
     if arguments.resume {
@@ -186,16 +187,17 @@ fn restore_backup(file: &Path, arguments: &RestoreArguments) -> Result<()> {
 pub(super) fn renewals(arguments: &RestoreArguments) -> &'static str {
     match arguments.renew_known_leases {
         _ if arguments.resume => {
-            "With --resume it serves immediately, at the risk of duplicate addresses."
+            "With --resume, the member serves clients immediately, at the risk of duplicate \
+             addresses."
         }
         false => {
-            "Until then it does not renew leases either: an address may have been reassigned \
-             since the backup.\nTo serve clients sooner, use `--resume` or `leasehold cluster \
-             resume`."
+            "Until then, the member does not renew leases either: an address may have been \
+             reassigned since the backup.\nTo serve clients sooner, use `--resume` or `leasehold \
+             cluster resume`."
         }
         true => {
-            "It renews the leases in the backup. If one of their addresses was reassigned since \
-             the backup,\ntwo clients will have it."
+            "The member renews the leases in the backup. If one of their addresses was reassigned \
+             since the backup,\ntwo clients will have the same address."
         }
     }
 }

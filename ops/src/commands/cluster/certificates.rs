@@ -71,7 +71,7 @@ pub(super) fn note_lacking_names(api: &AdminClient) {
 /// Returns the text about a certificate that ends soon or has ended.
 pub(super) fn warning(certificate: &Certificate, end: i64, now: i64) -> String {
     let port = &certificate.port;
-    let ends = if end > now { "ends" } else { "ended" };
+    let ends = if end > now { "expires" } else { "expired" };
     let date = date(end);
     match &certificate.file {
         Some(file) => format!(
@@ -79,8 +79,8 @@ pub(super) fn warning(certificate: &Certificate, end: i64, now: i64) -> String {
              reload leasehold`"
         ),
         None => format!(
-            "the {port} certificate {ends} on {date}; the event certificate_not_renewed has the \
-             reason"
+            "the {port} certificate {ends} on {date}; see the certificate_not_renewed log event \
+             for the reason"
         ),
     }
 }
@@ -121,14 +121,14 @@ mod tests {
         check(
             Some("/etc/admin.pem"),
             0,
-            "the admin certificate /etc/admin.pem ends on 1970-01-02T00:00:00Z; replace the file \
-             and run `systemctl reload leasehold`",
+            "the admin certificate /etc/admin.pem expires on 1970-01-02T00:00:00Z; replace the \
+             file and run `systemctl reload leasehold`",
         );
         check(
             None,
             86400,
-            "the admin certificate ended on 1970-01-02T00:00:00Z; the event \
-             certificate_not_renewed has the reason",
+            "the admin certificate expired on 1970-01-02T00:00:00Z; see the \
+             certificate_not_renewed log event for the reason",
         );
     }
 }

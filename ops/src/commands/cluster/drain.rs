@@ -19,7 +19,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The member to drain or to bring back, and the admin API to call.
 #[derive(Debug, Args)]
 struct MemberArguments {
-    /// The name or id of the server. Default: the one at --admin
+    /// The name or id of the server. Default: the member that this command connects to
     #[arg(value_name = "MEMBER")]
     named: Option<NamedMember>,
     /// Do not ask for confirmation
@@ -57,7 +57,7 @@ pub(crate) struct DrainArguments {
     /// End the drain when the server has restarted and caught up
     #[arg(long)]
     until_restart: bool,
-    /// Drain it even if a relay agent or an address family has no other server
+    /// Drain the server even if a relay agent or an address family has no other server
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -77,7 +77,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     super::redundancy::warn_of_unconfirmed_relays(&api, id);
     let until_restart = arguments.until_restart;
     let way_back = match until_restart {
-        true => "it returns to service after its restart".to_owned(),
+        true => "the server returns to service after its restart".to_owned(),
         false => format!("`cluster undrain {id}` returns it to service"),
     };
     explain(
@@ -146,8 +146,8 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
         if Instant::now() >= until {
             let waited = display_duration(timeout.as_secs());
             bail!(
-                "member {id} cannot be stopped yet after {waited}: {text}; the drain continues in \
-                 the background, and `cluster status` shows its progress"
+                "member {id} still cannot be stopped after {waited}: {text}; the drain continues \
+                 in the background, and `cluster status` shows its progress"
             );
         }
         if text != printed && progress.is_none() {
@@ -159,7 +159,7 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
 }
 
 const DONE: &str = "done";
-const VOTE_NEEDED: &str = "the other members have no quorum without it yet";
+const VOTE_NEEDED: &str = "its vote is still needed for a quorum";
 
 /// The drain has ended before it was complete.
 #[derive(Debug, thiserror::Error)]
@@ -186,7 +186,10 @@ fn progress_of(cluster: &Cluster, id: u64) -> Result<String> {
 pub(crate) fn text(drain: &Drain) -> String {
     let waits = [
         (drain.leads, "it is still the leader".to_owned()),
-        (drain.buckets > 0, format!("transferring {} of 256 client buckets", drain.buckets)),
+        (
+            drain.buckets > 0,
+            format!("transferring {} of 256 load-balancing buckets", drain.buckets),
+        ),
         (
             drain.owned_addresses > 0,
             format!("releasing {} free addresses and prefixes", drain.owned_addresses),
@@ -222,10 +225,7 @@ mod tests {
         };
         let check = |drain: Drain, expected: &str| assert_eq!(text(&drain), expected);
         check(done, "done");
-        check(
-            Drain { vote_needed: true, ..done },
-            "the other members have no quorum without it yet",
-        );
+        check(Drain { vote_needed: true, ..done }, "its vote is still needed for a quorum");
         check(Drain { unsettled_members: 1, ..done }, "waiting for 1 members to confirm");
         check(
             Drain { moving_addresses: 2, vote_needed: true, ..done },
@@ -237,7 +237,7 @@ mod tests {
         );
         check(
             Drain { buckets: 4, owned_addresses: 3, ..done },
-            "transferring 4 of 256 client buckets",
+            "transferring 4 of 256 load-balancing buckets",
         );
         check(Drain { leads: true, buckets: 4, ..done }, "it is still the leader");
     }

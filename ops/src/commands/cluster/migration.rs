@@ -31,7 +31,7 @@ pub(super) fn make_member(mut migration: Migration, arguments: &RestoreArguments
     let restored = restore::migrate(&config, migration, arguments.statements(!is_complete)?)?;
     let wait = backup::wait_after(&restored).unwrap_or_else(|| match is_complete {
         true => "no lease is missing, so it serves all clients immediately".to_owned(),
-        false => "it serves all clients".to_owned(),
+        false => "it is ready to serve all clients".to_owned(),
     });
     let (id, epoch) = (config.id, restored.epoch);
     println!("member {id} is now the only member of the cluster, in epoch {epoch}; {wait}");

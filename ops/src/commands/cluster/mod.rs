@@ -70,7 +70,8 @@ pub(crate) enum Command {
     Drain(DrainArguments),
     /// Continue with this member alone, because the others are permanently lost
     PartnerDown(PartnerDownArguments),
-    /// Release the addresses that are held after a lost server or a restore, and serve all clients
+    /// Release the addresses that are held after the loss of a server or after a restore, and serve
+    /// all clients
     Resume(ResumeArguments),
     /// Return a drained server to service
     Undrain(UndrainArguments),
@@ -132,7 +133,7 @@ pub(crate) struct AddressArguments {
     /// The name or id of the member
     #[arg(value_name = "MEMBER")]
     member: NamedMember,
-    /// The new address of its peer port
+    /// The member's new peer address
     #[arg(value_name = "HOST:PORT")]
     address: String,
     #[command(flatten)]
@@ -178,7 +179,7 @@ pub(crate) fn run(command: Command) -> Result<()> {
             )?;
             let body = TargetMember { member: to };
             let answer: Transferred = api.post(TRANSFER_PATH, &body)?;
-            println!("member {} leads", answer.leader);
+            println!("member {} is now the leader", answer.leader);
         }
         Command::CanStop(arguments) => redundancy::can_stop(&arguments)?,
         Command::Relays(arguments) => redundancy::relays(&arguments)?,
@@ -196,7 +197,10 @@ pub(crate) fn run(command: Command) -> Result<()> {
             let cluster: Cluster = api.post(ADDRESS_PATH, &body)?;
             let (member, address) = (cluster.member, body.address);
             println!("member {member} now connects to member {id} at {address}");
-            println!("next: `leasehold cluster status`; the members record all new addresses");
+            println!(
+                "next: check `leasehold cluster status`; the members record all new addresses \
+                 automatically"
+            );
         }
         Command::Certificates(arguments) => certificates::run(&arguments)?,
         Command::Backup(arguments) => take_backup::run(&arguments)?,
@@ -233,7 +237,7 @@ pub(super) fn next_member(cluster: &Cluster, role: Option<&MemberRole>) -> Strin
         (
             MemberRole::Witness,
             "--witness",
-            "only votes and stores data, so that a pair keeps its quorum when a server fails",
+            "a witness, which lets a pair keep its quorum when a server fails",
         ),
     ];
     let own = cluster.members.iter().find(|member| member.id == cluster.member);
@@ -289,12 +293,15 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
         let cluster = api.get::<Cluster>(CLUSTER_PATH).unwrap_or_default();
         let own = cluster.members.iter().find(|seen| seen.id == member);
         if own.is_some_and(|own| own.voter) {
-            return "it votes".to_owned();
+            return "the new member is now a voter".to_owned();
         }
         if Instant::now() >= until {
             return match own.filter(|own| !own.unreached_from.is_empty()) {
-                Some(own) => format!("it is not a voter yet: {}", unreached(&cluster, own)),
-                None => "it becomes a voter when it has caught up; see `leasehold cluster status`"
+                Some(own) => {
+                    format!("the new member is not a voter yet: {}", unreached(&cluster, own))
+                }
+                None => "the new member will become a voter when it has caught up; see `leasehold \
+                     cluster status`"
                     .to_owned(),
             };
         }
@@ -315,8 +322,8 @@ pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let serves = member.role == MemberRole::Server && member.mode == Some(MemberMode::Quorum);
     if serves && member.contact && member.drain.is_none() {
         text.push_str(&format!(
-            "\nIt is serving clients now. Run `cluster drain {id}` first to move its clients and \
-             addresses to the other servers."
+            "\nThe member is currently serving clients. Run `cluster drain {id}` first to move \
+             its clients and addresses to the other servers."
         ));
     }
     let others: Vec<_> =
@@ -345,7 +352,7 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         println!("mode       {}{}", cluster.mode, reason.unwrap_or_default());
         println!("leader     {leader}, term {}", cluster.term);
         println!(
-            "log        last {}, committed {}, applied {}, settled {}",
+            "log        last {}, committed {}, applied {}, durable {}",
             cluster.last_log_index,
             cluster.committed_index,
             cluster.applied_index,
@@ -353,14 +360,14 @@ fn show(cluster: &Cluster, format: OutputFormat) -> Result<()> {
         );
         println!("config     revision {}", cluster.config_revision);
         println!("free       {}", cluster.free_addresses);
-        println!("version    {}{}", cluster.version, waits_for(cluster));
+        println!("version    data format {}{}", cluster.version, waits_for(cluster));
         if cluster.legacy_output {
             println!("output     legacy; disable with `leasehold cluster legacy-output off`");
         }
         if cluster.rebuilding {
             println!(
-                "repair     files were damaged; it resumes service when all other voters have \
-                 responded"
+                "repair     files were damaged; this member resumes service when all other voters \
+                 have responded"
             );
         }
         if let Some(until) = cluster.keeps_back_until.map(backup::date) {
@@ -428,7 +435,7 @@ fn unreached(cluster: &Cluster, member: &Member) -> String {
     let from: Vec<&str> = from.map(|from| from.name.as_str()).collect();
     let (from, name, address) = (from.join(" and "), &member.name, &member.address);
     let next = match (member.contact, member.voter || member.drain.is_some()) {
-        (false, _) => "check that it is running, and check the network",
+        (false, _) => "check the network, and that the member is running",
         (true, true) => "check its `peer.advertise` and the firewall",
         (true, false) => {
             "it cannot become a voter until this is fixed; check its `peer.advertise` and the \
@@ -489,7 +496,7 @@ fn waits_for(cluster: &Cluster) -> String {
     let older = cluster.members.iter().filter(|member| reads(member) < newest);
     let names: Vec<&str> = older.map(|member| member.name.as_str()).collect();
     match newest > cluster.version && !names.is_empty() {
-        true => format!("; {newest} as soon as {} can read it", names.join(" and ")),
+        true => format!("; upgrades to {newest} as soon as {} can read it", names.join(" and ")),
         false => String::new(),
     }
 }
@@ -546,8 +553,8 @@ mod tests {
             assert_eq!(waits_for(&cluster), expected);
         };
         check([Some(4), Some(4)], "");
-        check([Some(5), Some(4)], "; 5 as soon as m2 can read it");
-        check([Some(5), None], "; 5 as soon as m2 can read it");
+        check([Some(5), Some(4)], "; upgrades to 5 as soon as m2 can read it");
+        check([Some(5), None], "; upgrades to 5 as soon as m2 can read it");
         check([Some(5), Some(5)], "");
     }
 
@@ -597,7 +604,7 @@ mod tests {
             "it cannot become a voter until this is fixed; check its `peer.advertise` and the firewall",
         );
         check(true, true, "check its `peer.advertise` and the firewall");
-        check(false, true, "check that it is running, and check the network");
+        check(false, true, "check the network, and that the member is running");
     }
 
     #[test]

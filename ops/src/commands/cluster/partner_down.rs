@@ -63,7 +63,7 @@ pub(super) fn assert(
 pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) -> String {
     let names = case.others.iter().map(|other| match other.heard_seconds_ago {
         Some(seconds) => format!("member {} (last message {seconds} s ago)", other.id),
-        None => format!("member {} (no message since this one started)", other.id),
+        None => format!("member {} (no message since this member started)", other.id),
     });
     let names = names.collect::<Vec<_>>().join(", ");
     let mut wait = display_duration(case.wait_seconds);
@@ -87,24 +87,23 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
     if case.lossy {
         text.push_str(&format!(
             "\nLOSSY: the cluster had more than two members, so the others may have granted \
-             leases that member {me} never saw. It was last known to\n\
-             be {} log entries behind. Until the wait ends, an address whose lease has expired is \
-             not assigned, even to its last client.",
+             leases that member {me} never saw. It was last known to\nbe {} log entries behind. \
+             Until the hold-down ends, an address whose lease has expired is not assigned, even \
+             to its last client.",
             case.entries_behind
         ));
     }
     if case.authority_over && renews_known {
         text.push_str(&format!(
             "\nMember {me} had exceeded its time limit without a quorum, and you are asking it to \
-             renew the leases that it knows. If the others\n\
-             have reassigned one of these addresses, two clients will have it."
+             renew the leases in its database. If the others\nhave reassigned one of these \
+             addresses, two clients will have the same address."
         ));
     } else if case.authority_over {
         text.push_str(&format!(
-            "\nMember {me} had exceeded its time limit without a quorum. Until the wait ends, \
-             existing leases are not renewed, and\n\
-             new clients are not served. To serve all clients sooner, use `leasehold cluster \
-             resume`."
+            "\nMember {me} had exceeded its time limit without a quorum. Until the hold-down \
+             ends, existing leases are not renewed, and\nnew clients are not served. To serve all \
+             clients sooner, use `leasehold cluster resume`."
         ));
     }
     text

@@ -19,10 +19,10 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct CanStopArguments {
-    /// The name or id of the member. Default: the one at --admin
+    /// The name or id of the member. Default: the member that this command connects to
     #[arg(value_name = "MEMBER")]
     named: Option<NamedMember>,
-    /// Wait up to this long until it is safe
+    /// Maximum time to wait until the member can be stopped safely
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration)]
     wait: u32,
     #[command(flatten)]

@@ -114,7 +114,9 @@ pub(crate) fn enter(target: &AdminTarget, request: &Rejoin) -> Result<()> {
             bail!("the member has not restarted; restart it, and repeat this command");
         }
     }
-    bail!("other new members took every id that the cluster chose; repeat this command")
+    bail!(
+        "every id that the cluster chose was taken by another joining member; repeat this command"
+    )
 }
 
 /// The cluster removes the former id of an empty member only if its name and address are the same.

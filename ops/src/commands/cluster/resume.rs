@@ -10,13 +10,11 @@ use ops_api::waits::{RESUME_COMMAND, RESUME_PATH, Resume, WaitPage};
 use std::collections::BTreeSet;
 
 /// What a resumption does, and what the operator risks.
-pub(super) const RISK: &str = "Once the wait is ended, renewing clients keep their addresses, and new clients get addresses \
-     that do not answer a ping.\n\
-     A device that is asleep or ignores pings may have a lease that this cluster does not know. \
-     Two clients may then have the same address.\n\
-     IPv6 addresses and prefixes are not probed. If one is assigned to a second client, the first \
-     loses it at its next Renew,\n\
-     and `leasehold lease conflicts` shows both.";
+pub(super) const RISK: &str = "After service resumes, renewing clients keep their addresses, and new clients get addresses \
+     that do not answer a ping.\nA device that is asleep or ignores pings may have a lease \
+     unknown to this cluster. Two clients may then have the same address.\nIPv6 addresses and \
+     prefixes are not probed. If one is assigned to a second client, the first loses it at its \
+     next Renew,\nand `leasehold lease conflicts` shows both.";
 
 #[derive(Debug, Args)]
 pub(crate) struct ResumeArguments {
@@ -34,7 +32,10 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     if let Some(first) = cluster.waits.iter().find(|wait| wait.command != RESUME_COMMAND) {
-        bail!("this requires a quorum, and another wait must end first:\n{}", wait::text(first));
+        bail!(
+            "cannot resume without a quorum; resolve this hold-down first:\n{}",
+            wait::text(first)
+        );
     }
     if cluster.waits.is_empty() {
         println!(
@@ -54,7 +55,7 @@ pub(crate) fn run(arguments: &ResumeArguments) -> Result<()> {
     let left: WaitPage = api.post(RESUME_PATH, &Resume { applied_index: cluster.applied_index })?;
     match &left.items[..] {
         [] => println!("service resumed; check for duplicates with `leasehold lease conflicts`"),
-        [first, ..] => bail!("a new wait has started in the meantime:\n{}", wait::text(first)),
+        [first, ..] => bail!("a new hold-down has started in the meantime:\n{}", wait::text(first)),
     }
     Ok(())
 }

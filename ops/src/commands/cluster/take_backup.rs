@@ -29,8 +29,8 @@ pub(crate) struct BackupArguments {
     /// File that contains the password for encrypting the backup. Default: prompt
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// Do not encrypt, and omit the cluster's keys. A restore then lacks all secrets of the
-    /// configuration
+    /// Do not encrypt, and omit the cluster's keys. Secrets in the configuration cannot be restored
+    /// from such a backup
     #[arg(long, conflicts_with = "password_file")]
     no_password: bool,
     /// Omit the lease history
@@ -105,7 +105,7 @@ fn to_standard_output(api: &AdminClient, arguments: &BackupArguments) -> Result<
     if io::stdout().is_terminal() {
         bail!("a backup is binary data; redirect standard output, or specify a file");
     }
-    let folder = tempfile::tempdir().context("cannot create a temporary folder; set TMPDIR")?;
+    let folder = tempfile::tempdir().context("cannot create a temporary directory; set TMPDIR")?;
     let part = folder.path().join("backup");
     let summary = download(api, arguments, &part)?;
     let mut file = File::open(&part).with_context(|| format!("cannot read {}", part.display()))?;
@@ -137,10 +137,10 @@ fn download(api: &AdminClient, arguments: &BackupArguments, path: &Path) -> Resu
 
 fn keys_note(arguments: &BackupArguments) -> &'static str {
     match arguments.no_password {
-        false => "it is encrypted, and cannot be restored without the password",
+        false => "the backup is encrypted, and cannot be restored without the password",
         true => {
-            "it does not contain the cluster's keys: after a restore, secrets must be applied \
-             again, and former members are not notified"
+            "the backup does not contain the cluster's keys: after a restore, secrets must be \
+             applied again, and former members are not notified"
         }
     }
 }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 pub(crate) struct WitnessSecretArguments {
     /// The name of the witness in `bootstrap.members`
     name: String,
-    /// The file with the secret of the cluster
+    /// File that contains the cluster's bootstrap secret
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
 }

@@ -36,7 +36,7 @@ pub(crate) enum Command {
         /// network.toml, several files, or a directory; a member.toml with --member
         #[arg(required = true)]
         files: Vec<PathBuf>,
-        /// The file is a member.toml
+        /// Validate the file as a member.toml
         #[arg(long)]
         member: bool,
     },
@@ -69,7 +69,7 @@ pub(crate) struct ApplyArguments {
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// The revision that the files are based on, or `any` to replace whichever is active. Default:
-    /// the one in the first line, as written by `config show`
+    /// the revision in the first line, as written by `config show`
     #[arg(long, value_name = "REVISION")]
     replaces: Option<String>,
     /// Only show the effect on clients
@@ -257,7 +257,10 @@ fn apply(arguments: &ApplyArguments) -> Result<()> {
         Some(named) if is_same => named,
         Some(named) => {
             let since = since(&api, named, &running)?;
-            bail!("{files}: based on revision {named}, which others have changed since:{since}");
+            bail!(
+                "{files}: based on revision {named}, but the configuration has changed since \
+                 then:{since}"
+            );
         }
         None if is_same || arguments.check => &running.tag,
         None => {
@@ -378,7 +381,7 @@ fn since(api: &AdminClient, named: &str, running: &Config) -> Result<String> {
         text.push_str(&format!("\n\n{}", diff(&base.source, &running.source)));
     }
     text.push_str(
-        "\nNothing was changed. Repeat your change on the output of `leasehold config show`",
+        "\nNothing was changed. Reapply your change to the output of `leasehold config show`",
     );
     Ok(text)
 }

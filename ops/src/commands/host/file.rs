@@ -15,7 +15,7 @@ use std::io::{self, BufWriter};
 pub(crate) struct ImportArguments {
     #[command(flatten)]
     input: InputFile,
-    /// Replace hosts that exist and differ
+    /// Overwrite existing hosts that differ from the file
     #[arg(long)]
     replace: bool,
     /// How to read spaces in a circuit-id cell. Default: decide for each cell, and warn if it is

@@ -25,9 +25,9 @@ pub(crate) struct HistoryArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RollbackArguments {
-    /// The name of the host. A removed one is restored
+    /// The name of the host. A removed host is restored
     name: String,
-    /// A revision of `host history`
+    /// A revision number from `host history`
     revision: u64,
     #[command(flatten)]
     target: AdminTarget,

@@ -28,7 +28,7 @@ pub(crate) enum Command {
     Set {
         #[command(flatten)]
         arguments: ChangeArguments,
-        /// Free its addresses immediately, because the old device no longer uses them
+        /// Free the host's addresses immediately, because the old device no longer uses them
         #[arg(long)]
         now: bool,
     },
@@ -40,11 +40,11 @@ pub(crate) enum Command {
     Remove {
         #[command(flatten)]
         arguments: NameArguments,
-        /// Free its addresses immediately, because the device no longer uses them
+        /// Free the host's addresses immediately, because the device no longer uses them
         #[arg(long)]
         now: bool,
     },
-    /// List the changes of a host, with their authors and times
+    /// List the changes to a host, with their authors and times
     History(HistoryArguments),
     /// Restore an earlier revision of a host
     Rollback(RollbackArguments),
@@ -79,13 +79,15 @@ pub(crate) struct ChangeArguments {
     name: String,
     #[command(flatten)]
     keys: KeyArguments,
-    /// The name of its VPN in network.toml
+    /// The name of the VPN (VRF) in network.toml
     #[arg(long)]
     vpn: Option<String>,
-    /// The subnet on whose link the host applies, such as 10.20.0.0/16. Default: all links
+    /// Restrict the reservation to the link of this subnet, such as 10.20.0.0/16. Default: all
+    /// links
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// The IPv6 subnet on whose link the host applies. --subnet also accepts one
+    /// Restrict the reservation to the link of this IPv6 subnet. --subnet also accepts an IPv6
+    /// subnet
     #[arg(long, value_name = "PREFIX")]
     subnet6: Option<String>,
     /// An address to reserve, at most one per subnet. Can be repeated. Addresses of the other
@@ -107,7 +109,7 @@ pub(crate) struct ChangeArguments {
     /// The lease time, such as 7d or infinite
     #[arg(long, value_name = "TIME")]
     lease: Option<String>,
-    /// The valid lifetime of its IPv6 leases, such as 7d
+    /// The valid lifetime of the host's IPv6 leases, such as 7d
     #[arg(long, value_name = "TIME")]
     lease6: Option<String>,
     /// The address of the boot server
@@ -120,7 +122,7 @@ pub(crate) struct ChangeArguments {
     /// A DHCPv6 option, such as aftr-name=aftr.example.net. Can be repeated
     #[arg(long = "option6", value_name = "NAME=VALUE")]
     options6: Vec<String>,
-    /// A class that the host is in. Can be repeated
+    /// A class that the host belongs to. Can be repeated
     #[arg(long = "class", value_name = "NAME")]
     classes: Vec<String>,
     /// Whether the host is denied an address
@@ -139,7 +141,7 @@ pub(crate) struct ChangeArguments {
 /// The keys of a host. Each may be given several times.
 #[derive(Debug, Default, Args)]
 pub(crate) struct KeyArguments {
-    /// Hardware address
+    /// MAC address
     #[arg(long, value_name = "ADDRESS")]
     mac: Vec<String>,
     /// Client identifier in hexadecimal

@@ -24,7 +24,9 @@ pub(super) fn settle(api: &AdminClient, before: &[Shown], is_gone: bool) -> Resu
         let wait = now.and_then(|now| now.wait).filter(|wait| wait.kind == WaitKind::EndedLease);
         let Some(wait) = wait else { continue };
         let Shown { ip, client, .. } = lease;
-        match is_gone || ask(&format!("{ip} is leased to {client}. Is that device gone?"))? {
+        match is_gone
+            || ask(&format!("{ip} is leased to {client}. Has that device left the network?"))?
+        {
             true => release::vacate(api, lease)?,
             false => eprintln!("{}", wait::text(&wait)),
         }

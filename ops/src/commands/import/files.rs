@@ -56,7 +56,7 @@ fn read(path: &Path, limit: usize) -> io::Result<Vec<u8>> {
             return Ok(octets);
         }
     }
-    let reason = format!("it is larger than the limit of {} MiB", limit >> 20);
+    let reason = format!("the file is larger than the limit of {} MiB", limit >> 20);
     Err(io::Error::new(ErrorKind::FileTooLarge, reason))
 }
 

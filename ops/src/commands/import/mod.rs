@@ -112,7 +112,7 @@ fn names(paths: &[PathBuf]) -> Vec<String> {
 
 /// Writes the files, and prints their contents in short.
 fn write(import: &Import, folder: &Path) -> Result<()> {
-    fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
+    fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
     let network = folder.join("network.toml");
     write_new(&network, [&import.network[..]])?;
     let hosts = folder.join("hosts.jsonl");

@@ -38,7 +38,7 @@ pub(crate) struct ExportArguments {
     /// The file format
     #[arg(long, value_enum, default_value_t)]
     format: FileFormat,
-    /// The address family. A file contains only one
+    /// The address family. A lease file contains only one family
     #[arg(long, value_enum, default_value_t)]
     family: FileFamily,
     #[command(flatten)]

@@ -23,7 +23,7 @@ pub(crate) struct Arguments {
     /// Clients that had this address, or a delegated prefix that contains it
     #[arg(long, group = "key")]
     ip: Option<Leased>,
-    /// The leases of this hardware address
+    /// The leases of this MAC address
     #[arg(long, group = "key")]
     mac: Option<String>,
     /// The leases of this client identifier
@@ -45,7 +45,7 @@ pub(crate) struct Arguments {
     /// email date or a Unix timestamp
     #[arg(long, value_name = "TIME", value_parser = moment)]
     at: Option<Timestamp>,
-    /// The VPN of the address. Default: the global one
+    /// The VPN of the address. Default: the global address space
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
     #[command(flatten)]
@@ -104,7 +104,7 @@ pub(crate) fn run(arguments: &Arguments) -> Result<()> {
     let since = Timestamp::from_second(complete_since as i64).unwrap_or_default();
     let is_complete = complete_since == 0 || arguments.at.is_some_and(|at| at >= since);
     if !is_complete && arguments.output.output == OutputFormat::Table {
-        eprintln!("This member only has leases that ended after {since}.");
+        eprintln!("This member's history covers only leases that ended after {since}.");
     }
     Ok(())
 }

@@ -49,40 +49,40 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
-    /// Only addresses of this VPN ("" is the global one). Default: all VPNs
+    /// Only addresses of this VPN ("" is the global address space). Default: all VPNs
     #[arg(long, value_name = "NAME")]
     vpn: Option<String>,
-    /// This address, or the delegated prefix that contains it
+    /// Filter by address; also matches the delegated prefix that contains the address
     #[arg(long)]
     ip: Option<Leased>,
-    /// This hardware address
+    /// Filter by MAC address
     #[arg(long)]
     mac: Option<String>,
-    /// This client identifier
+    /// Filter by client identifier
     #[arg(long, value_name = "HEX")]
     client_id: Option<String>,
-    /// This DUID
+    /// Filter by DUID
     #[arg(long, value_name = "HEX")]
     duid: Option<String>,
-    /// With this circuit-id or Interface-Id
+    /// Filter by circuit-id or Interface-Id
     #[arg(long, value_name = "TEXT|0xHEX")]
     circuit_id: Option<String>,
-    /// With this remote-id
+    /// Filter by remote-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
-    /// With this subscriber-id
+    /// Filter by subscriber-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     subscriber_id: Option<String>,
-    /// With this relay-id
+    /// Filter by relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// With this host name, or one that starts with it
+    /// Filter by host name or the beginning of a host name
     #[arg(long, value_name = "NAME")]
     hostname: Option<String>,
-    /// In this prefix, or in the subnet with this name
+    /// Filter by prefix or subnet name
     #[arg(long, value_name = "PREFIX|NAME")]
     subnet: Option<String>,
-    /// In this state: active, expired, released, declined, reset or free
+    /// Filter by state: active, expired, released, declined, reset or free
     #[arg(long)]
     state: Option<String>,
     #[command(flatten)]
@@ -97,7 +97,7 @@ pub(crate) struct ListArguments {
 pub(crate) struct OneArguments {
     /// The address, a delegated prefix, or any address inside one
     ip: Leased,
-    /// The VPN of the address. Default: the global one
+    /// The VPN of the address. Default: the global address space
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     #[command(flatten)]

@@ -16,7 +16,7 @@ pub(crate) struct Arguments {
     /// All clients in this IPv6 prefix that accept Reconfigure messages
     #[arg(long, value_name = "PREFIX")]
     subnet: Option<String>,
-    /// The VPN of the leases. Default: the global one
+    /// The VPN of the leases. Default: the global address space
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     #[command(flatten)]

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 pub(crate) struct Arguments {
     /// The address, a delegated prefix, or any address inside one
     ip: Leased,
-    /// The VPN of the address. Default: the global one
+    /// The VPN of the address. Default: the global address space
     #[arg(long, value_name = "NAME", default_value = "", hide_default_value = true)]
     vpn: String,
     /// Free the address immediately, because the device no longer uses it
@@ -55,7 +55,7 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
         Some(lease) if lease.state == LeaseState::Declined => {
             confirm(
                 *yes,
-                &format!("You confirm that {of} is no longer used by a host without a lease."),
+                &format!("You confirm that the conflicting device no longer uses {of}."),
             )?;
             api.delete(&ip.path(vpn))?;
             println!("the quarantine of {of} has ended");
@@ -63,13 +63,13 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
         }
         Some(lease) if *now => {
             let client = &lease.client;
-            let risk = "If it does, two clients may have the address.";
+            let risk = "If the device is still using the address, an address conflict may result.";
             confirm(*yes, &format!("You confirm that {client} no longer uses {of}. {risk}"))?;
             return vacate(&api, lease);
         }
         _ => {}
     }
-    let risk = "It keeps using the address until it tries to renew.";
+    let risk = "The client keeps using the address until it tries to renew.";
     confirm(*yes, &format!("The client of {of} is not notified. {risk}"))?;
     let deleted = api.delete(&ip.path(vpn));
     match lease.and_then(|lease| lease.wait) {
@@ -78,7 +78,7 @@ pub(crate) fn run(Arguments { ip, vpn, now, yes, target }: &Arguments) -> Result
         }
         _ => deleted?,
     }
-    println!("{of} is released");
+    println!("{of} was released");
     let wait = find(&api, ip, vpn)?.and_then(|lease| lease.wait);
     wait.iter().for_each(|wait| eprintln!("{}", wait::text(wait)));
     Ok(())
@@ -131,7 +131,9 @@ fn report_free(api: &AdminClient, ended: &Shown) -> Result<()> {
         let lease = find(api, ip, &ended.vpn)?;
         match lease.filter(|lease| !matches!(lease.state, LeaseState::Free | LeaseState::Active)) {
             None => println!("{ip} is free"),
-            Some(Shown { wait: Some(wait), .. }) => println!("{ip} waits; {}", wait::text(&wait)),
+            Some(Shown { wait: Some(wait), .. }) => {
+                println!("{ip} is not free yet; {}", wait::text(&wait))
+            }
             Some(_) if Instant::now() >= until => {
                 println!("{ip} will be free when all servers have confirmed")
             }

@@ -22,7 +22,7 @@ pub(crate) struct Arguments {
     /// Start after the event with this id. Default: only new events
     #[arg(long, value_name = "ID")]
     after: Option<String>,
-    /// Only these kinds, such as lease_began,lease_ended
+    /// Only events of these kinds, such as lease_began,lease_ended
     #[arg(long, value_name = "KINDS", conflicts_with = "family")]
     kind: Option<String>,
     #[command(flatten)]

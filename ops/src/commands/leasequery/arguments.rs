@@ -28,42 +28,42 @@ pub(crate) struct Arguments {
     /// A server to query. Can be repeated. An IPv6 address selects DHCPv6
     #[arg(long, value_name = "A[:PORT]", required = true, value_parser = server)]
     server: Vec<SocketAddr>,
-    /// By address; in DHCPv6 also any address of a delegated prefix
+    /// Query by address; in DHCPv6 also any address of a delegated prefix
     #[arg(long, value_parser = first_address)]
     ip: Option<IpAddr>,
-    /// By hardware address
+    /// Query by MAC address
     #[arg(long)]
     mac: Option<String>,
-    /// By client identifier
+    /// Query by client identifier
     #[arg(long, value_name = "HEX")]
     client_id: Option<String>,
-    /// DHCPv6: by the client's DUID
+    /// DHCPv6: query by the client's DUID
     #[arg(long, value_name = "HEX")]
     duid: Option<String>,
-    /// By remote-id
+    /// Query by remote-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     remote_id: Option<String>,
     /// DHCPv6: the enterprise number of the Remote-ID. Leasehold servers do not need it
     #[arg(long, value_name = "N", requires = "remote_id")]
     enterprise: Option<u32>,
-    /// By relay-id
+    /// Query by relay-id
     #[arg(long, value_name = "TEXT|0xHEX")]
     relay_id: Option<String>,
-    /// DHCPv6: the clients on the link that has this address. With another key, limits the query to
-    /// that link
+    /// DHCPv6: query by link address. Combined with another query type, limits the query to that
+    /// link
     #[arg(long, value_name = "ADDRESS")]
     link: Option<Ipv6Addr>,
-    /// All configured addresses; in DHCPv6 all leases
+    /// Query all configured addresses (DHCPv4) or all leases (DHCPv6)
     #[arg(long)]
     all: bool,
     /// Stream changes (active leasequery, RFC 7724 and 7653). With --all, the current leases come
     /// first
     #[arg(long, alias = "follow")]
     active: bool,
-    /// Over UDP; the default for --ip, --mac, --client-id, --duid, and --remote-id in DHCPv4
+    /// Use UDP. This is the default for --ip, --mac, --client-id, --duid, and --remote-id in DHCPv4
     #[arg(long, conflicts_with = "tcp")]
     udp: bool,
-    /// Over TCP; the default for the others
+    /// Use TCP. This is the default for queries that do not default to UDP
     #[arg(long)]
     tcp: bool,
     /// The leasequery dialect that the servers use
@@ -86,7 +86,7 @@ pub(crate) struct Arguments {
     /// UDP: the secret ID, for delayed authentication
     #[arg(long, value_name = "N", requires = "secret_file")]
     secret_id: Option<u32>,
-    /// UDP, draft: answers may come from reservations
+    /// UDP, draft dialect: allow answers based on host reservations
     #[arg(long)]
     reservations: bool,
     /// TCP: only changes since this time: RFC 3339, a Unix timestamp, or a duration before now such
@@ -96,7 +96,7 @@ pub(crate) struct Arguments {
     /// TCP: only changes until this time
     #[arg(long, value_name = "TIME", value_parser = time)]
     end_time: Option<UnixSeconds>,
-    /// The VPN; over TCP also "all"
+    /// The VPN (VRF) to query. Over TCP, "all" selects every VPN
     #[arg(long, value_name = "NAME|0xVPN-ID|all", value_parser = vpn)]
     vpn: Option<QueryVpn>,
     /// Also request these options, by name or number
@@ -118,13 +118,13 @@ pub(crate) struct Arguments {
     /// PEM file of the client certificate
     #[arg(long, value_name = "FILE", requires_all = ["tls", "private_key"])]
     certificate: Option<PathBuf>,
-    /// PEM file of its key
+    /// PEM file of the client certificate's private key
     #[arg(long = "key", value_name = "FILE", requires = "certificate")]
     private_key: Option<PathBuf>,
     /// The name in the servers' certificates, if it is not their address
     #[arg(long, value_name = "NAME", requires = "tls")]
     tls_name: Option<String>,
-    /// Also show older answers
+    /// Show every server's answer, not only the most recent
     #[arg(long)]
     pub(super) show_all: bool,
     #[command(flatten)]
@@ -144,7 +144,7 @@ enum DialectName {
 enum TlsWhen {
     /// After DHCPTLS (RFC 7724) or STARTTLS (RFC 7653)
     Upgrade,
-    /// From the start
+    /// From the start of the connection
     Immediate,
 }
 
@@ -265,7 +265,7 @@ fn vpn(text: &str) -> Result<QueryVpn, String> {
         Some(digits) => {
             let octets = value::hex(digits)?;
             let id = octets[..].try_into().map(QueryVpn::Id);
-            id.map_err(|_| format!("`{text}` is not a VPN-ID; it has seven octets"))
+            id.map_err(|_| format!("`{text}` is not a VPN-ID; expected seven octets"))
         }
         None if text == "all" => Ok(QueryVpn::All),
         None => Ok(QueryVpn::Name(text.as_bytes().to_vec())),
@@ -392,7 +392,7 @@ fn authenticator(arguments: &Arguments) -> Result<Option<Authenticator>> {
     // The counter is higher than in every earlier run, unless the clock was set back.
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let authenticator = Authenticator::new(secret, since.as_nanos() as u64);
-    authenticator.map(Some).context("--secret-file: a token has at most 244 octets")
+    authenticator.map(Some).context("--secret-file: a token must not exceed 244 octets")
 }
 
 fn tls(arguments: &Arguments) -> Result<Option<TlsSettings>> {
@@ -410,7 +410,7 @@ fn tls(arguments: &Arguments) -> Result<Option<TlsSettings>> {
             TlsWhen::Upgrade => TlsStart::Upgrade,
             TlsWhen::Immediate => TlsStart::Immediate,
         },
-        server_name: name.context("--tls-name: write a host name")?,
+        server_name: name.context("--tls-name: expected a host name")?,
     }))
 }
 

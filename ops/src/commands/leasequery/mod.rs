@@ -190,7 +190,7 @@ fn verdict<F: Family>(
 fn explain<F: Family>(query: &F::Query, outcome: &QueryOutcome) -> Option<String> {
     Some(match outcome {
         QueryOutcome::Complete => return None,
-        QueryOutcome::Refused(status) => format!("refuses: {status}"),
+        QueryOutcome::Refused(status) => format!("refused the query: {status}"),
         QueryOutcome::NothingLeased => {
             "knows this client or address, but has no lease for it".to_owned()
         }

@@ -28,13 +28,13 @@ pub(crate) enum Command {
 pub(crate) struct ValueArguments {
     /// The name of the class
     name: String,
-    /// The expression that selects its clients, as in network.toml
+    /// The expression that selects the clients of the class, as in network.toml
     #[arg(long = "match", value_name = "EXPRESSION")]
     expression: Option<String>,
     #[command(flatten)]
     reply: ReplyArguments,
-    /// The address family of its clients. With `all`, --lease, --dns, --boot-file and --option
-    /// affect only DHCPv4. Default: ipv4
+    /// The address family of the class. With `all`, --lease, --dns, --boot-file and --option affect
+    /// only DHCPv4. Default: ipv4
     #[arg(long, value_parser = ["ipv4", "ipv6", "all"])]
     family: Option<String>,
     /// A DHCPv6 option, for a class of both families. Can be repeated
@@ -43,20 +43,20 @@ pub(crate) struct ValueArguments {
     /// The valid lifetime for DHCPv6, for a class of both families
     #[arg(long, value_name = "TIME")]
     lease6: Option<String>,
-    /// Whether its clients are ignored
+    /// Whether clients in the class are ignored
     #[arg(long, value_name = "true|false", num_args = 0..=1, default_missing_value = "true")]
     ignore: Option<bool>,
-    /// Maximum number of addresses for all its clients together
+    /// Maximum number of addresses for all clients in the class combined
     #[arg(long, value_name = "NUMBER")]
     addresses: Option<String>,
-    /// Maximum number of IPv6 addresses for all its clients together
+    /// Maximum number of IPv6 addresses for all clients in the class combined
     #[arg(long, value_name = "NUMBER")]
     addresses6: Option<String>,
-    /// Maximum number of delegated prefixes for all its clients together
+    /// Maximum number of delegated prefixes for all clients in the class combined
     #[arg(long, value_name = "NUMBER")]
     prefixes: Option<String>,
-    /// Place it before this class. Default: an existing class keeps its position, and a new one
-    /// comes last
+    /// Insert the class before the named class. Default: an existing class keeps its position, and
+    /// a new one comes last
     #[arg(long, value_name = "NAME")]
     before: Option<String>,
     #[command(flatten)]

@@ -25,9 +25,9 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
-    /// Its name in network.toml, such as domain-name-servers
+    /// The option name in network.toml, such as domain-name-servers
     name: String,
-    /// Its value, or the values of a list
+    /// The option value, or several values for a list option
     #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     values: Vec<String>,
     #[command(flatten)]
@@ -38,7 +38,7 @@ pub(crate) struct SetArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
-    /// Its name in network.toml
+    /// The option name in network.toml
     name: String,
     #[command(flatten)]
     table: TableArgument,
@@ -58,7 +58,7 @@ pub(crate) struct ListArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArguments {
-    /// Its name in network.toml
+    /// The option name in network.toml
     name: String,
     #[command(flatten)]
     table: TableArgument,
@@ -68,7 +68,7 @@ pub(crate) struct RemoveArguments {
 
 #[derive(Debug, Args)]
 struct TableArgument {
-    /// Options of DHCPv4 or of DHCPv6
+    /// Select DHCPv4 or DHCPv6 options
     #[arg(long, value_name = "ipv4|ipv6", value_parser = one_family, default_value = "ipv4")]
     family: Family,
 }

@@ -52,7 +52,7 @@ pub(crate) struct AddArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
-    /// A new range, such as a wider one
+    /// The new address range of the pool
     #[arg(long = "range", value_name = "RANGE")]
     new_range: Option<String>,
     #[command(flatten)]

@@ -16,7 +16,7 @@ pub(crate) enum Command {
     Add {
         /// The name of the pool
         name: String,
-        /// The whole pool, such as 2001:db8:100::/40
+        /// The prefix to delegate from, such as 2001:db8:100::/40
         prefix: String,
         /// The length of the prefix that each client gets, such as 56
         #[arg(long)]
@@ -28,7 +28,7 @@ pub(crate) enum Command {
     Set {
         /// The name of the pool
         name: String,
-        /// A new prefix, such as a shorter one
+        /// The new prefix of the pool
         #[arg(long)]
         prefix: Option<String>,
         /// A new delegated length. The pool's current leases are not renewed
@@ -62,10 +62,10 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 pub(crate) struct ValueArguments {
-    /// The name of its VPN
+    /// The name of the VPN (VRF)
     #[arg(long)]
     vpn: Option<String>,
-    /// A part that is delegated only by reservation. Can be repeated
+    /// A part of the pool that is delegated only by reservation. Can be repeated
     #[arg(long, value_name = "PREFIX")]
     exclude: Vec<String>,
     /// The number of the /64 in each delegated prefix that is excluded for the client's link (RFC
@@ -81,7 +81,7 @@ pub(crate) struct ValueArguments {
     /// A DHCPv6 option, such as aftr-name=aftr.example.net. Can be repeated
     #[arg(long = "option", value_name = "NAME=VALUE")]
     options: Vec<String>,
-    /// A label whose tokens may use the pool. Can be repeated
+    /// Allow tokens that are restricted to this label to use the pool. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
     #[command(flatten)]

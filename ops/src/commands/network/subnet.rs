@@ -32,7 +32,7 @@ pub(crate) enum Command {
 pub(super) struct SubnetArguments {
     /// The prefix or the name of the subnet
     pub(super) subnet: String,
-    /// The name of its VPN in network.toml
+    /// The name of the VPN (VRF) in network.toml
     #[arg(long)]
     vpn: Option<String>,
     /// The address family, if the subnet is specified by name. Default: ipv4
@@ -44,7 +44,7 @@ pub(super) struct SubnetArguments {
 pub(crate) struct AddArguments {
     /// The subnet prefix, such as 10.30.0.0/24 or 2001:db8:30::/64
     prefix: String,
-    /// The name of its VPN
+    /// The name of the VPN (VRF)
     #[arg(long)]
     vpn: Option<String>,
     #[command(flatten)]
@@ -57,7 +57,7 @@ pub(crate) struct AddArguments {
 pub(crate) struct SetArguments {
     #[command(flatten)]
     subnet: SubnetArguments,
-    /// A new prefix, such as a shorter one
+    /// The new prefix of the pool
     #[arg(long)]
     prefix: Option<String>,
     #[command(flatten)]
@@ -85,13 +85,13 @@ struct ValueArguments {
     /// A free-form note
     #[arg(long, value_name = "TEXT")]
     note: Option<String>,
-    /// Its VLAN ID, for information only
+    /// The VLAN ID, for information only
     #[arg(long, value_name = "NUMBER")]
     vlan: Option<String>,
     /// A label. Can be repeated
     #[arg(long = "label", value_name = "LABEL")]
     labels: Vec<String>,
-    /// The shared network that it belongs to
+    /// The shared network that the subnet belongs to
     #[arg(long, value_name = "NAME")]
     network: Option<String>,
     /// The address of a relay agent outside the prefix that selects this subnet. Can be repeated

@@ -65,7 +65,7 @@ pub(super) fn one_family(text: &str) -> Result<Family, &'static str> {
     match text {
         "ipv4" => Ok(Family::Ipv4),
         "ipv6" => Ok(Family::Ipv6),
-        _ => Err("write ipv4 or ipv6"),
+        _ => Err("expected ipv4 or ipv6"),
     }
 }
 

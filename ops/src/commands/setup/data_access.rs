@@ -61,7 +61,7 @@ pub(super) fn prepare(data: &Path) -> Result<()> {
 
 fn run(command: &mut Command) -> Result<()> {
     let status = command.status().with_context(|| format!("cannot run {command:?}"))?;
-    ensure!(status.success(), "{command:?} has failed");
+    ensure!(status.success(), "{command:?} failed");
     Ok(())
 }
 

@@ -51,7 +51,7 @@ const LOG_LINES: &str = "5";
 pub(crate) struct Arguments {
     /// The interface that faces the clients, such as eth1. Default: the only one with an address
     interface: Option<String>,
-    /// Serve DHCPv4, DHCPv6 or both. Default: those of the cluster that it joins or restores;
+    /// Serve DHCPv4, DHCPv6 or both. Default: the families of the cluster being joined or restored;
     /// otherwise ipv4, or ipv6 if the interface has no IPv4 address
     #[arg(long, value_enum, conflicts_with = "witness")]
     family: Option<Family>,
@@ -231,7 +231,7 @@ fn write_config(
 }
 
 fn no_room(link: &ClientLink) -> String {
-    format!("{} has no room for clients in {}", link.interface, link.prefix)
+    format!("{} has no addresses available for clients in {}", link.interface, link.prefix)
 }
 
 /// Writes a file without secrets. The service has another user, which must read it.

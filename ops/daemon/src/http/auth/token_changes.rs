@@ -241,7 +241,7 @@ impl Callers {
         let answer = self.member.ask_one(member, &ServerQuestion::TokenFile).await?;
         match String::from_utf8(answer) {
             Ok(text) if !text.is_empty() => Tokens::parse(Path::new("tokens.toml"), &text),
-            _ => Err("its release does not support this".to_owned()),
+            _ => Err("that member's release does not support token adoption".to_owned()),
         }
     }
 

@@ -188,7 +188,7 @@ fn read_removed(path: &Path) -> Result<BTreeSet<SecretHash>, ServeError> {
 fn set_aside_if_damaged(authorization: &Path) -> Result<(), ServeError> {
     match read_secret(authorization) {
         Err(error) if error.kind() == ErrorKind::InvalidData => {
-            spare::set_aside(authorization, "it must contain exactly one secret")
+            spare::set_aside(authorization, "the file must contain exactly one secret")
                 .map_err(|source| ServeError::Authorization { path: authorization.into(), source })
         }
         _ => Ok(()),
@@ -222,7 +222,7 @@ pub fn read_secret(path: &Path) -> io::Result<String> {
         true => Ok(secret.to_owned()),
         false => Err(io::Error::new(
             ErrorKind::InvalidData,
-            "it must contain exactly one secret on one line; delete it and create a new one",
+            "the file must contain exactly one secret on one line; delete it and create a new one",
         )),
     }
 }

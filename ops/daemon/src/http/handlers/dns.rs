@@ -54,7 +54,7 @@ pub(super) fn routes() -> Vec<Route> {
             .query::<NameQuery>()
             .returns::<NamePage>()
             .route(Read, list),
-        Operation::post(DNS_SYNC_PATH, "Repeats the DNS updates for the next 2,000 addresses")
+        Operation::post(DNS_SYNC_PATH, "Resends the DNS updates for the next 2,000 addresses")
             .query::<SyncQuery>()
             .returns::<NameSync>()
             .refuses(CHANGE)
@@ -65,7 +65,7 @@ pub(super) fn routes() -> Vec<Route> {
             .route(Read, list6),
         Operation::post(
             DNS6_SYNC_PATH,
-            "Repeats the DNS updates for the next 2,000 IPv6 addresses",
+            "Resends the DNS updates for the next 2,000 IPv6 addresses",
         )
         .query::<SyncQuery>()
         .returns::<NameSync>()

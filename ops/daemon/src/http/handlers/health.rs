@@ -13,7 +13,7 @@ use ops_api::tokens::Permission::Read;
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(LIVEZ_PATH, "Liveness probe: whether the process responds")
-            .returns_text(200, "text/plain", "It does")
+            .returns_text(200, "text/plain", "The process is responding")
             .public_route(livez),
         Operation::get(READYZ_PATH, "Readiness probe: whether the member serves clients")
             .returns_text(200, "text/plain", "The member is ready; the body is its mode")

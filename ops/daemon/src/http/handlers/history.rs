@@ -36,13 +36,13 @@ const SECONDS_PER_DAY: u64 = 86_400;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
-    /// The VPN of the address. The default is the global one.
+    /// The VPN of the address. The default is the global address space.
     vpn: Option<String>,
     /// The address.
     #[param(value_type = Option<String>, format = Ipv4)]
     #[serde(alias = "address")]
     ip: Option<Ipv4Addr>,
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
@@ -50,12 +50,12 @@ struct HistoryQuery {
     /// The circuit-id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The name that the client sent.
     hostname: Option<String>,
-    /// Only the client that had it at this time, as a Unix timestamp.
+    /// Only the client that had the address at this time, as a Unix timestamp.
     at: Option<u64>,
     /// The `next` value of the previous page.
     after: Option<String>,
@@ -67,24 +67,24 @@ struct HistoryQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct History6Query {
-    /// The VPN of `ip`. The default is the global one.
+    /// The VPN of `ip`. The default is the global address space.
     vpn: Option<String>,
     /// An address or a prefix. Delegated prefixes that contain it also match.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, in the same form.
+    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The name that the client sent.
     hostname: Option<String>,
-    /// Only the client that had it at this time, as a Unix timestamp.
+    /// Only the client that had the address at this time, as a Unix timestamp.
     at: Option<u64>,
     /// The `next` value of the previous page.
     after: Option<String>,

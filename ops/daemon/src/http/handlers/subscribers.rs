@@ -44,20 +44,20 @@ const KEYS_MAX: usize = 16;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct SubscriberQuery {
-    /// Only this VPN; empty for the global one. The default is the global one for `ip`, and
-    /// otherwise all.
+    /// Only this VPN; empty for the global address space. The default is the global address space
+    /// for `ip`, and otherwise all.
     vpn: Option<String>,
     /// An IPv4 or IPv6 address, a delegated prefix, or any address inside one.
     #[serde(alias = "address")]
     ip: Option<String>,
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// The Circuit ID or Interface-Id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote ID, in the same form.
+    /// The Remote ID: text, or hexadecimal after `0x`.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
 }

@@ -122,8 +122,8 @@ async fn resume(
     let status = api.backend.status();
     if !status.mode.commits() {
         let reason = format!(
-            "the member is {} and has no quorum; start another member, or run `leasehold cluster \
-             partner-down` first",
+            "the member is in mode {} and has no quorum; start another member, or run `leasehold \
+             cluster partner-down` first",
             status.mode
         );
         return Err(ApiError::NotNow { reason });

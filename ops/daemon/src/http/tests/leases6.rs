@@ -184,7 +184,7 @@ fn a_released_prefix_waits_until_its_device_is_said_to_be_gone() {
         vacate,
         json!({"duid": "00", "cltt": lease["cltt"]}),
         409,
-        "the device is not gone",
+        "the device is still active",
     );
     let shown = json!({"duid": lease["duid"], "cltt": lease["cltt"]});
     assert_eq!(called.send_with(&called.secret, vacate, &shown).0, 204);

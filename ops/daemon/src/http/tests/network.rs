@@ -196,5 +196,5 @@ fn hosts_of_a_removed_subnet_are_named() {
     called
         .done("PUT /v1/hosts/printer", json!({"mac": "02:00:00:00:00:01", "address": "10.0.0.5"}));
     let outcome = called.done("DELETE /v1/subnets/10.0.0.0", Value::Null);
-    assert!(outcome["warnings"].to_string().contains("such as printer"), "{outcome}");
+    assert!(outcome["warnings"].to_string().contains("for example, printer"), "{outcome}");
 }

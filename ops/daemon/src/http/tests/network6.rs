@@ -227,7 +227,7 @@ fn a_limited_token_stays_within_its_subnets_and_prefix_pools() {
     let line = |subnet| json!({"circuit-id": "port", "ipv6": {"subnet": subnet}});
     called.refused("PUT /v1/hosts/b", line("2001:db8:2::/64"), 403, "does not have that label");
     called.done("PUT /v1/hosts/b", json!({"remote-id": "b", "ipv6": {"address": "2001:db8:3::7"}}));
-    called.refused("DELETE /v1/subnets6/2001:db8:3::", Value::Null, 403, "such as b");
+    called.refused("DELETE /v1/subnets6/2001:db8:3::", Value::Null, 403, "for example, b");
 }
 
 #[test]

@@ -203,8 +203,8 @@ async fn finish(
         .filter_map(|value| cookies::open::<Attempt>(&key, ATTEMPT, value, now().seconds()))
         .find(|(attempt, _)| attempt.state == state);
     let Some((attempt, _)) = attempt else {
-        let reason = "this sign-in is too old, or was not the last one that this browser began";
-        return Err(ApiError::SignInRefused { reason: format!("{reason}; begin again") });
+        let reason = "this sign-in attempt has expired, or a newer one was started in this browser";
+        return Err(ApiError::SignInRefused { reason: format!("{reason}; start over") });
     };
     let person = sso.call(caller, move |it, files, now| it.finish(&attempt, &code, files, now));
     let session = session_of(&sso, person.await?, caller)?;

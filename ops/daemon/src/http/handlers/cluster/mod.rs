@@ -33,7 +33,7 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct InitQuery {
-    /// Create it even if members of an existing cluster are connecting to this member.
+    /// Create the cluster even if members of an existing cluster are connecting to this member.
     force: bool,
 }
 

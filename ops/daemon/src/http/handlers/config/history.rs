@@ -37,7 +37,7 @@ struct HistoryQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct RollbackQuery {
-    /// Only check it.
+    /// Validate the change without applying it.
     dry_run: bool,
 }
 

@@ -45,7 +45,7 @@ const MESSAGE_LEN_MAX: usize = 1000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PutQuery {
-    /// Only check the text.
+    /// Validate the configuration without applying it.
     dry_run: bool,
     /// The reason for the change, for the history.
     message: String,
@@ -59,7 +59,7 @@ struct PutQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct ShowQuery {
-    /// Includes its secrets, for callers that may change it.
+    /// Includes secrets, if the caller is permitted to change the configuration.
     secrets: bool,
     /// An earlier revision. The default is the active one.
     revision: Option<u64>,

@@ -39,7 +39,9 @@ impl SideEffects {
                     reason: reason.clone(),
                 });
             }
-            warnings.iter_mut().for_each(|reason| reason.insert_str(0, "it would be refused: "));
+            warnings
+                .iter_mut()
+                .for_each(|reason| reason.insert_str(0, "the change would be refused: "));
         }
         warnings.extend(covered_members(api, new));
         warnings.extend(covered_members6(api, &new.ipv6));
@@ -56,9 +58,9 @@ impl SideEffects {
             self.relay_sources::<4, _>(api, ServerQuestion::RelaySources).await.into_iter();
         let source = newly_in_pool(api, new, sources).into_iter().next()?;
         Some(format!(
-            "a relay agent sends from {source}; an address in a pool is treated as a client, so \
-             the clients behind this relay agent would get no reply; exclude it, or set \
-             clients.permitted_relays"
+            "a relay agent sends from {source}; messages from a pool address are treated as \
+             coming from a client, so the clients behind this relay agent would get no reply; \
+             exclude the address, or set clients.permitted_relays"
         ))
     }
 
@@ -131,8 +133,8 @@ fn covered_members(api: &Api, new: &Settings) -> Vec<String> {
     });
     let warning = |address| {
         format!(
-            "a pool includes {address}, the address of a member, which is never assigned; exclude \
-             it"
+            "a pool includes {address}, the address of a member, which is never assigned to \
+             clients; exclude it"
         )
     };
     newly_in_pool(api, new, addresses.into_iter()).into_iter().map(warning).collect()
@@ -155,8 +157,8 @@ fn left_host(api: &Api, new: &Settings) -> Option<String> {
         for host in portion {
             if let Some(prefix) = host.scopes().find(|it| gone.contains(&(host.vpn, *it))) {
                 return Some(format!(
-                    "hosts of {prefix} would apply to any later subnet with that prefix; remove \
-                     them first, such as {}",
+                    "the host reservations of {prefix} would apply to any future subnet with that \
+                     prefix; remove them first (for example, {})",
                     host.name
                 ));
             }

@@ -31,14 +31,14 @@ const PAGE_LEN_MAX: usize = 1000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
-    /// The last revision of the page before.
+    /// The last revision of the previous page.
     after: Option<u64>,
     limit: Option<usize>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(HOST_HISTORY_PATH, "Lists the changes of a host, newest first")
+        Operation::get(HOST_HISTORY_PATH, "Lists the changes to a host reservation, newest first")
             .query::<HistoryQuery>()
             .returns::<HostHistory>()
             .route(Read, list),

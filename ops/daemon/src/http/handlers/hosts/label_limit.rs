@@ -88,7 +88,9 @@ pub(super) fn confine(
             ));
         }
         if RESERVED_LABELS.iter().any(|it| it.eq_ignore_ascii_case(name.as_bytes())) {
-            return refuse(format!("clients in all subnets trust the name {name}"));
+            return refuse(format!(
+                "the name {name} has a special meaning to clients in all subnets"
+            ));
         }
         let hash = label_hash(name.as_bytes());
         if foreign_names.contains(&hash) {

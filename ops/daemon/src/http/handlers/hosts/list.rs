@@ -31,9 +31,9 @@ struct HostQuery {
     after: Option<String>,
     /// The page size: 100 by default, at most 10 000.
     limit: Option<usize>,
-    /// The name, or its start.
+    /// The name, or the beginning of the name.
     name: Option<String>,
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client_id")]
@@ -41,13 +41,13 @@ struct HostQuery {
     /// The circuit-id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit_id")]
     circuit_id: Option<String>,
-    /// The remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     #[serde(alias = "remote_id")]
     remote_id: Option<String>,
-    /// The subscriber-id, in the same form.
+    /// The subscriber-id: text, or hexadecimal after `0x`.
     #[serde(alias = "subscriber_id")]
     subscriber_id: Option<String>,
-    /// The relay-id, in the same form.
+    /// The relay-id: text, or hexadecimal after `0x`.
     #[serde(alias = "relay_id")]
     relay_id: Option<String>,
     /// The DUID in hexadecimal.
@@ -62,17 +62,17 @@ struct HostQuery {
     kind: Option<HostKind>,
 }
 
-/// A kind of hosts.
+/// A kind of host.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum HostKind {
-    /// An address or a prefix is reserved for it.
+    /// An address or a prefix is reserved for the host.
     Address,
-    /// It has a boot file of its own.
+    /// The host has its own boot file.
     BootFile,
-    /// It gets no address.
+    /// The host is denied an address.
     Blocked,
-    /// It has an `ipv6` field.
+    /// The host has an `ipv6` field.
     Ipv6,
 }
 

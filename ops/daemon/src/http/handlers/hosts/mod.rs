@@ -49,7 +49,7 @@ struct PostQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct ShowQuery {
-    /// An earlier revision. The default is the present one.
+    /// An earlier revision. The default is the current revision.
     revision: Option<u64>,
 }
 
@@ -57,7 +57,7 @@ struct ShowQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct RemoveQuery {
-    /// Removes only this version.
+    /// Removes the object only if its current version matches.
     version: Option<String>,
 }
 
@@ -134,7 +134,8 @@ async fn put(
     }
     if entry.name != name {
         return Err(bad_request(format!(
-            "the URL names {name}, but the body names {}; a host cannot be renamed",
+            "the name in the URL is {name}, but the name in the body is {}; a host cannot be \
+             renamed",
             entry.name
         )));
     }
@@ -292,7 +293,7 @@ fn replaced(version: Option<&str>, epoch: u64) -> Option<Result<ReplacedHost, Ap
         Some((of, index)) if of == epoch => Ok(ReplacedHost::Version(index)),
         Some(_) => Err(ApiError::Refused(Refusal::HostChanged)),
         None => Err(bad_request(format!(
-            "`{version}` is not a valid version; send the version that you read"
+            "`{version}` is not a valid version; send the version that the API returned"
         ))),
     })
 }

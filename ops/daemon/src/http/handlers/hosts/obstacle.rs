@@ -138,7 +138,9 @@ fn reason(
                 asked.is_some_and(|asked| Host { changed_index: version, ..asked } != *known)
             };
             if earlier.get(&change.name).is_some_and(|known| is_other(known)) {
-                return said("it appears twice in the request with different contents; remove one");
+                return said(
+                    "the host appears twice in the request with different contents; remove one",
+                );
             }
             hosts.get(&change.name).filter(|known| is_other(known))?;
             said(
@@ -184,7 +186,7 @@ mod tests {
         check(
             host("a", 2, 2),
             Refusal::HostExists,
-            "it appears twice in the request with different contents; remove one",
+            "the host appears twice in the request with different contents; remove one",
         );
     }
 }

@@ -81,13 +81,16 @@ fn lease6(
 fn detail(ip: impl Display, client: &str, vpn: Option<&str>, seconds_left: Option<u64>) -> String {
     let end = match seconds_left {
         Some(left) => {
-            format!("the host gets it when that lease expires, in {}", display_duration(left))
+            format!(
+                "the reservation takes effect when that lease expires, in {}",
+                display_duration(left)
+            )
         }
         None => "that lease never expires".to_owned(),
     };
     let vpn = vpn.map(|vpn| format!(" --vpn {vpn}")).unwrap_or_default();
     format!(
-        "another client, {client}, may still be using {ip}; {end}. If that device is gone, run \
-         `leasehold lease release {ip}{vpn} --now`"
+        "another client, {client}, may still be using {ip}; {end}. If that device has left the \
+         network, run `leasehold lease release {ip}{vpn} --now`"
     )
 }

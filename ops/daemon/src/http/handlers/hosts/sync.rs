@@ -128,7 +128,7 @@ fn plan(
     outcome.leases_ended = leases_ended(api, &differing, &old);
     let parts = sync_order::parts(&differing, &old, CHANGES_LEN_MAX).ok_or_else(|| {
         let reason = format!(
-            "more than {CHANGES_LEN_MAX} hosts exchange identifiers or addresses in a cycle; \
+            "more than {CHANGES_LEN_MAX} hosts swap identifiers or addresses in a cycle; \
              synchronize once without one of them, then again with all"
         );
         ApiError::NotNow { reason }

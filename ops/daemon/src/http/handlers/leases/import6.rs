@@ -21,7 +21,7 @@ use replication_ledger::{
 
 /// The lifetime of a lease without an end. No IPv6 promise is infinite.
 const LONGEST_SECONDS: u32 = u32::MAX - 1 - REPLY_SECONDS;
-const NO_POOL: &str = "it is not in any pool of network.toml with this prefix length";
+const NO_POOL: &str = "the lease is not in any pool of network.toml with this prefix length";
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -83,7 +83,7 @@ fn lease(
     let (now, vpn, prefix) = (now.seconds(), details.vpn(), details.prefix);
     let (left, cltt) = (seconds(now, record.expires), record.cltt.unwrap_or(now).min(now));
     if left == 0 {
-        return Err("it has expired");
+        return Err("the lease has expired");
     }
     let key = globals.spaces.key_of(vpn, prefix).ok_or(NO_POOL)?;
     details.valid_seconds = seconds(cltt, record.expires);
@@ -109,15 +109,17 @@ fn why_left_out(view: &impl LedgerView, bind: &Bind) -> Option<&'static str> {
     let reserved = Layout::of(view).reserved_prefix(key);
     Some(match reserved.or(binding.and_then(|binding| Some(binding.ipv6()?.prefix))) {
         _ if !is_clear(view, KeyRange::one(key)) => {
-            "it overlaps a lease or a pool with a different prefix length; repeat the import when \
-             that is gone"
+            "the prefix overlaps a lease or a pool with a different prefix length; repeat the \
+             import when the overlap is resolved"
         }
-        _ if reserved == Some(lease.prefix) => "it is reserved for another client",
+        _ if reserved == Some(lease.prefix) => {
+            "the address or prefix is reserved for another client"
+        }
         _ if !view.globals().settings.ipv6.in_pool(lease.vpn(), lease.prefix) => NO_POOL,
         Some(other) if other != lease.prefix => {
-            "another address in its /64 has the same database key; its client will get a new \
-             address"
+            "the address collides in the lease database with another address in the same /64; the \
+             client will get a new address"
         }
-        _ => "it is leased to another client, or was until recently",
+        _ => "the address or prefix is leased to another client, or was until recently",
     })
 }

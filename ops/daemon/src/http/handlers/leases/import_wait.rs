@@ -21,8 +21,8 @@ fn left(globals: &Globals, end: Timestamp) -> String {
 /// Returns the text for the wait of one family after a lossy recovery, while it lasts.
 pub(super) fn explain_unseen(globals: &Globals, is_ipv6: bool) -> Option<String> {
     Some(format!(
-        "after the partner-down or restore, clients may have leases that this cluster does not \
-         know; repeat the import in {}, when they have expired",
+        "after the partner-down or restore, clients may have leases unknown to this cluster; \
+         repeat the import in {}, when they have expired",
         left(globals, unseen_until(globals, is_ipv6)?)
     ))
 }

@@ -34,33 +34,33 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct LeaseQuery {
-    /// Only addresses of this VPN; empty for the global one. The default is all VPNs.
+    /// Only addresses of this VPN; empty for the global address space. The default is all VPNs.
     vpn: Option<String>,
-    /// This address.
+    /// Only this address.
     #[serde(alias = "address")]
     ip: Option<String>,
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
     /// The circuit-id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The subscriber-id, in the same form.
+    /// The subscriber-id: text, or hexadecimal after `0x`.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The relay-id, in the same form.
+    /// The relay-id: text, or hexadecimal after `0x`.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
-    /// The name that the client sent, or its start, ignoring case.
+    /// The name that the client sent, or the beginning of the name, ignoring case.
     hostname: Option<String>,
     /// Addresses in this prefix, such as `10.20.0.0/16`.
     subnet: Option<String>,
-    /// active, expired, released, declined, reset or free.
+    /// The lease state: active, expired, released, declined, reset or free.
     state: Option<String>,
     /// The `next` value of the previous page.
     after: Option<String>,
@@ -80,7 +80,7 @@ struct Filter {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct VpnQuery {
-    /// The VPN of the address. The default is the global one.
+    /// The VPN of the address. The default is the global address space.
     vpn: Option<String>,
 }
 

@@ -49,14 +49,16 @@ fn explain(refusal: NoReconfigure) -> &'static str {
     match refusal {
         NoReconfigure::NoLease => "its lease has expired or was released",
         NoReconfigure::NoKey => {
-            "it has no key. With `clients6.reconfigure = true`, a client that sends Reconfigure \
-             Accept gets one with its next Reply"
+            "the client has no reconfigure key. With `clients6.reconfigure = true`, a client that \
+             sends Reconfigure Accept gets one with its next Reply"
         }
         NoReconfigure::NoQuorum => "this member has no quorum; see `leasehold cluster status`",
         NoReconfigure::NoPath => {
-            "this member has no DHCPv6 socket that can reach it; use a server whose `[dhcp6]` has \
-             the client's link or a `listen` address"
+            "this member has no DHCPv6 socket that can reach the client; use a server whose \
+             `[dhcp6]` has the client's link or a `listen` address"
         }
-        NoReconfigure::TooMany => "too many clients have not answered yet; try again in 5 minutes",
+        NoReconfigure::TooMany => {
+            "too many Reconfigure messages are still unanswered; try again in 5 minutes"
+        }
     }
 }

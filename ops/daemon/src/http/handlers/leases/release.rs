@@ -33,7 +33,7 @@ pub(super) fn routes() -> Vec<Route> {
         .checking_label(),
         Operation::post(
             VACATE_PATH,
-            "Frees the address of a device that is gone, without a hold-down",
+            "Frees the address of a device that has left the network, without a hold-down",
         )
         .query::<VpnQuery>()
         .body::<Vacate>()
@@ -94,9 +94,10 @@ fn check_label(api: &Api, address: VpnAddress, label: Option<String>) -> Result<
     });
     match is_own {
         true => Ok(()),
-        false => {
-            Err(ApiError::OutsideLabel { label, reason: format!("{address} is in none of them") })
-        }
+        false => Err(ApiError::OutsideLabel {
+            label,
+            reason: format!("{address} is not in any of those subnets"),
+        }),
     }
 }
 
@@ -106,7 +107,7 @@ pub(super) fn vacating(binding: &Binding) -> Command {
 
 pub(super) fn is_in_use(by: &str) -> ApiError {
     let reason =
-        format!("{by} has just acquired or renewed the address, so the device is not gone");
+        format!("{by} has just acquired or renewed the address, so the device is still active");
     ApiError::NotNow { reason }
 }
 

@@ -33,32 +33,32 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Lease6Query {
-    /// Only leases of this VPN; empty for the global one. The default is all VPNs.
+    /// Only leases of this VPN; empty for the global address space. The default is all VPNs.
     vpn: Option<String>,
     /// This address or prefix, and the delegated prefix that contains it.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, in the same form.
+    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The Subscriber-ID, in the same form.
+    /// The Subscriber-ID: text, or hexadecimal after `0x`.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The Relay-ID, in the same form.
+    /// The Relay-ID: text, or hexadecimal after `0x`.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
-    /// The name that the client sent, or its start, ignoring case.
+    /// The name that the client sent, or the beginning of the name, ignoring case.
     hostname: Option<String>,
     /// Leases inside this prefix, and prefixes that are delegated to clients in it.
     subnet: Option<String>,
-    /// active, expired, released, declined, reset or free.
+    /// The lease state: active, expired, released, declined, reset or free.
     state: Option<String>,
     /// The `next` value of the previous page.
     after: Option<String>,
@@ -199,7 +199,8 @@ pub(super) fn meant(
             return Err(ApiError::NotFound { what: format!("active lease of {ip}{place}") });
         };
         if let Some(label) = label.filter(|label| !has_label(details, label, view.globals())) {
-            let reason = format!("the client of {} is in none of them", lease.assignment.prefix);
+            let reason =
+                format!("the client of {} is not in any of those subnets", lease.assignment.prefix);
             return Err(ApiError::OutsideLabel { label, reason });
         }
         Ok((binding.clone(), lease))

@@ -91,7 +91,10 @@ fn own_query<T: serde::de::DeserializeOwned>(query: &str) -> Result<T, ApiError>
     let query = axum::extract::Query::try_from_uri(&uri).map(|query| query.0);
     query.map_err(|error| {
         let reason = error.body_text().replace(", there are no fields", "");
-        bad_request(format!("{reason}; all changes accept {}", COMMON.join(", ")))
+        bad_request(format!(
+            "{reason}; the parameters common to all changes are {}",
+            COMMON.join(", ")
+        ))
     })
 }
 
@@ -185,8 +188,8 @@ impl<T> Changer<T> {
                     ops_config::edit::SubnetName::new(&subnet.prefix.to_string(), vpn.as_deref());
                 removed.contains(&name.to_string()).then(|| {
                     format!(
-                        "hosts with addresses in {name} are kept, such as {}; their addresses \
-                         apply again when a subnet contains them",
+                        "host reservations with addresses in {name} are kept (for example, {}); \
+                         their addresses apply again when a subnet contains them",
                         host.name
                     )
                 })

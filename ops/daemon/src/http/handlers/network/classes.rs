@@ -19,10 +19,10 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PlaceQuery {
-    /// Place it before this class. Otherwise an existing class keeps its position, and a new one
-    /// comes last.
+    /// Insert the class before the named class. Otherwise an existing class keeps its position, and
+    /// a new one comes last.
     before: Option<String>,
-    /// Replaces only this version.
+    /// Replaces the object only if its current version matches.
     version: Option<String>,
 }
 
@@ -30,7 +30,7 @@ struct PlaceQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct RemoveQuery {
-    /// Removes only this version.
+    /// Removes the object only if its current version matches.
     pub(super) version: Option<String>,
 }
 
@@ -82,7 +82,8 @@ async fn put(
 ) -> Result<Json<NetworkOutcome>, ApiError> {
     if entry.name != name {
         let reason = format!(
-            "the URL names {name}, but the body names {}; a class cannot be renamed",
+            "the name in the URL is {name}, but the name in the body is {}; a class cannot be \
+             renamed",
             entry.name
         );
         return Err(ApiError::BadRequest { reason });

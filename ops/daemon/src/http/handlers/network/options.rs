@@ -56,7 +56,8 @@ async fn put(
     Body(option): Body<GlobalOption>,
 ) -> Result<Json<NetworkOutcome>, ApiError> {
     if !option.name.is_empty() && option.name != name {
-        let reason = format!("the URL names {name}, but the body names {}", option.name);
+        let reason =
+            format!("the name in the URL is {name}, but the name in the body is {}", option.name);
         return Err(ApiError::BadRequest { reason });
     }
     changer.make(Edit::SetOption(name, Some(option.value)), "option set").await

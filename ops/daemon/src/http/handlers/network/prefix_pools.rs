@@ -85,7 +85,8 @@ async fn put(
 ) -> Result<Json<NetworkOutcome>, ApiError> {
     if entry.name != name {
         let reason = format!(
-            "the URL names {name}, but the body names {}; a pool cannot be renamed",
+            "the name in the URL is {name}, but the name in the body is {}; a pool cannot be \
+             renamed",
             entry.name
         );
         return Err(ApiError::BadRequest { reason });

@@ -23,7 +23,7 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct VpnQuery {
-    /// The VPN of the subnet. The default is the global one.
+    /// The VPN of the subnet. The default is the global address space.
     pub(super) vpn: Option<String>,
 }
 
@@ -31,9 +31,9 @@ pub(super) struct VpnQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct VersionQuery {
-    /// The VPN of the subnet. The default is the global one.
+    /// The VPN of the subnet. The default is the global address space.
     vpn: Option<String>,
-    /// Changes only this version.
+    /// Changes the object only if its current version matches.
     version: Option<String>,
 }
 

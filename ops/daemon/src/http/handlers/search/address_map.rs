@@ -27,7 +27,7 @@ use utoipa::IntoParams;
 struct MapQuery {
     /// The prefix of a subnet, or of a part of it.
     prefix: String,
-    /// The VPN of the subnet. The default is the global one.
+    /// The VPN of the subnet. The default is the global address space.
     vpn: Option<String>,
 }
 

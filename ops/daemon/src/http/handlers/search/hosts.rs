@@ -29,12 +29,12 @@ struct HostSearch {
     text: String,
     /// Only hosts with an address in this prefix, or that are restricted to a subnet inside it.
     subnet: Option<String>,
-    /// Only hosts of this VPN; empty for the global one. The default is all VPNs.
+    /// Only hosts of this VPN; empty for the global address space. The default is all VPNs.
     vpn: Option<String>,
     /// Only hosts of this kind.
     #[param(inline)]
     kind: Option<HostKind>,
-    /// The order. The default is by name.
+    /// The sort order. The default is by name.
     #[param(inline)]
     sort: Option<HostOrder>,
     /// Reverses the order.

@@ -30,16 +30,16 @@ const SUB_OPTIONS: [u8; 3] = [1, 2, 6];
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct LeaseSearch {
-    /// Search terms, each of which must occur in the address, hardware address, vendor, name,
-    /// vendor class, client identifier, Circuit ID, Remote ID or Subscriber-ID.
+    /// Search terms, each of which must occur in the address, MAC address, vendor, name, vendor
+    /// class, client identifier, Circuit ID, Remote ID or Subscriber-ID.
     text: String,
     /// Only addresses in this prefix.
     subnet: Option<String>,
-    /// Only addresses of this VPN; empty for the global one. The default is all VPNs.
+    /// Only addresses of this VPN; empty for the global address space. The default is all VPNs.
     vpn: Option<String>,
     /// Only active leases.
     active: bool,
-    /// The order. The default is by address.
+    /// The sort order. The default is by address.
     #[param(inline)]
     sort: Option<LeaseOrder>,
     /// Reverses the order.

@@ -26,9 +26,9 @@ struct SubnetSearch {
     /// Search terms, each of which must occur in the prefix, name, note, VLAN, labels, network or
     /// VPN.
     text: String,
-    /// Only subnets that have an address of this prefix.
+    /// Only subnets that overlap this prefix.
     prefix: Option<String>,
-    /// Only subnets of this VPN; empty for the global one. The default is all VPNs.
+    /// Only subnets of this VPN; empty for the global address space. The default is all VPNs.
     vpn: Option<String>,
 }
 

@@ -45,7 +45,7 @@ const CUT: &str = "…";
 #[derive(Debug, Default, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct WhyQuery {
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
@@ -53,10 +53,10 @@ struct WhyQuery {
     /// The circuit-id: text, or hexadecimal after `0x`.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The remote-id, in the same form.
+    /// The remote-id: text, or hexadecimal after `0x`.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The subscriber-id, in the same form.
+    /// The subscriber-id: text, or hexadecimal after `0x`.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
     /// The address that the client has or requested.

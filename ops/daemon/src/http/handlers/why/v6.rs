@@ -23,15 +23,15 @@ use utoipa::IntoParams;
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Why6Query {
-    /// The hardware address, in any common notation.
+    /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// The Interface-Id: text, or hexadecimal after `0x`.
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number, in the same form.
+    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
     remote_id: Option<String>,
-    /// The Subscriber-ID, in the same form.
+    /// The Subscriber-ID: text, or hexadecimal after `0x`.
     subscriber_id: Option<String>,
     /// An address that the client has or requested, or one inside its prefix.
     #[serde(alias = "address")]
@@ -67,7 +67,7 @@ pub(crate) fn answer(
     backend: &RunningMember,
 ) -> Vec<u8> {
     let search = || {
-        let recent = recent.ok_or("its member.toml has no [dhcp6]")?;
+        let recent = recent.ok_or("its member.toml has no [dhcp6] section")?;
         let query = serde_json::from_slice(question).map_err(|error| error.to_string())?;
         Ok((backend.read(|view| search(&query, view))?, recent))
     };
@@ -88,7 +88,7 @@ pub(crate) fn answer(
 
 fn search(query: &WhyQuery, view: &impl LedgerView) -> Result<ClientSearch<V6>, String> {
     search_by(query, "duid", &|text| {
-        let ip = text.parse().map_err(|_| "write an IPv6 address, such as 2001:db8:1::7")?;
+        let ip = text.parse().map_err(|_| "expected an IPv6 address, such as 2001:db8:1::7")?;
         let holder = super::holder(view, |vpn| view.bindings_around(vpn, ip));
         Ok(ClientSearch::Address(ip, holder))
     })
