@@ -1,4 +1,4 @@
-//! Reads the tables of docs/operate/upgrade.md, so that tests hold the program to what it says.
+//! Reads the tables of docs/reference/format-5.md, so that tests can check them.
 
 use std::fs;
 
@@ -12,7 +12,7 @@ pub(crate) struct Row {
 
 /// Returns the rows below a heading of the third level.
 pub(crate) fn rows(heading: &str) -> Result<Vec<Row>> {
-    let page = fs::read_to_string(tests::pages::root().join("docs/operate/upgrade.md"))?;
+    let page = fs::read_to_string(tests::pages::root().join("docs/reference/format-5.md"))?;
     let below = page.lines().skip_while(|line| line.strip_prefix("### ") != Some(heading)).skip(1);
     let lines = below.take_while(|line| !line.starts_with('#'));
     let rows = lines.filter_map(|line| {
@@ -21,6 +21,6 @@ pub(crate) fn rows(heading: &str) -> Result<Vec<Row>> {
         Some(Row { old: cells.next()?, today: cells.next()? })
     });
     let rows: Vec<Row> = rows.filter(|row| !row.old.is_empty()).collect();
-    ensure!(!rows.is_empty(), "the upgrade page has no table below `{heading}`");
+    ensure!(!rows.is_empty(), "format-5.md has no table below `{heading}`");
     Ok(rows)
 }
