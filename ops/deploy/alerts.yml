@@ -1,11 +1,11 @@
-# Prometheus: rules for Leasehold. Each alert needs somebody; docs/operate/monitoring.md says what to do.
+# Prometheus: rules for Leasehold. Every alert requires action; see docs/operate/monitoring.md.
 #
-# The members are the job `leasehold`, and access concentrators the job `leasehold-relay`. With several
-# clusters, give the targets of each a label `cluster`.
+# Scrape the members as the job `leasehold`, and relay agents as the job `leasehold-relay`. With several
+# clusters, add a `cluster` label to each target.
 groups:
   - name: leasehold-subnets
     rules:
-      # A member that was cut off knows old numbers, so the highest one of all members counts.
+      # An isolated member reports stale values, so use the maximum across all members.
       - record: leasehold:subnet_free_addresses
         expr: |
           sum by (cluster, vpn, subnet) (
@@ -39,7 +39,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "No DHCP server is serving clients, or Prometheus cannot reach any that is"
+          summary: "No DHCP server is serving clients, or Prometheus cannot reach the active servers"
           action: "Start the servers, and run `leasehold status` on each. If they are serving, check the Prometheus targets."
           description: "Clients cannot get or renew leases."
           page: docs/operate/monitoring.md#leaseholdnoserverserving
@@ -50,12 +50,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not responding"
-          action: "Check its log. The other servers serve its clients if the cluster has a quorum."
+          action: "Check the member's log. The other servers serve its clients if the cluster has a quorum."
           description: "The member is down or cannot be scraped. Redundancy is reduced."
           page: docs/operate/monitoring.md#leaseholdmemberdown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
       - alert: LeaseholdMemberMissing
-        # The other members report this one. If a target is down, LeaseholdMemberDown fires instead.
+        # The other members report the missing member. If a target is down, LeaseholdMemberDown fires instead.
         expr: |
           max by (cluster, peer) (leasehold_peer_contact) == 0
             unless on (cluster, peer) label_replace(leasehold_member_info, "peer", "$1", "member", "(.+)")
@@ -64,8 +64,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Member {{ $labels.peer }} is unreachable, and is not a Prometheus target"
-          action: "Find it with `leasehold cluster status`. Start it, or remove it with `leasehold cluster remove`."
-          description: "A missing member still counts towards the quorum, so the cluster tolerates one failure less."
+          action: "Identify the member with `leasehold cluster status`. Start it, or remove it with `leasehold cluster remove`."
+          description: "A missing member still counts toward the quorum size, so the cluster tolerates fewer failures."
           page: docs/operate/monitoring.md#leaseholdmembermissing
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmembermissing
       - alert: LeaseholdMemberDrained
@@ -74,8 +74,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Member {{ $labels.member }} has been drained for more than two hours"
-          action: "When its maintenance is finished, run `leasehold cluster undrain {{ $labels.member }}`."
-          description: "A drained server does not take over if another one fails. A pair has no failover meanwhile."
+          action: "When the maintenance is finished, run `leasehold cluster undrain {{ $labels.member }}`."
+          description: "A drained server does not take over if another one fails. A pair has no failover while one server is drained."
           page: docs/operate/monitoring.md#leaseholdmemberdrained
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdrained
       - alert: LeaseholdNotRedundant
@@ -88,8 +88,8 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Some clients would lose service if one member stopped"
-          action: "`leasehold status` names the member, and `leasehold cluster can-stop NAME` says what to do."
-          description: "All members are running, but a relay agent, an address family or a pool depends on one of them."
+          action: "Run `leasehold status` to identify the member, then `leasehold cluster can-stop NAME` for the next step."
+          description: "All members are running, but a relay agent, an address family or a pool depends on a single member."
           page: docs/operate/monitoring.md#leaseholdnotredundant
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnotredundant
       - alert: LeaseholdNoQuorum
@@ -99,7 +99,7 @@ groups:
         annotations:
           summary: "The cluster has no quorum"
           action: "Restore the missing members or their network. Until then, leases last for at most `cluster.mclt`."
-          description: "Clients get short leases, and configuration changes are refused. Only a pair without a witness can continue like this indefinitely."
+          description: "Clients get short leases, and configuration changes are refused. Only a pair without a witness can serve without a quorum indefinitely."
           page: docs/operate/monitoring.md#leaseholdnoquorum
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoquorum
       - alert: LeaseholdIsolated
@@ -108,7 +108,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is serving without a quorum"
-          action: "Check the network between the members. Its leases are short, and not replicated yet."
+          action: "Check the network between the members. This server's new leases are short, and not replicated yet."
           description: "The server grants short leases that are stored only on its own disk."
           page: docs/operate/monitoring.md#leaseholdisolated
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolated
@@ -119,18 +119,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} will stop serving clients in {{ $value | humanizeDuration }}"
-          action: "Restore its quorum before then."
+          action: "Start or reconnect the other members before this server stops serving."
           description: "Clients that reach only this server are about to lose service."
           page: docs/operate/monitoring.md#leaseholdisolatedserviceends
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdisolatedserviceends
       - alert: LeaseholdPartnerMayServe
         expr: leasehold_partner_may_serve == 1
-        # A restarted server sees such a sign until it has heard its partner.
+        # A restarted server reports this briefly, until it has reconnected to its partner.
         for: 15s
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} started without its partner, which may be serving separately"
-          action: "Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop this one."
+          action: "Run `leasehold status` on both servers. If the partner serves in mode `sole`, stop the server that raised this alert."
           description: "If both servers are running, two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdpartnermayserve
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpartnermayserve
@@ -139,7 +139,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has detected a separate running copy of its cluster"
-          action: "Run `leasehold status` on it, and shut down the side that should not serve."
+          action: "Run `leasehold status` on this member, and shut down the side that should not serve."
           description: "Both clusters allocate from the same pools, so two clients may get the same address."
           page: docs/operate/monitoring.md#leaseholdsecondcluster
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsecondcluster
@@ -149,7 +149,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has granted {{ $value }} leases that are not replicated"
-          action: "Reconnect it to the other members, and do not delete its data directory."
+          action: "Reconnect the server to the other members, and do not delete its data directory."
           description: "These leases are lost if the disk of this server fails."
           page: docs/operate/monitoring.md#leaseholdjournalgrows
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdjournalgrows
@@ -159,7 +159,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not serving clients: {{ $labels.reason }}"
-          action: "`leasehold cluster status` on it says what to do."
+          action: "Run `leasehold cluster status` on this member for the cause and the next step."
           description: "The member answers no DHCP requests. Any other servers take over its clients."
           page: docs/operate/monitoring.md#leaseholdsilent
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdsilent
@@ -177,7 +177,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has quarantined damaged files"
-          action: "Read the errors in its log, and check the disk. Then empty `damaged` in its data directory."
+          action: "Check the member's log and disk. Then delete the contents of `damaged` in its data directory."
           description: "The member has quarantined corrupt files. Its disk or memory may be failing."
           page: docs/operate/monitoring.md#leaseholdfilesdamaged
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfilesdamaged
@@ -214,7 +214,7 @@ groups:
           page: docs/operate/monitoring.md#leaseholddisknearlyfull
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddisknearlyfull
       - alert: LeaseholdNoContact
-        # A member whose disk has failed leaves the others. Another alert says so.
+        # A member whose disk has failed disconnects from the others. LeaseholdDiskFailed covers that case.
         expr: |
           leasehold_peer_contact == 0
             unless on (instance) leasehold_silent{reason="disk failed"} == 1
@@ -225,7 +225,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} and member {{ $labels.peer }} are both running, but cannot reach each other"
-          action: "Check the network and the firewall between the two: TCP port 6747."
+          action: "Check the network and the firewall between the two members (TCP port 6747)."
           description: "The cluster is partitioned, and may not survive another failure."
           page: docs/operate/monitoring.md#leaseholdnocontact
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnocontact
@@ -235,7 +235,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Only one of {{ $labels.instance }} and member {{ $labels.peer }} can connect to the other"
-          action: "`leasehold cluster status` says which one cannot. Check `peer.advertise` and the firewall."
+          action: "Run `leasehold cluster status` to see which direction fails. Check `peer.advertise` and the firewall."
           description: "Clients are served, but the next leader election may fail."
           page: docs/operate/monitoring.md#leaseholdonewaycontact
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdonewaycontact
@@ -245,7 +245,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The round-trip time between two members is {{ $value | humanizeDuration }}"
-          action: "`leasehold cluster status` shows which. A cluster supports at most 200 ms."
+          action: "Run `leasehold cluster status` to identify the members. A cluster supports a round-trip time of at most 200 ms."
           description: "Replies to clients are slow, and a failover may not succeed."
           page: docs/operate/monitoring.md#leaseholdmemberfaraway
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
@@ -255,7 +255,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Large messages from member {{ $labels.peer }} reach {{ $labels.instance }} too slowly"
-          action: "`leasehold cluster status` there shows the rate. A cluster needs at least 1 Mbit/s."
+          action: "Run `leasehold cluster status` on the receiving member to see the transfer rate. A cluster needs at least 1 Mbit/s."
           description: "Snapshots and large configuration changes delay replication."
           page: docs/operate/monitoring.md#leaseholdlinkslow
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
@@ -265,7 +265,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clocks of two members are {{ $value | humanizeDuration }} apart"
-          action: "`leasehold cluster status` says which. Check time synchronization there."
+          action: "Run `leasehold cluster status` to identify the members, and check their time synchronization."
           description: "Leases are not affected, but timestamps in logs and in the lease history are unreliable."
           page: docs/operate/monitoring.md#leaseholdclockskew
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclockskew
@@ -274,7 +274,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          action: "Replace the file that `leasehold cluster status` names, and run `systemctl reload leasehold`."
+          action: "Replace the certificate file shown by `leasehold cluster status`, and run `systemctl reload leasehold`."
           description: "API clients or leasequery requestors will reject the certificate once it expires."
           page: docs/operate/monitoring.md#leaseholdcertificateends
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdcertificateends
@@ -299,7 +299,7 @@ groups:
             {{- if eq $i 0 }}: {{ else if lt $i 10 }}, {{ else if eq $i 10 }} and more{{ end }}
             {{- if lt $i 10 }}{{ $full.Labels.subnet }}{{ with $full.Labels.vpn }} in VPN {{ . }}{{ end }}{{ end }}
             {{- end }}
-          action: "`leasehold why` names the clients. Add a pool to their subnet."
+          action: "Run `leasehold why` to list the affected clients, and add a pool to their subnet."
           description: "New DHCPv4 clients in these subnets get no lease. Existing leases are renewed."
           page: docs/operate/monitoring.md#leaseholdnoaddress
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress
@@ -309,7 +309,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Not all clients are served ({{ $labels.kind }})"
-          action: "`leasehold status` names the cause and what to do."
+          action: "Run `leasehold status` for the cause and the next step."
           description: "Some clients get no lease, for a reason other than the configured policy."
           page: docs/operate/monitoring.md#leaseholdclientsunserved
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
@@ -319,9 +319,9 @@ groups:
             or increase(leasehold_dhcp6_default_limit_refusals_total[15m])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The default of {{ $labels.key }} leaves clients without an address"
-          action: "The event `default_limit_reached` names the line. Set the key if its clients are legitimate."
-          description: "A line or MAC address has reached a default lease limit, and gets no further leases."
+          summary: "The default limit for {{ $labels.key }} leaves clients without an address"
+          action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
+          description: "A subscriber line or MAC address has reached a default lease limit, and gets no further leases."
           page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
       - alert: LeaseholdLeaseConflict
@@ -329,7 +329,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Two clients have the same address"
-          action: "`leasehold lease conflicts` lists both. Release the wrong lease, or restart one client."
+          action: "Run `leasehold lease conflicts` to list both clients. Release the wrong lease, or restart one client."
           description: "Both clients may have connectivity problems until one gets another address."
           page: docs/operate/monitoring.md#leaseholdleaseconflict
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdleaseconflict
@@ -339,7 +339,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is not serving clients on {{ $labels.interface }}"
-          action: "The event `interface_not_serving` in its log says why."
+          action: "See the `interface_not_serving` event in the server's log for the cause."
           description: "Directly attached clients on this interface depend on the other servers."
           page: docs/operate/monitoring.md#leaseholdlinknotserved
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinknotserved
@@ -349,7 +349,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The webhook at {{ $labels.host }} is not accepting events"
-          action: "The event `hook_failed` in the log of the leader says why. Nothing is lost; the events are queued."
+          action: "See the `hook_failed` event in the leader's log for the cause. Nothing is lost; the events are queued."
           description: "The receiver is missing lease events. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholdwebhookfails
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdwebhookfails
@@ -366,7 +366,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Dynamic DNS updates are failing: {{ $labels.result }}"
-          action: "`leasehold dns list` shows the names, and the log of the leader says why."
+          action: "Run `leasehold dns list` to see the affected names, and check the leader's log for the cause."
           description: "DNS records of clients are missing or outdated. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholddnsupdatesfail
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddnsupdatesfail
@@ -375,7 +375,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is rejecting admin API requests"
-          action: "The event `admin_refused` names the sender. Give it a token, or close the port to it."
+          action: "Find the caller in the `admin_refused` log event. Issue it a token, or block it in the firewall."
           description: "A caller has no valid token. It may be misconfigured, or guessing tokens."
           page: docs/operate/monitoring.md#leaseholdadmincallsrefused
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdadmincallsrefused
@@ -419,7 +419,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "DHCPv6 clients get no lease because their pools are full ({{ $labels.reason }})"
-          action: "`leasehold status` names the pools and a client. Add a pool."
+          action: "Run `leasehold status` to identify the exhausted pools, and add a pool."
           description: "New DHCPv6 clients get no address or prefix. Existing leases are renewed."
           page: docs/operate/monitoring.md#leaseholdnoipv6lease
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoipv6lease
@@ -428,8 +428,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not serve an address family of the configuration"
-          action: "Add `[dhcp]` or `[dhcp6]` to its member.toml, as `leasehold status` says."
+          summary: "{{ $labels.instance }} does not serve one of the configured address families"
+          action: "Add `[dhcp]` or `[dhcp6]` to the server's member.toml; `leasehold status` shows which section is missing."
           description: "This server cannot take over the clients of that address family."
           page: docs/operate/monitoring.md#leaseholdfamilymissing
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
@@ -439,13 +439,13 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "IPv6 leases are often moving between DUIDs"
-          action: "Check that one device is behind each identity of `identify_by`."
-          description: "Several devices may share one identity, and so one address or prefix."
+          summary: "IPv6 leases are moving frequently between DUIDs"
+          action: "Check that the identifier selected by `identify_by` is unique to each device."
+          description: "Several devices may share an identifier, and therefore the same address or prefix."
           page: docs/operate/monitoring.md#leaseholdduidschange
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
-  # A week of finer values would be too much for Prometheus with thousands of subnets.
+  # Hourly samples keep a one-week query affordable with thousands of subnets.
   - name: leasehold-forecast
     interval: 1h
     rules:
@@ -464,7 +464,7 @@ groups:
         annotations:
           summary: "{{ with $labels.pool }}Prefix pool {{ . }}{{ else }}Subnet {{ $labels.subnet }}{{ end }}{{ with $labels.vpn }} in VPN {{ . }}{{ end }} will be full within a week"
           action: "Add a pool to the subnet, or shorten the lease times."
-          description: "The forecast extends the usage trend of the last seven days."
+          description: "The forecast extrapolates the usage trend of the last seven days."
           page: docs/operate/monitoring.md#leaseholdpoolfillsup
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdpoolfillsup
 
@@ -475,9 +475,9 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The access concentrator {{ $labels.instance }} is not responding"
-          action: "Check its log. Its subscribers stay online, but new clients get no address."
-          description: "New subscribers behind this concentrator get no address, and leases may not be renewed."
+          summary: "The relay agent {{ $labels.instance }} is not responding"
+          action: "Check the relay agent's log. Existing subscribers stay online, but new clients get no address."
+          description: "New subscribers behind this relay agent get no address, and leases may not be renewed."
           page: docs/operate/monitoring.md#leaseholdrelaydown
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelaydown
       - alert: LeaseholdRelayOpen
@@ -486,7 +486,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is not filtering: all packets pass"
-          action: "The events `guard_opened` and `guard_refused` in its log say why."
+          action: "See the `guard_opened` and `guard_refused` events in the relay agent's log for the cause."
           description: "Source address validation is off, so subscribers can spoof addresses."
           page: docs/operate/monitoring.md#leaseholdrelayopen
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelayopen
@@ -497,6 +497,6 @@ groups:
         annotations:
           summary: "DHCP server {{ $labels.server }} is not responding to {{ $labels.instance }}"
           action: "Check that server and the route to it."
-          description: "Subscribers behind this concentrator depend on the other DHCP servers."
+          description: "Subscribers behind this relay agent depend on the other DHCP servers."
           page: docs/operate/monitoring.md#leaseholdrelayserversilent
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdrelayserversilent

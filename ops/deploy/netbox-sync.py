@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Makes the subnets and hosts with a label equal to the objects with a tag in NetBox.
+"""Synchronizes labeled Leasehold subnets and hosts with tagged NetBox objects.
 
-The secrets come from the environment: NETBOX_TOKEN and LEASEHOLD_TOKEN.
+API tokens are read from the environment variables NETBOX_TOKEN and LEASEHOLD_TOKEN.
 docs/operate/netbox.md describes what is copied.
 """
 
@@ -77,7 +77,7 @@ def read_subnets(netbox: Service, tag: str, router_tag: str, present: list[Json]
     subnets = {}
     for prefix in netbox.objects("ipam/prefixes", tag=tag, family=4, status="active"):
         if prefix["prefix"] in subnets:
-            sys.exit(f"{prefix['prefix']} has the tag {tag} twice; remove it from one of them")
+            sys.exit(f"{prefix['prefix']} exists twice with the tag {tag}; untag one of them")
         subnet = known.get(prefix["prefix"], {"prefix": prefix["prefix"]})
         subnet.update(name=prefix["description"].strip() or None, vlan=(prefix["vlan"] or {}).get("vid"), pools=[])
         subnet.setdefault("options", {}).pop("routers", None)
@@ -89,7 +89,7 @@ def read_subnets(netbox: Service, tag: str, router_tag: str, present: list[Json]
     for found in netbox.objects("ipam/ip-ranges", tag=tag, family=4, status="active"):
         pool = f"{ip(found['start_address'])}-{ip(found['end_address'])}"
         if not (home := subnet_of(found["start_address"])):
-            print(f"warning: the range {pool} is in no prefix with the tag", file=sys.stderr)
+            print(f"warning: the range {pool} is not inside a tagged prefix", file=sys.stderr)
         elif all(own["range"] != pool for own in home.get("pool", [])):
             home["pools"].append(pool)
     for router in netbox.objects("ipam/ip-addresses", tag=router_tag, family=4):
@@ -113,7 +113,7 @@ def read_hosts(netbox: Service, tag: str, subnets: dict[str, Json]) -> list[Json
         mac = macs.get((found["assigned_object_type"], found["assigned_object_id"]))
         prefix = next((prefix for prefix in around(address) if prefix in subnets), None)
         if not mac or not prefix:
-            lacks = "a prefix with the tag" if mac else "an interface with a MAC address"
+            lacks = "a tagged prefix" if mac else "an interface with a MAC address"
             print(f"warning: {address} is left out: it needs {lacks}", file=sys.stderr)
             continue
         hosts.append({
@@ -138,7 +138,7 @@ def report(kind: str, outcome: Json) -> None:
 
 def secret(name: str) -> str:
     """Returns a secret of the environment."""
-    return os.environ.get(name, "").strip() or sys.exit(f"set {name} to the secret of a token")
+    return os.environ.get(name, "").strip() or sys.exit(f"set {name} to an API token")
 
 
 def main() -> None:
@@ -146,11 +146,16 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("netbox", help="the URL of NetBox")
     parser.add_argument("--admin", default="http://127.0.0.1:6780", help="the URL of a member")
-    parser.add_argument("--ca", help="the certificate of the cluster's authority")
-    parser.add_argument("--tag", default="dhcp", help="the tag of prefixes, IP ranges and IP addresses")
-    parser.add_argument("--router-tag", default="gateway", help="the tag of the addresses of routers")
-    parser.add_argument("--label", default="netbox", help="the label in Leasehold")
-    parser.add_argument("--max-leases-ended", type=int, default=0, help="for subnets, and again for hosts")
+    parser.add_argument("--ca", help="the cluster's CA certificate")
+    parser.add_argument("--tag", default="dhcp", help="the tag that marks NetBox objects to synchronize")
+    parser.add_argument("--router-tag", default="gateway", help="the tag that marks router addresses")
+    parser.add_argument("--label", default="netbox", help="the label for synchronized subnets and hosts")
+    parser.add_argument(
+        "--max-leases-ended",
+        type=int,
+        default=0,
+        help="how many active leases the changes may end, counted separately for subnets and hosts",
+    )
     parser.add_argument("--dry-run", action="store_true", help="only show what would change")
     given = parser.parse_args()
     token = secret("NETBOX_TOKEN")

@@ -35,7 +35,7 @@ licences() {
   echo "The text of Apache-2.0 is in /usr/share/common-licenses/Apache-2.0."
   [ "$1" != ops ] || echo "It contains libstdc++, under the GCC Runtime Library Exception 3.1 to /usr/share/common-licenses/GPL-3."
   echo
-  echo "The program contains these libraries. A licence text that several have stands once."
+  echo "The program contains these libraries. License texts shared by several libraries appear only once."
   cargo tree --locked --package "$1" --edges normal --prefix none --no-dedupe \
     --format '{p}|{l}' | grep -v ' (/' | sed 's/ (.*)|/|/; s/ v\([^|]*\)|/|\1|/' | sort -u |
     while IFS='|' read -r name version licence; do
@@ -72,7 +72,7 @@ check_libraries() {
     echo "package.sh: $1 needs libstdc++.so; install libstdc++.a, and build it again" >&2
     exit 1
   elif dpkg --compare-versions "${newest#GLIBC_}" gt $GLIBC_MAX; then
-    echo "package.sh: $1 needs $newest, and may need at most $GLIBC_MAX; build it on Debian 12" >&2
+    echo "package.sh: $1 needs $newest, but the newest allowed version is $GLIBC_MAX; build it on Debian 12" >&2
     exit 1
   fi
 }
@@ -163,12 +163,12 @@ CONTROL
 }
 
 package leasehold ops "Description: highly available DHCPv4 and DHCPv6 server
- Two or more servers share leases, so that clients notice nothing if one of
+ Two or more servers replicate leases, so that service continues if one of
  them fails.
  \`leasehold setup\` makes this machine a DHCP server for one of its links."
-package leasehold-relay server-relay "Description: access concentrator for DHCP
- Relays DHCP messages to any server, and lets only the packets of clients with
- a lease pass."
+package leasehold-relay server-relay "Description: DHCP relay agent with IP source guard
+ Relays DHCP messages to any server, and permits traffic only from clients with
+ a lease."
 
 # The image: the program with the libraries that it loads, and nothing else.
 root=$work/image

@@ -25,8 +25,8 @@ pub enum StorageError {
     },
     /// The database has the layout of a version that this program does not read.
     #[error(
-        "the {database} database in {} has layout {}, and the newest that this program opens is \
-         {expected}: run the release that wrote it",
+        "the {database} database in {} has layout {}, but this release supports only layouts up \
+         to {expected}: run the release that wrote it",
         path.display(),
         found.iter().fold(0_u64, |number, octet| number << 8 | u64::from(*octet))
     )]
@@ -70,8 +70,8 @@ pub enum StorageError {
     },
     /// `ledger-current` names no ledger, and several directories have one.
     #[error(
-        "{} is damaged, and there are several lease databases: {}. Nothing was deleted. Write the \
-         number of the most recently modified one into that file, and restart",
+        "{} is damaged, and there are several lease databases: {}. Nothing was deleted. Write \
+         the number of the most recently modified database into that file, and restart",
         path.display(),
         generations.iter().map(|number| format!("ledger-{number}")).collect::<Vec<_>>().join(", ")
     )]
@@ -83,8 +83,8 @@ pub enum StorageError {
     },
     /// Data on disk, or from another member, has a version that this program does not read.
     #[error(
-        "{what} is written in version {found}, and this program reads versions {oldest} to {newest}: run the release that wrote it, \
-         or a later one"
+        "{what} uses format version {found}, but this release reads only versions {oldest} to \
+         {newest}: run the release that wrote it, or a later one"
     )]
     ForeignEncoding {
         /// Name of the data.
@@ -98,8 +98,8 @@ pub enum StorageError {
     },
     /// Data has a field or a variant that this program does not know in the version of the data.
     #[error(
-        "{what} has number {number} of {of}, which this program does not know: run the release \
-         that wrote it, or a later one"
+        "{what} contains field or variant {number} of {of}, which this release does not support: \
+         run the release that wrote it, or a later one"
     )]
     Unknown {
         /// Name of the data.
@@ -110,13 +110,13 @@ pub enum StorageError {
         number: u32,
     },
     /// A log entry does not follow the one before it, or is missing.
-    #[error("the log has no place for, or does not hold, entry {index}")]
+    #[error("log entry {index} is missing or out of sequence")]
     LogGap {
         /// Index of the entry.
         index: u64,
     },
     /// The number of a journal record is 0 or does not follow the number before it.
-    #[error("the journal has no place for, or does not hold, record {number}")]
+    #[error("journal record {number} is missing or out of sequence")]
     JournalGap {
         /// Number of the record.
         number: u64,

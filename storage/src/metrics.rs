@@ -6,11 +6,10 @@ use std::time::Duration;
 pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_log_fsync_total", "Times the log was synced to disk"),
     ("leasehold_log_fsync_seconds", "Duration of one sync of the log"),
-    ("leasehold_log_fsync_group_size", "Operations that became durable with one sync of the log"),
+    ("leasehold_log_fsync_group_size", "Operations written per disk sync of the log"),
     (
         "leasehold_log_unreadable_entries_total",
-        "Committed entries that no member can decode, and that were skipped. A member sent \
-         invalid data",
+        "Committed log entries that were skipped because a member sent data that cannot be decoded",
     ),
 ];
 

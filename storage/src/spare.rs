@@ -61,7 +61,7 @@ pub fn read(file: &Path, is_newer: impl FnOnce(&str, &str) -> bool) -> io::Resul
     };
     let cause = match text {
         Some(Ok(text)) if text == spare || is_newer(&text, &spare) => return Ok(Some(text)),
-        Some(_) => "it differs from its spare",
+        Some(_) => "the file differs from its .spare copy",
         None => "it is missing",
     };
     set_aside(file, cause)?;

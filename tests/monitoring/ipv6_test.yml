@@ -50,7 +50,7 @@ tests:
           - exp_labels: { severity: critical, reason: no_prefix }
             exp_annotations:
               summary: DHCPv6 clients get no lease because their pools are full (no_prefix)
-              action: "`leasehold status` names the pools and a client. Add a pool."
+              action: "Run `leasehold status` to identify the exhausted pools, and add a pool."
               description: "New DHCPv6 clients get no address or prefix. Existing leases are renewed."
               page: docs/operate/monitoring.md#leaseholdnoipv6lease
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoipv6lease
@@ -68,8 +68,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a, kind: missing_family }
             exp_annotations:
-              summary: a does not serve an address family of the configuration
-              action: "Add `[dhcp]` or `[dhcp6]` to its member.toml, as `leasehold status` says."
+              summary: a does not serve one of the configured address families
+              action: "Add `[dhcp]` or `[dhcp6]` to the server's member.toml; `leasehold status` shows which section is missing."
               description: "This server cannot take over the clients of that address family."
               page: docs/operate/monitoring.md#leaseholdfamilymissing
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdfamilymissing
@@ -87,9 +87,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: shared }
             exp_annotations:
-              summary: IPv6 leases are often moving between DUIDs
-              action: "Check that one device is behind each identity of `identify_by`."
-              description: "Several devices may share one identity, and so one address or prefix."
+              summary: IPv6 leases are moving frequently between DUIDs
+              action: "Check that the identifier selected by `identify_by` is unique to each device."
+              description: "Several devices may share an identifier, and therefore the same address or prefix."
               page: docs/operate/monitoring.md#leaseholdduidschange
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdduidschange
 
@@ -107,7 +107,7 @@ tests:
           - exp_labels: { severity: warning, instance: a, interface: eth1 }
             exp_annotations:
               summary: a is not serving clients on eth1
-              action: "The event `interface_not_serving` in its log says why."
+              action: "See the `interface_not_serving` event in the server's log for the cause."
               description: "Directly attached clients on this interface depend on the other servers."
               page: docs/operate/monitoring.md#leaseholdlinknotserved
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinknotserved
@@ -125,8 +125,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, key: prefixes_per_line }
             exp_annotations:
-              summary: The default of prefixes_per_line leaves clients without an address
-              action: "The event `default_limit_reached` names the line. Set the key if its clients are legitimate."
-              description: "A line or MAC address has reached a default lease limit, and gets no further leases."
+              summary: The default limit for prefixes_per_line leaves clients without an address
+              action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
+              description: "A subscriber line or MAC address has reached a default lease limit, and gets no further leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses

@@ -24,7 +24,7 @@ tests:
           - exp_labels: { severity: warning, cluster: far }
             exp_annotations:
               summary: The round-trip time between two members is 300ms
-              action: "`leasehold cluster status` shows which. A cluster supports at most 200 ms."
+              action: "Run `leasehold cluster status` to identify the members. A cluster supports a round-trip time of at most 200 ms."
               description: "Replies to clients are slow, and a failover may not succeed."
               page: docs/operate/monitoring.md#leaseholdmemberfaraway
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberfaraway
@@ -43,7 +43,7 @@ tests:
           - exp_labels: { severity: warning, instance: a, peer: "2" }
             exp_annotations:
               summary: Large messages from member 2 reach a too slowly
-              action: "`leasehold cluster status` there shows the rate. A cluster needs at least 1 Mbit/s."
+              action: "Run `leasehold cluster status` on the receiving member to see the transfer rate. A cluster needs at least 1 Mbit/s."
               description: "Snapshots and large configuration changes delay replication."
               page: docs/operate/monitoring.md#leaseholdlinkslow
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdlinkslow
@@ -69,7 +69,7 @@ tests:
           - exp_labels: { severity: warning, job: leasehold, instance: a }
             exp_annotations:
               summary: a does not answer
-              action: Check its log. The other servers serve its clients if the cluster has a quorum.
+              action: Check the member's log. The other servers serve its clients if the cluster has a quorum.
               description: "The member is down or cannot be scraped. Redundancy is reduced."
               page: docs/operate/monitoring.md#leaseholdmemberdown
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdmemberdown
@@ -97,7 +97,7 @@ tests:
           - exp_labels: { severity: warning, result: no_zone }
             exp_annotations:
               summary: "Dynamic DNS updates are failing: no_zone"
-              action: "`leasehold dns list` shows the names, and the log of the leader says why."
+              action: "Run `leasehold dns list` to see the affected names, and check the leader's log for the cause."
               description: "DNS records of clients are missing or outdated. DHCP service is not affected."
               page: docs/operate/monitoring.md#leaseholddnsupdatesfail
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddnsupdatesfail
@@ -117,7 +117,7 @@ tests:
           - exp_labels: { severity: critical, cluster: c, kind: unseen_leases }
             exp_annotations:
               summary: Not all clients are served (unseen_leases)
-              action: "`leasehold status` names the cause and what to do."
+              action: "Run `leasehold status` for the cause and the next step."
               description: "Some clients get no lease, for a reason other than the configured policy."
               page: docs/operate/monitoring.md#leaseholdclientsunserved
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdclientsunserved
@@ -135,9 +135,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, cluster: c, key: addresses_per_circuit_id }
             exp_annotations:
-              summary: The default of addresses_per_circuit_id leaves clients without an address
-              action: "The event `default_limit_reached` names the line. Set the key if its clients are legitimate."
-              description: "A line or MAC address has reached a default lease limit, and gets no further leases."
+              summary: The default limit for addresses_per_circuit_id leaves clients without an address
+              action: "Find the subscriber line in the `default_limit_reached` log event. If its clients are legitimate, raise the limit."
+              description: "A subscriber line or MAC address has reached a default lease limit, and gets no further leases."
               page: docs/operate/monitoring.md#leaseholddefaultlimitrefuses
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddefaultlimitrefuses
 
@@ -173,7 +173,7 @@ tests:
           - exp_labels: { severity: critical, cluster: a }
             exp_annotations:
               summary: "Clients get no address because their pools are full: 10.1.0.0/24, 10.2.0.0/24 in VPN blue"
-              action: "`leasehold why` names the clients. Add a pool to their subnet."
+              action: "Run `leasehold why` to list the affected clients, and add a pool to their subnet."
               description: "New DHCPv4 clients in these subnets get no lease. Existing leases are renewed."
               page: docs/operate/monitoring.md#leaseholdnoaddress
               runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdnoaddress

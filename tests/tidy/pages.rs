@@ -167,8 +167,9 @@ fn rest_of_call(tokens: &[Token]) -> (String, Vec<String>) {
 #[test]
 fn every_metric_has_a_meaning_and_the_page_is_current() {
     let mut page = String::from(
-        "What Prometheus reads at `/metrics`. [The admin port](../operate/admin-port.md) says how.\n\
-         Both programs also have the usual `process_*` metrics.\n\n\
+        "These Prometheus metrics are served at `/metrics` on the [admin port](../operate/admin-port.md), \
+         or on the relay agent's metrics port.\n\
+         Both `leasehold` and `leasehold-relay` also export the standard `process_*` metrics.\n\n\
          | name | kind | labels | meaning | crate |\n| --- | --- | --- | --- | --- |\n",
     );
     let mut silent = Vec::new();
@@ -287,8 +288,8 @@ pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<St
 #[test]
 fn the_page_of_constants_is_current() {
     let mut page = String::from(
-        "The sizes and timeouts in the `limits.rs` of each crate. [Limits](../reference/limits.md) has \
-         those that operators meet.\n\n",
+        "The sizes and timeouts in the `limits.rs` of each crate. [Limits](../reference/limits.md) lists \
+         the limits that affect operators.\n\n",
     );
     for (home, path, tokens) in program() {
         if !path.ends_with("/limits.rs") {
@@ -389,8 +390,8 @@ fn formats(family: &str) -> Vec<(String, String)> {
 #[test]
 fn the_page_of_options_is_current() {
     let page = format!(
-        "The names of DHCP options for `options` and `options6` in network.toml, for classes, and for leasequeries. \
-         [Configuration](configuration.md#options) says how to write them.\n\n## DHCPv4\n\n{}\n## DHCPv6\n\n{}",
+        "Use these option names in `options` and `options6` in network.toml, in class expressions, and in leasequeries. \
+         [Configuration](configuration.md#options) describes the syntax.\n\n## DHCPv4\n\n{}\n## DHCPv6\n\n{}",
         tables_of_options("v4", 140, 30),
         tables_of_options("v6", 70, 20),
     );
@@ -404,7 +405,7 @@ fn tables_of_options(family: &str, options_min: usize, formats_min: usize) -> St
     for (code, name, format, source) in &options {
         page += &format!("| {code} | `{name}` | {} | {source} |\n", words(format));
     }
-    page += "\nThe value of an option in network.toml, one text or number each, or a list where there are several:\n\n";
+    page += "\nIn network.toml, an option's value is a string, a number or a list, depending on its format:\n\n";
     page += "| format | value |\n| --- | --- |\n";
     let formats = formats(family);
     for (name, doc) in &formats {
@@ -494,22 +495,22 @@ fn every_event_has_a_text_for_the_operator_and_the_page_is_current() {
     let gone: Vec<&String> = texts.keys().filter(|name| !events.contains_key(*name)).collect();
     assert!(gone.is_empty(), "nobody writes {gone:?}, which events.rs explains");
     let mut page = String::from(
-        "What the programs write to their logs, with what to do. Search for `event=` and the name. \
-         Events of leases are [another matter](../operate/events.md).\n\n\
+        "This page explains each log event. To find an event in the log, search for `event=NAME`. \
+         The lease event stream is [documented separately](../operate/events.md).\n\n\
          | event | level | meaning | crate |\n| --- | --- | --- | --- |\n",
     );
     for (name, event) in events.iter().filter(|(_, event)| told(event)) {
         let homes = event.homes.iter().cloned().collect::<Vec<_>>().join(" ");
         page += &format!("| `{name}` | {} | {} | {homes} |\n", event.level, texts[name]);
     }
-    current("reference/events", "Events in the log", &page);
+    current("reference/events", "Log events", &page);
 }
 
 /// Writes the page if that is asked for, and compares it.
 pub(crate) fn current(name: &str, title: &str, body: &str) {
     let page = format!(
-        "# {title}\n\n{}\n\nThis page is made from the source. A test fails when it is stale; \
-         [Tests](../develop/tests.md#pages-that-are-generated) says how to write it again.\n",
+        "# {title}\n\n{}\n\nThis page is generated from the source code. \
+         [Tests](../develop/tests.md#pages-that-are-generated) explains how to regenerate it.\n",
         body.trim_end()
     );
     let path = root().join("docs").join(format!("{name}.md"));

@@ -64,7 +64,7 @@ fn read_members(list: &ConfigValue<'_>, own: Option<(&str, Role)>) -> Option<Vec
     let members: Vec<ListedMember> = members.into_iter().collect::<Option<_>>()?;
     for (position, ListedMember { name, address, .. }) in members.iter().enumerate() {
         if members[..position].iter().any(|it| it.name == *name || it.address == *address) {
-            list.fail(format!("the name or the address of {name} is listed twice"));
+            list.fail(format!("the name or address of {name} is listed twice"));
         }
     }
     if members.len() < 2 || members.iter().all(|member| member.role == Role::Witness) {

@@ -411,8 +411,8 @@ fn read_dhcp6(item: &ConfigValue<'_>) -> Option<Dhcp6Config> {
         .any(|(key, list)| ["listen", "interfaces"].contains(key) && !list.items().is_empty());
     if !has_source {
         item.fail(
-            "has nothing to listen on; set listen = [\"[2001:db8::1]:547\"] for relay agents, or \
-             interfaces = [\"eth1\"] for direct clients",
+            "has no address or interface to listen on; set listen = [\"[2001:db8::1]:547\"] for \
+             relay agents, or interfaces = [\"eth1\"] for direct clients",
         );
     }
     let listen = section.take("listen").map(|item| sockets(&item, dhcp6_socket));
@@ -477,7 +477,7 @@ fn dhcp_socket(text: &str) -> Result<SocketAddrV4, String> {
     let socket = value::socket_v4(text)?;
     match socket.port() {
         BOOTP_PORT_CLIENT => {
-            Err(format!("`{text}` has the client port; servers listen on port 67"))
+            Err(format!("`{text}` uses the client port; servers listen on port 67"))
         }
         _ => Ok(socket),
     }
@@ -488,9 +488,9 @@ fn dhcp6_socket(text: &str) -> Result<SocketAddrV6, String> {
         format!("`{text}` is not an IPv6 address with a port; for example, \"[2001:db8::1]:547\"")
     })?;
     match socket.port() {
-        546 => Err(format!("`{text}` has the client port; servers listen on port 547")),
+        546 => Err(format!("`{text}` uses the client port; servers listen on port 547")),
         _ if socket.ip().is_unicast_link_local() && socket.scope_id() == 0 => {
-            Err(format!("`{text}` is link-local; name its interface in `interfaces`"))
+            Err(format!("`{text}` is link-local; list its interface in `interfaces`"))
         }
         _ => Ok(socket),
     }

@@ -140,7 +140,7 @@ fn a_bad_network_is_refused_with_line_key_and_reason() {
         "[cluster]\nauto_partner_down = { after = \"59s\" }",
         &[
             "n.toml:2: cluster.auto_partner_down.member: missing; specify the id of the member that may declare partner-down automatically",
-            "n.toml:2: cluster.auto_partner_down.after: is too short to tell a restart of the partner from a failure; use at least \"1m\"",
+            "n.toml:2: cluster.auto_partner_down.after: is too short to distinguish a restart of the partner from a failure; use at least \"1m\"",
         ],
     );
     check("[cluster]\nmclt = 3600", &["n.toml:2: cluster.mclt: must be a quoted string"]);
@@ -361,7 +361,7 @@ fn a_server_never_listens_where_clients_do() {
     let text = MEMBER.replacen("192.0.2.1:67", "192.0.2.1:68", 1);
     let error = member("m.toml", &text).expect_err("the port of clients");
     let expected =
-        "m.toml:9: dhcp.listen[0]: `192.0.2.1:68` has the client port; servers listen on port 67";
+        "m.toml:9: dhcp.listen[0]: `192.0.2.1:68` uses the client port; servers listen on port 67";
     assert_eq!(lines(error), [expected]);
 }
 

@@ -2,7 +2,7 @@
 # Usage: ansible-playbook --inventory inventory.yml leasehold.yml
 # See docs/operate/bootstrap.md.
 
-- name: Write the files, and start the members that do not run
+- name: Write the files, and start the members that are not running
   hosts: leasehold
   become: true
   gather_facts: false
@@ -17,7 +17,7 @@
       {{ (inventory_dir ~ '/cluster-created') is not exists
          and ansible_play_hosts | map('extract', hostvars, ['locked', 'rc']) | select('eq', 0) | list | length == 0 }}
   tasks:
-    - name: Check whether the member runs
+    - name: Check whether the member is running
       ansible.builtin.command: systemctl is-active leasehold
       register: active
       changed_when: false
@@ -37,7 +37,7 @@
         dest: /var/cache/leasehold.deb
         mode: "0644"
 
-    - name: Install the package where no member runs
+    - name: Install the package where no member is running
       ansible.builtin.apt:
         deb: /var/cache/leasehold.deb
       when: active.rc != 0
@@ -71,7 +71,7 @@
       when: inventory_hostname in witnesses
       notify: Request a restart
 
-    - name: Copy the first configuration of the network
+    - name: Copy the initial network configuration
       ansible.builtin.copy:
         src: "{{ leasehold_network }}"
         dest: /etc/leasehold/network.toml
@@ -89,7 +89,7 @@
         mode: "0644"
       notify: Request a restart
 
-    - name: Record the requests before anything can fail
+    - name: Record pending restart requests before anything can fail
       ansible.builtin.meta: flush_handlers
 
     - name: Start the member
@@ -116,7 +116,7 @@
       vars:
         may_create: false
 
-    - name: Remember that on the controller, in case all members are lost
+    - name: Record the cluster's creation on the controller, in case all members are lost
       ansible.builtin.copy:
         content: "The cluster exists. Keep this file with the inventory.\n"
         dest: "{{ inventory_dir }}/cluster-created"
@@ -178,7 +178,7 @@
           delay: 2
           changed_when: false
 
-        - name: Clear the request
+        - name: Clear the restart request
           ansible.builtin.file:
             path: /run/leasehold-restart-needed
             state: absent

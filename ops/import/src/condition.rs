@@ -236,11 +236,11 @@ impl Condition {
         let mut text = String::new();
         let (depth, questions) = self.size();
         if depth > EXPRESSION_DEPTH_MAX || questions > EXPRESSION_QUESTIONS_MAX {
-            return Err("It is too large for one expression.".to_owned());
+            return Err("The condition is too large for one expression.".to_owned());
         }
         self.write(&mut text, false)?;
         match text.len() > EXPRESSION_LEN_MAX {
-            true => Err("It is too long for one expression.".to_owned()),
+            true => Err("The condition is too long for one expression.".to_owned()),
             false => Ok(text),
         }
     }
@@ -358,10 +358,12 @@ impl Part {
                 value.map(|number| number.to_string()).ok_or_else(too_large)
             }
             (Kind::Address, Ok(octets)) if is_whole => Ok(Ipv4Addr::from(octets).to_string()),
-            (Kind::Address, Err(_)) if is_whole => Err("An address has four octets.".to_owned()),
+            (Kind::Address, Err(_)) if is_whole => {
+                Err("An IPv4 address must be four octets long.".to_owned())
+            }
             (Kind::Address6, _) if is_whole => <[u8; 16]>::try_from(value)
                 .map(|octets| Ipv6Addr::from(octets).to_string())
-                .map_err(|_| "An IPv6 address has 16 octets.".to_owned()),
+                .map_err(|_| "An IPv6 address must be 16 octets long.".to_owned()),
             (Kind::Octets, _) if value.len() > 1 => Ok(pairs(value)),
             (Kind::Octets, _) if value.len() == 1 => Ok(format!("0x{}", pairs(value))),
             _ => Ok(octets(value)),

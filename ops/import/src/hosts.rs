@@ -230,7 +230,8 @@ fn check_addresses(
                  the address."
             }
             Some(prefix) if subnet.is_some_and(|subnet| subnet != prefix) => {
-                "This address is in a different subnet from its host. Correct one of them."
+                "This reserved address is outside the host's subnet. Correct the address or the \
+                 subnet."
             }
             Some(prefix) if !seen.insert(prefix) => {
                 "This host has another address in the same subnet. Only one per subnet is allowed."

@@ -258,7 +258,7 @@ impl Class {
         let mut keys = vec![("name", json!(self.name))];
         match self.condition {
             Condition::Nobody => {
-                writer.text.push_str("\n# The next class has only the hosts that list it.")
+                writer.text.push_str("\n# The next class contains only the hosts that list it.")
             }
             // A condition without a text was left out when the parts were settled.
             _ => keys.push(("match", json!(self.condition.text().unwrap_or_default()))),

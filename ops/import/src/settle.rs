@@ -16,7 +16,7 @@ use std::net::Ipv4Addr;
 
 /// The advice for a subnet that overlaps another one.
 pub(crate) const OVERLAP: &str =
-    "It overlaps another subnet, which is not allowed. Merge the two subnets.";
+    "This subnet overlaps another subnet, which is not allowed. Merge the two subnets.";
 
 impl Network {
     /// Settles all parts, and returns their texts. `now` is in seconds since 1970.
@@ -129,8 +129,8 @@ impl Network {
             let is_outer = next.next().is_some_and(|first| subnet.prefix.contains(first));
             let is_left_out = is_outer && subnet.pools.is_empty();
             if is_left_out {
-                let advice = "It has no pools and encloses other subnets. Subnets must not overlap, so it \
-                     was skipped.";
+                let advice = "This subnet has no pools and encloses other subnets. Subnets must \
+                    not overlap, so it was skipped.";
                 report.changed(&subnet.place, &format!("subnet {}", subnet.prefix), advice);
             }
             !is_left_out
@@ -182,8 +182,8 @@ impl Network {
                         &subnet.place,
                         &format!("relay {relay}"),
                         format!(
-                            "This relay agent also belongs to {other}. Put both in the same \
-                             `network` if they are on one link."
+                            "This relay agent also belongs to {other}. Put both subnets in the \
+                             same `network` if they are on one link."
                         ),
                     );
                     return false;
@@ -230,8 +230,8 @@ pub(crate) fn settle_classes<'p>(
         let members = class.condition.members().into_iter();
         let members: Vec<String> = members.map(str::to_owned).collect();
         if members.iter().any(|name| all.contains(name) && !before.contains(&name[..])) {
-            let advice = "The expression refers to a class that is defined later. Move that class first, \
-                 and set `match` manually. Until then the class is empty.";
+            let advice = "The expression refers to a class that is defined later. Move that \
+                class before this one, and set `match` manually. Until then the class is empty.";
             report.missing(&class.place, &class.name, advice);
             class.condition = Condition::Nobody;
         }
@@ -242,8 +242,8 @@ pub(crate) fn settle_classes<'p>(
     let by_host = hosts.iter().flat_map(|host| host.classes.iter().map(|name| (name, &host.place)));
     absent.extend(by_pool.chain(by_host).map(|(name, place)| (name.clone(), place.clone())));
     for (name, place) in absent.into_iter().filter(|(name, _)| !all.contains(name)) {
-        let advice =
-            "No class has this name. It was created, and contains only the hosts that list it.";
+        let advice = "This class was not defined, so the importer created it. It contains only \
+            the hosts that list it.";
         report.changed(&place, &format!("class {name}"), advice);
         classes.insert(0, Class::new(name, &place, Condition::Nobody));
     }

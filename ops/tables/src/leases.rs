@@ -106,8 +106,8 @@ impl Record for LeaseRecord {
     }
 
     fn warning(columns: &[&str]) -> Option<&'static str> {
-        let text = "there is no column `expires`, so these leases never expire; add it, with `never` if \
-             that is intended";
+        let text = "there is no column `expires`, so these leases never expire; add the column, \
+            and enter `never` for permanent leases";
         (!columns.contains(&"expires")).then_some(text)
     }
 }
@@ -126,7 +126,7 @@ pub(crate) fn wrong_unit(seconds: Option<u64>) -> Option<String> {
 /// Reports a row that is cut off before `expires`. Its lease would never end.
 pub(crate) fn check_length(row: &mut RowReader<'_>) {
     if row.lacks("expires") {
-        row.fail("expires", "the row ends before this column; enter `never` if that is intended");
+        row.fail("expires", "the row ends before this column; enter `never` for a permanent lease");
     }
 }
 

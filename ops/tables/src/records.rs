@@ -65,7 +65,12 @@ impl<'r> RowReader<'r> {
         let mut all = self.all(column);
         let first = all.next()?;
         if let Some(other) = all.find(|other| *other != first) {
-            self.fail(column, &format!("two columns have `{first}` and `{other}`; remove one"));
+            self.fail(
+                column,
+                &format!(
+                    "two columns have the conflicting values `{first}` and `{other}`; remove one"
+                ),
+            );
         }
         Some(first)
     }

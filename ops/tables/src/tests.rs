@@ -129,7 +129,7 @@ fn all_wrong_lines_are_named_with_column_and_cause() {
     hosts("mac,options\nMAC,1", &["line 2: options: expected a JSON object"]);
     hosts("{\"mac\":\"MAC\"}\n\n{\"nam\":1}\n{", &["line 3: unknown field `nam`", "line 4: EOF"]);
     hosts("[\n{}\n]", &["line 1: this is a JSON array"]);
-    hosts("PK\x03\x04", &["line 1: this is a workbook"]);
+    hosts("PK\x03\x04", &["line 1: this file is a spreadsheet workbook"]);
     let long = "x".repeat(2 * ROW_LEN_MAX);
     hosts(&format!("mac,note\nMAC,{long}\n"), &["line 2: this row has more than 1048576 octets"]);
     hosts(&format!("{{{long}"), &["line 1: this line has more than 1048576 octets"]);

@@ -15,7 +15,7 @@ pub fn decoded<'f>(mut file: impl Read + 'f) -> io::Result<impl Read + 'f> {
     file.by_ref().take(4).read_to_end(&mut start)?;
     let without_mark = match start[..] {
         [b'P', b'K', 3, 4] | [0xd0, 0xcf, 0x11, 0xe0] => {
-            return Err(io::Error::other("this is a workbook; save it as CSV"));
+            return Err(io::Error::other("this file is a spreadsheet workbook; save it as CSV"));
         }
         [1..=255, 0, 1..=255, 0] => Some(UTF_16LE),
         [0, 1..=255, 0, 1..=255] => Some(UTF_16BE),

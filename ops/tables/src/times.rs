@@ -42,7 +42,8 @@ impl fmt::Display for TimeError {
                 "looks like milliseconds or a smaller unit; use a Unix timestamp in seconds"
             }
             TimeError::Ambiguous => {
-                "could begin with the day or the month; put the year first, as in 2036-12-25"
+                "is ambiguous: it could begin with the day or the month; put the year first, as \
+                 in 2036-12-25"
             }
         })
     }

@@ -44,19 +44,19 @@ pub enum ProposeError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum ProposalFault {
     /// Its version is not in force here yet.
-    #[error("its format version is not active")]
+    #[error("the proposal uses a data format that is not active yet")]
     Version,
     /// It cannot be decoded.
-    #[error("it cannot be decoded")]
+    #[error("the proposal cannot be decoded")]
     Unreadable,
     /// It names another member than the one that sent it.
-    #[error("it names another member as its sender")]
+    #[error("the member ID in the proposal does not match the sender")]
     ForeignSender,
     /// It has a command that only servers may send, and the sender is a witness.
-    #[error("a witness may not send such a command")]
+    #[error("a witness is not allowed to send this command")]
     FromWitness,
     /// It has a command that only the leader proposes. The sender may have led a moment ago.
-    #[error("only the leader proposes such a command")]
+    #[error("only the leader is allowed to propose this command")]
     LeadersOwn,
 }
 
@@ -95,9 +95,10 @@ pub enum ReplicationError {
     Storage(#[from] StorageError),
     /// A database is damaged, and nothing is left from which this member could rebuild it.
     #[error(
-        "the {database} database is damaged ({cause}), and this member cannot rebuild it. Nothing \
-         was deleted. If other members run, replace this one with `leasehold cluster replace`. \
-         Otherwise move the data directory aside, and run `leasehold cluster restore` with a backup"
+        "the {database} database is damaged ({cause}), and this member cannot rebuild it. \
+         Nothing was deleted. If other members are running, replace this member with `leasehold \
+         cluster replace`. Otherwise move the data directory aside, and run `leasehold cluster \
+         restore` with a backup"
     )]
     BeyondRepair {
         /// `log` or `ledger`.
@@ -134,7 +135,8 @@ pub enum ReplicationError {
     NotInitialized,
     /// The data directory is another member's.
     #[error(
-        "this data directory belongs to member {stored}, but the configuration says member {configured}"
+        "this data directory belongs to member {stored}, but the configuration specifies member \
+         {configured}"
     )]
     ForeignData {
         /// The member to which it belongs.
@@ -216,7 +218,7 @@ pub enum ReplicationError {
         member: MemberId,
     },
     /// The partner-down case is not the one that the operator confirmed.
-    #[error("the situation has changed since it was shown: review it again and confirm")]
+    #[error("the cluster state has changed since it was displayed: review it again and confirm")]
     CaseChanged,
     /// A member that wants to hand over records was not replaced by this cluster.
     #[error(
@@ -226,8 +228,8 @@ pub enum ReplicationError {
     NotReplaced,
     /// The member that minted the token names no free id.
     #[error(
-        "the other member did not choose an id, perhaps because it runs release 0.1.0; specify \
-         one with `--id`, using `next_id` from `cluster status --output json` there"
+        "the other member did not assign a member ID, perhaps because it runs release 0.1.0; run \
+         `cluster status --output json` on that member, and pass its `next_id` with `--id`"
     )]
     NoIdChosen,
     /// A membership change that would leave the cluster without a voter.
@@ -311,8 +313,8 @@ impl ReplicationError {
 
 fn leader_hint(leader: Option<MemberId>) -> String {
     match leader {
-        Some(leader) => format!("; member {leader} is"),
-        None => "; there is none at the moment".to_owned(),
+        Some(leader) => format!("; member {leader} is the leader"),
+        None => "; the cluster currently has no leader".to_owned(),
     }
 }
 
@@ -365,7 +367,7 @@ pub enum TransportError {
     #[error("the connection was refused: {0}")]
     Refused(#[from] HandshakeRefusal),
     /// This member refused the peer.
-    #[error("the peer is not the expected one: {0}")]
+    #[error("the peer has an unexpected identity: {0}")]
     Unwelcome(HandshakeRefusal),
     /// The peer answered with an error.
     #[error("the peer failed: {reason}")]
@@ -420,10 +422,10 @@ impl TransportError {
 #[non_exhaustive]
 pub enum HandshakeRefusal {
     /// The member belongs to another cluster.
-    #[error("it belongs to another cluster")]
+    #[error("the member belongs to another cluster")]
     WrongCluster,
     /// The member belongs to another lineage of the same cluster: there was a partner-down.
-    #[error("it was separated from this cluster by a partner-down or a restore")]
+    #[error("the member was separated from this cluster by a partner-down or a restore")]
     WrongLineage,
     /// A member with another id answers at this address.
     #[error("another member answers at this address")]
@@ -432,22 +434,22 @@ pub enum HandshakeRefusal {
     #[error("no common protocol version")]
     WrongVersion,
     /// The member was removed from the cluster.
-    #[error("it is not a member, or was removed")]
+    #[error("the member was removed, or never joined this cluster")]
     NotMember,
     /// The certificate belongs to another member.
-    #[error("its certificate is not for this member id")]
+    #[error("the certificate does not match the member ID")]
     WrongCertificate,
     /// One of the two belongs to no cluster yet.
-    #[error("it does not belong to a cluster yet")]
+    #[error("the member does not belong to a cluster yet")]
     NotInitialized,
     /// The ledger does not know the member. If it has just joined, it tries again.
-    #[error("it is not in the member list")]
+    #[error("the member is not in the cluster's member list")]
     NotEnrolled,
     /// The cluster continued without the member in a newer epoch.
-    #[error("the cluster continued without it in a newer epoch")]
+    #[error("the cluster has started a new epoch without the member")]
     Replaced,
     /// The member's disk lacks something that it once had: an old copy was put back.
-    #[error("its data is older than what it reported earlier: its disk was rolled back")]
+    #[error("the member's data is older than it previously reported: its disk was rolled back")]
     OlderDisk,
 }
 

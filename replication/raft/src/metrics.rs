@@ -15,7 +15,7 @@ pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_mode", "1 for this member's current mode, 0 for the other modes"),
     (
         "leasehold_silent",
-        "1 for the reason why this member is not answering DHCP clients, 0 for the others",
+        "1 if this member is not answering DHCP clients for the labeled reason, otherwise 0",
     ),
     ("leasehold_leader", "1 if this member is the leader"),
     ("leasehold_raft_term", "Term of the Raft group"),
@@ -29,7 +29,7 @@ pub const METRICS: &[(&str, &str)] = &[
     ("leasehold_peer_contact", "1 if the peer responded within the isolation delay"),
     ("leasehold_peer_lag_entries", "Entries that the peer has not applied yet"),
     ("leasehold_peer_round_trip_seconds", "Round-trip time to the peer"),
-    ("leasehold_peer_clock_skew_seconds", "The peer's clock minus this member's"),
+    ("leasehold_peer_clock_skew_seconds", "Clock skew: the peer's clock minus this member's clock"),
     ("leasehold_peer_refusals_total", "Refused peer connections, by reason"),
     (
         "leasehold_proposals_refused_total",
@@ -52,8 +52,8 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_isolated_service_remaining_seconds",
-        "Time for which this member may still grant leases without a quorum; infinite in a pair \
-         without a witness",
+        "Remaining time during which this member may grant leases without a quorum; infinite in \
+         a pair without a witness",
     ),
     (
         "leasehold_partner_may_serve",
@@ -69,8 +69,8 @@ pub const METRICS: &[(&str, &str)] = &[
     ),
     (
         "leasehold_store_repair",
-        "1 for the current repair state, 0 for the other: `rebuilding` from the other members, or \
-         `keeping_back` addresses that may have lost leases",
+        "1 while the member is in the labeled repair state: `rebuilding` (copying data from \
+         other members) or `keeping_back` (holding addresses whose leases may have been lost)",
     ),
     (
         "leasehold_disk_oldest_write_seconds",

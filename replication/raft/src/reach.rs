@@ -83,7 +83,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         body: Bytes,
     ) -> Result<Bytes, String> {
         if self.leader() != Some(sender) {
-            return Err("only the leader asks who can be reached".to_owned());
+            return Err("only the leader may request a connectivity check".to_owned());
         }
         let mut reader = Reader::new("new member", body);
         let newcomer = JoinRequest::read(&mut reader).and_then(|newcomer| reader.finish(newcomer));

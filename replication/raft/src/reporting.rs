@@ -142,7 +142,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     pub(crate) fn answer_report(&self, sender: MemberId, body: Bytes) -> Result<Bytes, String> {
         let theirs = decode_report(body).map_err(|error| error.to_string())?;
         if theirs.member != sender {
-            return Err("the report names another member than its sender".to_owned());
+            return Err("the member ID in the status report does not match the sender".to_owned());
         }
         // This error makes a removed member open a new connection. The answer to its hello then
         // states that it was removed.

@@ -390,7 +390,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
                 },
                 kind::SNAPSHOT_CHUNK => match &mut spool {
                     Some(spool) => spool.write(frame.body).map(|()| Bytes::new()).map_err(text),
-                    None => Err("no snapshot was begun".to_owned()),
+                    None => Err("no snapshot transfer is in progress".to_owned()),
                 },
                 kind::SNAPSHOT_END => self.install(sender, spool.take(), frame.body).await,
                 _ => Err("unknown request".to_owned()),
@@ -415,7 +415,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         let vote = reader.vote().map_err(text)?;
         reader.finish(()).map_err(text)?;
         check_sender(&vote, sender, self.term()).map_err(text)?;
-        let spool = spool.ok_or("no snapshot was begun")?;
+        let spool = spool.ok_or("no snapshot transfer is in progress")?;
         let mut snapshot = spool.finish().map_err(text)?;
         let mark = snapshot.prepare().map_err(text)?;
         let meta = codec::decode_mark(mark).map_err(text)?;

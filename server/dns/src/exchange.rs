@@ -65,7 +65,7 @@ pub(crate) async fn exchange(
 ) -> Result<Response, ExchangeError> {
     let key = zone.key.and_then(|key| settings.keys.get(usize::from(key)));
     if key.is_some_and(|key| key.secret.is_empty()) {
-        let reason = "the secret of its key cannot be decrypted; apply network.toml again";
+        let reason = "the TSIG key's secret cannot be decrypted; apply network.toml again";
         return Err(ExchangeError::Refused(reason.to_owned()));
     }
     let key = key.map(SigningKey::new).transpose()?;

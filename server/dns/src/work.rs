@@ -73,7 +73,7 @@ pub(crate) async fn work(
             WorkResult::Concluded(DnsResult::Denied, reason)
         }
         (Err(Trouble::Taken), None) => {
-            let reason = "the name is another client's, or was not added by this cluster";
+            let reason = "the name belongs to another client, or was not added by this cluster";
             WorkResult::Concluded(DnsResult::Conflict, reason.to_owned())
         }
         (Ok(false), None) => zoneless(),
@@ -226,5 +226,5 @@ impl<F: Fence> Doing<'_, F> {
 }
 
 fn denied(answer: Rcode) -> Trouble {
-    Trouble::Denied(format!("the server answers {answer}"))
+    Trouble::Denied(format!("the DNS server returned {answer}"))
 }

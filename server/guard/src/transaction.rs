@@ -71,7 +71,7 @@ pub(crate) enum TransactionStep {
 impl fmt::Display for TransactionStep {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            TransactionStep::Transaction => formatter.write_str("a change of nftables"),
+            TransactionStep::Transaction => formatter.write_str("an nftables update"),
             TransactionStep::Table => formatter.write_str("the table"),
             TransactionStep::Counter => formatter.write_str("a counter"),
             TransactionStep::Set(name) => write!(formatter, "the set `{name}`"),

@@ -26,7 +26,7 @@ pub enum ListenError {
     #[error(
         "cannot open a packet socket for the interfaces of direct clients: run as root, or with \
          the capabilities CAP_NET_RAW and CAP_NET_BIND_SERVICE (systemd: AmbientCapabilities=; \
-         else setcap)"
+         otherwise use setcap)"
     )]
     PacketSocket {
         /// The error of the system.

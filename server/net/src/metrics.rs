@@ -15,7 +15,8 @@ pub fn describe() {
     describe_counter!("leasehold_dhcp_drops_total", "DHCP messages not answered, by reason");
     describe_counter!(
         "leasehold_dhcp_default_limit_refusals_total",
-        "DHCP messages refused by a default address limit, by the key that overrides it"
+        "DHCP messages refused by a default address limit, labeled with the configuration key \
+         that sets the limit"
     );
     describe_histogram!(
         "leasehold_dhcp_reply_seconds",
@@ -50,7 +51,7 @@ pub fn describe() {
     );
     describe_gauge!(
         "leasehold_dhcp_interface_serving",
-        "1 if the clients on the link of this interface are served"
+        "1 if directly attached clients are being served on this interface"
     );
     FamilyMetrics::DHCP4.show_zeros(drop_labels(), &DefaultLimit::ALL);
 }
@@ -65,7 +66,8 @@ pub fn describe6() {
     );
     describe_counter!(
         "leasehold_dhcp6_default_limit_refusals_total",
-        "DHCPv6 messages refused by a default lease limit, by the key that overrides it"
+        "DHCPv6 messages refused by a default lease limit, labeled with the configuration key \
+         that sets the limit"
     );
     describe_histogram!(
         "leasehold_dhcp6_reply_seconds",
@@ -74,11 +76,12 @@ pub fn describe6() {
     );
     describe_counter!(
         "leasehold_dhcp6_duid_changes_total",
-        "Replies that moved an active lease to another DUID with the same line or hardware address"
+        "Replies that moved an active lease to another DUID with the same subscriber line or MAC \
+         address"
     );
     describe_gauge!(
         "leasehold_dhcp6_interface_serving",
-        "1 if the DHCPv6 clients on the link of this interface are served"
+        "1 if directly attached DHCPv6 clients are being served on this interface"
     );
     FamilyMetrics::DHCP6.show_zeros(drop_labels6(), &DefaultLimit::ALL6);
     for reason in ["no_address", "no_prefix"] {

@@ -26,17 +26,17 @@ struct Arguments {
 enum Action {
     /// Validate relay.toml
     Check {
-        /// The file
+        /// Path to the configuration file
         #[arg(default_value = "/etc/leasehold/relay.toml")]
         file: PathBuf,
     },
     /// Relay DHCP and filter packets until SIGTERM
     Run {
-        /// The file
+        /// Path to the configuration file
         #[arg(default_value = "/etc/leasehold/relay.toml")]
         file: PathBuf,
     },
-    /// Show the state of the running concentrator
+    /// Show the state of the running relay agent
     Status {
         #[command(flatten)]
         running: Running,
@@ -46,7 +46,7 @@ enum Action {
         /// List recently blocked packets instead, with the reason
         #[arg(long)]
         refused: bool,
-        /// One JSON object per line
+        /// Print one JSON object per line
         #[arg(long)]
         json: bool,
         /// The address family [default: ipv4, unless all servers are IPv6 servers]
@@ -57,7 +57,7 @@ enum Action {
     },
     /// Query all servers about an address
     Ask {
-        /// The address
+        /// The IP address to look up
         address: IpAddr,
         #[command(flatten)]
         running: Running,
@@ -65,35 +65,35 @@ enum Action {
     /// Remove IPv6 leases and their routes until their clients renew them
     #[command(group = clap::ArgGroup::new("leases").required(true))]
     Clear {
-        /// The lease with this address, or all leases in this prefix
+        /// Clear the lease with this address, or all leases in this prefix
         #[arg(group = "leases")]
         prefix: Option<Ipv6Prefix>,
-        /// All leases of this client
+        /// Clear all leases of this client
         #[arg(long, group = "leases", value_parser = Cleared::client)]
         duid: Option<Cleared>,
-        /// All leases on this interface
+        /// Clear all leases on this interface
         #[arg(long, group = "leases")]
         interface: Option<String>,
         #[command(flatten)]
         running: Running,
     },
-    /// Remove the filter, routes and neighbor entries left by a stopped concentrator
+    /// Remove the filter, routes and neighbor entries left by a stopped relay agent
     Unguard,
     /// Print a shell completion script
     Completions {
-        /// The shell
+        /// The shell to generate completions for
         shell: Shell,
     },
     /// Write the man pages to a directory
     Man {
-        /// The directory
+        /// The output directory
         folder: PathBuf,
     },
 }
 
 #[derive(clap::Args)]
 struct Running {
-    /// The state_dir in relay.toml
+    /// The relay agent's state directory (state_dir in relay.toml)
     #[arg(long, default_value = STATE_DIR)]
     state_dir: PathBuf,
 }
@@ -162,7 +162,7 @@ fn ask(running: &Running, command: Command) -> Result<()> {
     let answer = runtime()?.block_on(call(&socket, command));
     let answer = answer.with_context(|| {
         format!(
-            "cannot connect to the running concentrator at {}: start it with `leasehold-relay \
+            "cannot connect to the running relay agent at {}: start it with `leasehold-relay \
              run`, run this command as the same user, or specify its directory with --state-dir",
             socket.display()
         )

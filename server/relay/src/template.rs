@@ -33,13 +33,13 @@ impl Template {
             let known = "{interface}, {vlan} and {client-mac}";
             let Some(len) = rest[open..].find('}') else {
                 return Err(format!(
-                    "`{}` has no closing brace; fields are {known}",
+                    "`{}` has no closing brace; valid fields are {known}",
                     &rest[open..]
                 ));
             };
             let name = &rest[open + 1..open + len];
             let Some((_, part)) = FIELDS.iter().find(|(field, _)| *field == name) else {
-                return Err(format!("`{{{name}}}` is not a field; fields are {known}"));
+                return Err(format!("`{{{name}}}` is not a field; valid fields are {known}"));
             };
             parts.push(part.clone());
             rest = &rest[open + len + 1..];
@@ -121,10 +121,13 @@ mod tests {
     #[test]
     fn wrong_templates_say_which_fields_there_are() {
         for (template, expected) in [
-            ("{port}", "`{port}` is not a field; fields are {interface}, {vlan} and {client-mac}"),
+            (
+                "{port}",
+                "`{port}` is not a field; valid fields are {interface}, {vlan} and {client-mac}",
+            ),
             (
                 "a{vlan",
-                "`{vlan` has no closing brace; fields are {interface}, {vlan} and \
+                "`{vlan` has no closing brace; valid fields are {interface}, {vlan} and \
                         {client-mac}",
             ),
             ("", "must not be empty; for example, \"{interface}\""),

@@ -160,7 +160,7 @@ async fn changes_come_as_they_happen_and_a_lost_connection_resumes() {
     assert_eq!(results.addresses, [1, 2, 3, 4]);
     let server = plan.servers[0];
     let closed = format!(
-        "again: {server} closed the connection before its answer was complete; check that it permits this query from here"
+        "again: {server} closed the connection before its answer was complete; check that it permits this query from this host"
     );
     let terminated = format!("again: {server} says QueryTerminated");
     let expected = [CONNECTED, &closed, CONNECTED, "CaughtUp", &terminated, CONNECTED];

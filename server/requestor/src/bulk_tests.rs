@@ -219,7 +219,7 @@ async fn a_lost_connection_is_made_again_and_nothing_is_lost_or_doubled() {
     };
     let (collected, notices) = run(&plan, server).await;
     let closed = format!(
-        "{address} closed the connection before its answer was complete; check that it permits this query from here"
+        "{address} closed the connection before its answer was complete; check that it permits this query from this host"
     );
     assert_eq!(notices, [closed.clone(), closed]);
     assert_eq!((addresses(&collected), error(&collected)), (vec![0, 1, 2], None));
@@ -455,7 +455,7 @@ async fn without_tls_of_the_other_end_nothing_is_asked() {
     let refused = "refused TLS; check `leasequery.tls` in its configuration";
     check(Some(ServerMessage::new(18, 0).with(151, [8])), refused).await;
     check(None, refused).await;
-    check(Some(ServerMessage::new(18, 0).with(151, *b"\x04no")), "says NotAllowed (\"no\"); check that it permits this query from here, or ask another server").await;
+    check(Some(ServerMessage::new(18, 0).with(151, *b"\x04no")), "says NotAllowed (\"no\"); check that it permits this query from this host, or ask another server").await;
     let unexpected =
         "sent a leaseactive, which is not a valid reply to this query; check --dialect";
     check(Some(about(ACTIVE, 0, 1)), unexpected).await;

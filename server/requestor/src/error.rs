@@ -13,13 +13,18 @@ use super::v6::ReplyFault;
 #[non_exhaustive]
 pub enum Unaskable {
     /// RFC 6926 has no query by IP address.
-    #[error("RFC 6926 has no query by address; query over UDP, or use the draft dialect")]
+    #[error(
+        "RFC 6926 does not support queries by address; query over UDP, or use the draft dialect"
+    )]
     AddressInBulk,
     /// Neither document about UDP has them.
     #[error("a query by relay-id or for all leases requires TCP")]
     OverUdp,
     /// RFC 6148 has this query, and the draft of 2001 does not.
-    #[error("the 2001 draft has no query by remote-id; query over TCP, or use the RFC dialect")]
+    #[error(
+        "the 2001 draft does not support queries by remote-id; query over TCP, or use the RFC \
+         dialect"
+    )]
     RemoteIdInDraft,
     /// RFC 6148 section 4.1 permits no other sub-option beside the remote-id.
     #[error(
@@ -28,21 +33,27 @@ pub enum Unaskable {
     )]
     SourcePortWithRemoteId,
     /// The draft of 2008 has no query for everything.
-    #[error("the 2008 draft has no query for all leases; specify a key, or use the RFC dialect")]
+    #[error(
+        "the 2008 draft does not support queries for all leases; specify what to search for, or \
+         use the RFC dialect"
+    )]
     EverythingInDraft,
     /// No draft defines active leasequery.
     #[error("active leasequery requires the RFC dialect")]
     ActiveInDraft,
     /// RFC 7724 section 7.3.
-    #[error("an active leasequery has no key; it reports every change")]
+    #[error(
+        "an active leasequery reports every lease change, and cannot be limited to an address or \
+         identifier"
+    )]
     KeyOfActive,
     /// RFC 7724 section 8.2.
-    #[error("an active leasequery has no end time")]
+    #[error("an active leasequery cannot have an end time")]
     EndOfActive,
     /// Only the draft of 2001 has queries with both a client identifier and a hardware address.
     #[error(
-        "specify one key; only the draft dialect over UDP accepts a hardware address together \
-         with a client identifier"
+        "specify exactly one address or identifier to query; only the draft dialect over UDP \
+         accepts a hardware address together with a client identifier"
     )]
     TwoKeys,
     /// Only RFC 6926 has start time and end time.
@@ -58,22 +69,22 @@ pub enum Unaskable {
     #[error("a query for reservations requires UDP and the draft dialect")]
     Reservations,
     /// RFC 6926 section 9.
-    #[error("secrets authenticate datagrams only; over TCP use --tls")]
+    #[error("shared secrets authenticate only UDP queries; over TCP use --tls")]
     AuthenticatedOverTcp,
     /// RFC 5460 section 4.
     #[error("over UDP, DHCPv6 supports only queries by address and by DUID; query over TCP")]
     OverUdp6,
     /// RFC 9915 section 11.1.
-    #[error("a DUID has 3 to 130 octets")]
+    #[error("a DUID must be 3 to 130 octets long")]
     DuidLen,
     /// RFC 3118 is for DHCPv4.
-    #[error("secrets authenticate DHCPv4 only; query over TCP with --tls")]
+    #[error("shared secrets authenticate only DHCPv4 queries; query over TCP with --tls")]
     Authenticated6,
     /// The limit of a `UdpQuerier`.
     #[error("too many queries are pending; try again later")]
     TooManyOpen,
     /// An identifier that does not fit its option.
-    #[error("the identifier is longer than an option can carry")]
+    #[error("the identifier is too long for a DHCP option")]
     TooLong,
 }
 
@@ -169,7 +180,8 @@ pub enum RequestorError {
     },
     /// The server closed the connection before its answer was complete.
     #[error(
-        "{server} closed the connection before its answer was complete; check that it permits this query from here"
+        "{server} closed the connection before its answer was complete; check that it permits \
+         this query from this host"
     )]
     Closed {
         /// The server.
@@ -314,9 +326,11 @@ fn advice(status: &StatusReport) -> &'static str {
     use super::answer::QueryStatus;
     match status.status {
         QueryStatus::NotAllowed => {
-            "; check that it permits this query from here, or ask another server"
+            "; check that it permits this query from this host, or ask another server"
         }
-        QueryStatus::UnknownQueryType => "; query another server, or use another key",
+        QueryStatus::UnknownQueryType => {
+            "; query another server, or query by a different identifier"
+        }
         QueryStatus::MalformedQuery => "; check --dialect",
         _ => "",
     }

@@ -77,7 +77,7 @@ fn certificates(
         CertificateDer::pem_file_iter(path).and_then(|certificates| certificates.collect());
     let read = read.map_err(|error| unusable(flag, path, error.to_string()))?;
     match read.is_empty() {
-        true => Err(unusable(flag, path, "it has no certificate".to_owned())),
+        true => Err(unusable(flag, path, "no certificate found".to_owned())),
         false => Ok(read),
     }
 }

@@ -316,7 +316,7 @@ async fn only_a_server_that_has_the_secret_is_believed() {
 
     plan.mode = QueryMode::Bulk;
     let error = collect(&plan, |_| ()).await.expect_err("not over TCP").to_string();
-    assert_eq!(error, "secrets authenticate datagrams only; over TCP use --tls");
+    assert_eq!(error, "shared secrets authenticate only UDP queries; over TCP use --tls");
 }
 
 #[tokio::test]

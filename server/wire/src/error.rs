@@ -110,9 +110,9 @@ impl DecodeReason {
 
     const fn describe(self) -> &'static str {
         match self {
-            Self::Truncated => "shorter than a header and a cookie",
-            Self::TooLong => "longer than any datagram or frame",
-            Self::InvalidOp => "op is neither a request nor a reply",
+            Self::Truncated => "message is too short for the DHCP header and magic cookie",
+            Self::TooLong => "message exceeds the maximum size",
+            Self::InvalidOp => "op field is neither BOOTREQUEST nor BOOTREPLY",
             Self::HardwareLength => "hardware address longer than its field",
             Self::UnknownCookie => "unknown cookie",
             Self::OptionTruncated => "option extends past its field",
@@ -139,7 +139,7 @@ pub enum FrameError {
         len_max: usize,
     },
     /// The size in a frame is too short for a message: 240 octets in DHCPv4, and 4 in DHCPv6.
-    #[error("frame of {len} octets cannot hold a message")]
+    #[error("frame of {len} octets is too short for a message")]
     TooShort {
         /// The size in the frame, in octets.
         len: usize,
@@ -151,19 +151,19 @@ pub enum FrameError {
 #[non_exhaustive]
 pub enum NotWritten {
     /// No field of the message had room for the whole value.
-    #[error("no room for the whole option")]
+    #[error("option does not fit in the message")]
     NoRoom,
     /// The message has the option already. Its reader would join the two values.
-    #[error("option is present already")]
+    #[error("option is already present")]
     Duplicate,
     /// Only the writer itself sets Pad, End and Option Overload.
-    #[error("option is reserved to the writer")]
+    #[error("Pad, End and Option Overload cannot be set explicitly")]
     Reserved,
     /// The text is longer than `sname` or `file` with its final NUL.
     #[error("text does not fit its header field")]
     FieldTooLong,
     /// `sname` or `file` has options already.
-    #[error("header field carries options")]
+    #[error("header field is already used for options")]
     FieldTaken,
 }
 
@@ -204,7 +204,7 @@ pub enum TextError {
         wanted: &'static str,
     },
     /// The whole value is longer than a message can be.
-    #[error("value of {len} octets exceeds {len_max}")]
+    #[error("value of {len} octets exceeds the limit of {len_max}")]
     TooLong {
         /// The length of the encoded value in octets.
         len: usize,

@@ -217,7 +217,7 @@ pub fn encode_names(version: Version, entry: &NameEntry) -> Vec<u8> {
 /// # Errors
 /// See [`decode`].
 pub fn decode_names(bytes: &[u8]) -> Result<NameEntry, StorageError> {
-    decode(bytes, "names of an address")
+    decode(bytes, "DNS names of an address")
 }
 
 /// Encodes a host of a ledger in which `version` is in force.
@@ -248,7 +248,7 @@ pub(crate) fn encode_host_change(
 pub(crate) fn decode_host_change(
     bytes: &[u8],
 ) -> Result<(ConfigChange, Option<Host>), StorageError> {
-    decode_record(bytes, "a change of a host")
+    decode_record(bytes, "a host reservation change")
 }
 
 /// Encodes who had an address.

@@ -29,11 +29,13 @@ pub(super) fn damage_of(data_dir: &Path) -> Result<Option<String>, StorageError>
         Err(cause) => return Ok(Some(cause)),
     };
     if manifest(&path).map_err(unstamped)? < stamp.manifest {
-        return Ok(Some("its manifest is shorter or older than it was".to_owned()));
+        return Ok(Some("its manifest was truncated or rolled back".to_owned()));
     }
     let (found, HistoryStamp { synced, needed, .. }) = (db.latest_sequence_number(), stamp);
     if found < needed {
-        return Ok(Some(format!("it ends with write {found}, but {synced} was synced")));
+        return Ok(Some(format!(
+            "its last write is number {found}, but writes up to {synced} were synced"
+        )));
     }
     if found < synced {
         tracing::warn!(event = "history_end_lost", writes = synced - found);

@@ -110,7 +110,7 @@ impl Generations {
         // RocksDB would create an empty database there, and delete the tables as obsolete.
         if !is_new && !generation_dir(data_dir, current).join(ROCKSDB_CURRENT).exists() {
             return Err(StorageError::Corrupt {
-                what: "the ledger, which lacks its file CURRENT,",
+                what: "the lease database, whose CURRENT file is missing,",
             });
         }
         leftovers.retain(|other| *other != current);

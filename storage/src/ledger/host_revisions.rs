@@ -58,12 +58,12 @@ fn key(volume: u32, name: &str, index: u64) -> Vec<u8> {
 }
 
 fn unreadable(source: rocksdb::Error) -> StorageError {
-    StorageError::read(DATABASE, "a change of a host", source)
+    StorageError::read(DATABASE, "a host reservation change", source)
 }
 
 /// Returns all volumes, the oldest first.
 fn volumes(db: &DB) -> Result<Vec<Volume>, StorageError> {
-    const DAMAGED: StorageError = StorageError::Corrupt { what: "the history of hosts" };
+    const DAMAGED: StorageError = StorageError::Corrupt { what: "the host reservation history" };
     let family = column_family(db, schema::HOST_REVISIONS)?;
     let number_at = |end: IteratorMode<'_>| -> Result<Option<u32>, StorageError> {
         let record = db.iterator_cf(family, end).next().transpose().map_err(unreadable)?;
@@ -74,7 +74,7 @@ fn volumes(db: &DB) -> Result<Vec<Volume>, StorageError> {
     let last = number_at(IteratorMode::End)?.unwrap_or(first);
     let volume = |number: u32| -> Result<Volume, StorageError> {
         let value = db.get_cf(family, number.to_be_bytes()).map_err(unreadable)?.ok_or(DAMAGED)?;
-        let (begin, len) = encoding::decode(&value, "the history of hosts")?;
+        let (begin, len) = encoding::decode(&value, "the host reservation history")?;
         Ok(Volume { number, begin, len })
     };
     (first..=last).map(volume).collect()

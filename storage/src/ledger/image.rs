@@ -69,7 +69,9 @@ impl Records {
             let old = db
                 .get_pinned_cf(column_family(db, schema::BINDINGS)?, address_key(address))
                 .map_err(|e| StorageError::read(DATABASE, "a binding", e))?
-                .ok_or(StorageError::Corrupt { what: "a binding that the image should have" })?;
+                .ok_or(StorageError::Corrupt {
+                    what: "a lease that is missing from the lease database",
+                })?;
             old_key = index_key_of(&encoding::decode_binding(&old)?);
         }
         let key = index_key_of(binding);
@@ -160,7 +162,7 @@ pub(crate) fn write_names(
 pub(crate) fn read_names(db: &DB, mut take: impl FnMut(NameEntry)) -> Result<(), StorageError> {
     for record in db.iterator_cf(column_family(db, schema::NAMES)?, IteratorMode::Start) {
         let (_, value) =
-            record.map_err(|e| StorageError::read(DATABASE, "names of an address", e))?;
+            record.map_err(|e| StorageError::read(DATABASE, "DNS names of an address", e))?;
         take(encoding::decode_names(&value)?);
     }
     Ok(())
@@ -173,7 +175,9 @@ pub(crate) fn audit_names(db: &DB, names: &NameTable) -> Result<(), StorageError
     read_names(db, |entry| same &= in_memory.next().is_some_and(|known| **known == entry))?;
     match same && in_memory.next().is_none() {
         true => Ok(()),
-        false => Err(StorageError::Corrupt { what: "names that differ from memory" }),
+        false => Err(StorageError::Corrupt {
+            what: "DNS names (the stored and in-memory copies differ)",
+        }),
     }
 }
 
@@ -201,10 +205,11 @@ pub(crate) fn write_meta(
 pub(crate) fn read_meta(db: &DB) -> Result<Option<(ImageHeader, Globals)>, StorageError> {
     let meta = column_family(db, schema::META)?;
     let value = |key: &[u8]| {
-        db.get_cf(meta, key).map_err(|e| StorageError::read(DATABASE, "the header of the image", e))
+        db.get_cf(meta, key)
+            .map_err(|e| StorageError::read(DATABASE, "the lease database header", e))
     };
     let Some(header) = value(schema::HEADER)? else { return Ok(None) };
-    let header: ImageHeader = encoding::decode(&header, "the header of the image")?;
+    let header: ImageHeader = encoding::decode(&header, "the lease database header")?;
     let mut globals = match value(schema::GLOBALS)? {
         Some(globals) => encoding::decode_globals(&globals)?,
         None => Globals::default(),
@@ -314,6 +319,8 @@ pub(crate) fn audit_hosts(db: &DB, hosts: &HostTable) -> Result<(), StorageError
     read_hosts(db, |host| same &= in_memory.next().is_some_and(|known| **known == host))?;
     match same && in_memory.next().is_none() {
         true => Ok(()),
-        false => Err(StorageError::Corrupt { what: "hosts that differ from memory" }),
+        false => {
+            Err(StorageError::Corrupt { what: "hosts (the stored and in-memory copies differ)" })
+        }
     }
 }

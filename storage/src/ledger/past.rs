@@ -51,9 +51,10 @@ impl LedgerStore {
             let meta = column_family(db, schema::META)?;
             let header = snapshot.borrow_dependent().get_cf(meta, schema::HEADER);
             let header =
-                header.map_err(|e| StorageError::read(DATABASE, "the header of the image", e))?;
-            let header = header.ok_or(StorageError::Corrupt { what: "the header of the image" })?;
-            let header: ImageHeader = encoding::decode(&header, "the header of the image")?;
+                header.map_err(|e| StorageError::read(DATABASE, "the lease database header", e))?;
+            let header =
+                header.ok_or(StorageError::Corrupt { what: "the lease database header" })?;
+            let header: ImageHeader = encoding::decode(&header, "the lease database header")?;
             let (index, store) = (header.ledger_index, self.clone());
             Ok(Past { snapshot, index, store, found: Mutex::default() })
         })

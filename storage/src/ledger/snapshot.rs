@@ -97,11 +97,11 @@ impl LedgerStore {
         let meta = column_family(&db, schema::META)?;
         let value = |key: &[u8]| {
             let value = snapshot.get_cf(meta, key);
-            value.map_err(|e| StorageError::read("ledger", "the header of the image", e))
+            value.map_err(|e| StorageError::read("ledger", "the lease database header", e))
         };
         let header = value(schema::HEADER)?;
-        let header = header.ok_or(StorageError::Corrupt { what: "the header of the image" })?;
-        let header: ImageHeader = encoding::decode(&header, "the header of the image")?;
+        let header = header.ok_or(StorageError::Corrupt { what: "the lease database header" })?;
+        let header: ImageHeader = encoding::decode(&header, "the lease database header")?;
         let header = journaled.header(header);
         let globals = value(schema::GLOBALS)?;
         let globals = globals.unwrap_or_else(|| encoding::encode_globals(&Globals::default()));
@@ -119,7 +119,7 @@ impl LedgerStore {
         });
         let names = all(schema::NAMES)?.map(|record| match record {
             Ok((_, value)) => Ok(value),
-            Err(source) => Err(StorageError::read("ledger", "names of an address", source)),
+            Err(source) => Err(StorageError::read("ledger", "DNS names of an address", source)),
         });
         let hosts = all(schema::HOSTS)?.map(|record| match record {
             Ok((_, value)) => Ok(value),
@@ -509,7 +509,7 @@ impl<'a, R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Filling<'a, R, 
 }
 
 fn not_written(source: rocksdb::Error) -> StorageError {
-    StorageError::write("ledger", "the bindings of a snapshot", source)
+    StorageError::write("ledger", "the leases in a snapshot", source)
 }
 
 impl<R: Read, W: Fn(WriteBatch) -> Result<(), StorageError>> Iterator for Filling<'_, R, W> {

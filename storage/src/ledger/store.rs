@@ -287,13 +287,15 @@ impl LedgerStore {
             let (_, value) = record.map_err(|e| StorageError::read(DATABASE, "a binding", e))?;
             let binding = encoding::decode_binding(&value)?;
             if view.binding(binding.address) != Some(&binding) {
-                return Err(StorageError::Corrupt { what: "a binding that differs from memory" });
+                return Err(StorageError::Corrupt {
+                    what: "a lease (the stored and in-memory copies differ)",
+                });
             }
             expected.extend(index_key_of(&binding));
             records += 1;
         }
         if records != view.bindings_len() {
-            return Err(StorageError::Corrupt { what: "the number of bindings" });
+            return Err(StorageError::Corrupt { what: "the number of leases" });
         }
         audit_names(db, view.names())?;
         audit_hosts(db, view.hosts())?;
@@ -302,7 +304,7 @@ impl LedgerStore {
         let found: Result<Vec<Vec<u8>>, _> =
             found.map(|entry| entry.map(|(key, _)| key.into_vec())).collect();
         if found.map_err(|e| StorageError::read(DATABASE, "an index", e))? != expected {
-            return Err(StorageError::Corrupt { what: "an index that differs from its records" });
+            return Err(StorageError::Corrupt { what: "an index that does not match its records" });
         }
         Ok(())
     }
@@ -433,11 +435,9 @@ impl LedgerStore {
                 }
             }
         };
-        std::thread::Builder::new()
-            .name("ledger-image".into())
-            .spawn(thread)
-            .map(drop)
-            .map_err(|source| StorageError::write(DATABASE, "start of the image thread", source))
+        std::thread::Builder::new().name("ledger-image".into()).spawn(thread).map(drop).map_err(
+            |source| StorageError::write(DATABASE, "startup of the database writer thread", source),
+        )
     }
 
     fn image(&self) -> Result<(), StorageError> {

@@ -100,7 +100,7 @@ impl Edit {
             let rows = edited.rows(&objects.subnets, plan, |it| objects.key(it).to_string());
             text.rewrite_list(edited.kind, rows);
         } else if label.is_some() {
-            let reason = "classes, prefix pools and global options count in all subnets";
+            let reason = "classes, prefix pools and global options apply to all subnets";
             return Err(EditError::OutsideLabel(reason.to_owned()));
         } else if let Some(plan) = prefix_pools::plan(self, &objects)? {
             edited.kind = "prefix_pool";
@@ -183,7 +183,9 @@ fn class(name: &str) -> String {
 }
 
 pub(super) fn exists(what: &str) -> EditError {
-    EditError::Taken(format!("{what} already exists with different values; change it instead"))
+    EditError::Taken(format!(
+        "{what} already exists with different values; update it instead of adding it"
+    ))
 }
 
 pub(super) fn differ<T: Serialize>(one: &T, other: &T) -> bool {

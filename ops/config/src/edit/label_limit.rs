@@ -76,7 +76,7 @@ fn reach_in_dns(known: Option<&SubnetEntry>, new: &SubnetEntry) -> Option<String
     }) {
         "`client_domain`"
     } else if !names(new).is_subset(&known.map(names).unwrap_or_default()) {
-        "the `hostname` of a reservation, unlike that of a host,"
+        "the `hostname` of a subnet reservation (use a host instead)"
     } else {
         return None;
     };

@@ -104,7 +104,8 @@ pub(super) fn of_family(field: Field, family: ClassFamily) -> Result<Field, Stri
         Field::RelaySubOption(code) if OF_LINE.contains(&SubOptionCode(code)) => return Ok(field),
         Field::Option6(_) | Field::Relay6(_) | Field::LinkAddress => (
             !family.has_ipv6(),
-            "expected a DHCPv4 field, except in a class with family = \"ipv6\" or \"all\"",
+            "expected a DHCPv4 field; DHCPv6 fields require a class with family = \"ipv6\" or \
+             \"all\"",
         ),
         _ => (
             !family.has_ipv4(),
@@ -128,8 +129,9 @@ fn relay(name: &str) -> Result<Field, String> {
     let known = SubOptionCode::by_name(name).map(|code| code.0);
     // Sub-options have no Pad and no End, so every number is a code.
     let found = known.or_else(|| name.parse().ok()).map(Field::RelaySubOption);
-    found
-        .ok_or_else(|| "expected relay. and the name or number of a sub-option of option 82".into())
+    found.ok_or_else(|| {
+        "expected the name or number of an option 82 sub-option after `relay.`".into()
+    })
 }
 
 fn option(
@@ -142,7 +144,7 @@ fn option(
     let known = OptionCode::by_name(name).map(|code| code.0);
     let Some(option) = known.or_else(|| defined(Space::Options, name)).or_else(|| code(name))
     else {
-        return Err("expected option. and the name or number of an option".into());
+        return Err("expected the name or number of an option after `option.`".into());
     };
     let Some(inner) = inner else { return Ok(Field::Option(option)) };
     let by_enterprise = [OptionCode::VI_VENDOR_CLASS, OptionCode::VI_VENDOR_SPECIFIC];

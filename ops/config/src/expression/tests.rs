@@ -193,12 +193,12 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "option.nothing = 1",
         0,
-        "expected option. and the name or number of an option; unexpected `option.nothing`",
+        "expected the name or number of an option after `option.`; unexpected `option.nothing`",
     );
     check(
         "option.255 = 1",
         0,
-        "expected option. and the name or number of an option; unexpected `option.255`",
+        "expected the name or number of an option after `option.`; unexpected `option.255`",
     );
     check(
         "option.43.x = 1",
@@ -213,7 +213,7 @@ fn what_is_wrong_is_said_with_its_place() {
     check(
         "relay.nothing = 1",
         0,
-        "expected relay. and the name or number of a sub-option of option 82; unexpected `relay.nothing`",
+        "expected the name or number of an option 82 sub-option after `relay.`; unexpected `relay.nothing`",
     );
     check(
         "vendor = 1",

@@ -40,7 +40,7 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
         } else if questions > CLASS_QUESTIONS_MAX {
             item.fail(format!(
                 "all classes together have more than {CLASS_QUESTIONS_MAX} comparisons; a list \
-                 counts as one"
+                 counts as one comparison"
             ));
             break;
         } else {
@@ -54,7 +54,7 @@ pub(super) fn read(root: &mut Section<'_>, cluster: &Layer<'_>) -> Vec<Class> {
 fn read_one(item: &ConfigValue<'_>, names: Names<'_>, fits_default: bool) -> Option<Class> {
     let mut section = item.section()?;
     let name = section
-        .need("name", "specify the name by which pools and other classes refer to it")
+        .need("name", "specify the name by which pools and other classes refer to this class")
         .and_then(|item| item.text().map(str::to_owned));
     let family = take_family(&mut section);
     let names = Names { family, ..names };

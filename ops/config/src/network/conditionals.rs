@@ -56,7 +56,7 @@ pub(super) fn read_list<T>(
         }
         let Some(mut when) = item.section() else { continue };
         let condition = when
-            .need("match", "specify the expression that selects its clients")
+            .need("match", "specify the expression that selects the clients for these settings")
             .and_then(|item| classes::condition(&item, names));
         all.push(read_one(condition.unwrap_or_default(), &mut when));
         when.finish();

@@ -148,7 +148,11 @@ pub(super) fn networks<'a>(
     for item in root.take("network").map(|item| item.items()).unwrap_or_default() {
         let Some(mut section) = item.section() else { continue };
         let name = section
-            .need("name", "specify the name that its subnets have in `network`")
+            .need(
+                "name",
+                "specify the name of the shared network, as used in the `network` key of its \
+                 subnets",
+            )
             .and_then(|item| item.text());
         let ipv6 = Rc::new(cluster.ipv6.of_network(&mut section, cluster.names()));
         let layer = Layer { ipv6, ..cluster.with(&mut section) };

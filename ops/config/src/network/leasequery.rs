@@ -36,8 +36,10 @@ pub(super) fn read(mut section: Section<'_>, network: &Settings) -> LeasequerySe
     if let Some(required) = section.take("authentication_required") {
         settings.authentication_required = required.boolean().unwrap_or_default();
         if settings.authentication_required && settings.secrets.is_empty() {
-            required
-                .fail("no requestor could authenticate; add at least one [[leasequery.secret]]");
+            required.fail(
+                "no requestor can authenticate without a secret; add at least one \
+                 [[leasequery.secret]]",
+            );
         }
     }
     if let Some(numbers) = section.section("numbers") {
@@ -55,9 +57,9 @@ fn requestor_prefix(item: &ConfigValue<'_>, subnets: &[Subnet]) -> Option<Prefix
     let mut pools = global.flat_map(|subnet| &subnet.pools);
     if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
         item.warn(format!(
-            "{prefix} overlaps pool {pool}, so clients could query the MAC address, line and host \
-             name of any subscriber; list only the addresses of requestors, such as \
-             \"192.0.2.1/32\""
+            "{prefix} overlaps pool {pool}, so clients could query the MAC address, subscriber \
+             line and host name of any subscriber; list only the addresses of requestors, such \
+             as \"192.0.2.1/32\""
         ));
     }
     Some(prefix)
@@ -77,8 +79,9 @@ fn requestor_prefix6(item: &ConfigValue<'_>, network: &Settings6) -> Option<Pref
         .chain(delegated.flat_map(|pool| &pool.ranges));
     if let Some(pool) = pools.find(|pool| pool.intersection(&prefix.range()).is_some()) {
         item.warn(format!(
-            "{prefix} overlaps pool {pool}, so clients could query the DUID and line of any \
-             subscriber; list only the addresses of requestors, and exclude them from pools"
+            "{prefix} overlaps pool {pool}, so clients could query the DUID and subscriber line \
+             of any subscriber; list only the addresses of requestors, and exclude them from \
+             pools"
         ));
     }
     Some(prefix)
@@ -196,7 +199,7 @@ fn read_secrets(list: Option<ConfigValue<'_>>) -> Vec<LeasequerySecret> {
             .need("protocol", "write \"delayed\" (HMAC-MD5) or \"token\"")
             .and_then(|item| item.parse(protocol));
         let secret = section
-            .need("secret", "write it as text, or in hexadecimal after \"0x\"")
+            .need("secret", "specify the secret as text, or in hexadecimal after \"0x\"")
             .and_then(|item| item.parse(secret));
         section.finish();
         let (Some(id), Some(protocol), Some(secret)) = (id, protocol, secret) else { continue };

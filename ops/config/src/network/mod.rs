@@ -235,7 +235,8 @@ fn read_auto_partner_down(mut order: Section<'_>) -> Option<AutoPartnerDown> {
         let seconds = item.parse(value::duration)?;
         if seconds < AUTO_PARTNER_DOWN_MIN {
             item.fail(
-                "is too short to tell a restart of the partner from a failure; use at least \"1m\"",
+                "is too short to distinguish a restart of the partner from a failure; use at \
+                 least \"1m\"",
             );
         }
         Some(seconds)

@@ -63,9 +63,9 @@ pub(super) fn vpn(text: &str) -> Result<Vpn, String> {
     match text.strip_prefix("0x") {
         Some(digits) => {
             let octets = value::hex(digits)?;
-            let id: &[u8; 7] = octets[..]
-                .try_into()
-                .map_err(|_| format!("`{text}` is not a VPN-ID, which has seven octets"))?;
+            let id: &[u8; 7] = octets[..].try_into().map_err(|_| {
+                format!("`{text}` is not a VPN-ID; a VPN-ID must be seven octets long")
+            })?;
             Vss::VpnId(id).encode(&mut identifier);
         }
         None if text.is_empty() || !text.is_ascii() || text.len() > NAME_LEN_MAX => {

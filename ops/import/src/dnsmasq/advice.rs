@@ -8,7 +8,8 @@ const MENU: &str = "Leasehold does not generate PXE menus. Set a boot loader for
      [[class]]; see docs/operate/network-boot.md.";
 const SCRIPT: &str = "Leasehold does not run scripts. A [[hook]] or `leasehold lease watch` provides the same \
      events.";
-const NAMES: &str = "This changes the names in dnsmasq's own DNS. See `[clients.dns]`.";
+const NAMES: &str = "This setting affects names in dnsmasq's built-in DNS server. For dynamic \
+    DNS, see `[clients.dns]`.";
 
 /// Lines by the beginnings of their names. The first one that fits counts.
 const ADVICE: &[(&str, Weight, &str)] = &[
@@ -45,8 +46,17 @@ const ADVICE: &[(&str, Weight, &str)] = &[
         "Configure the relay agent to send a Server Identifier Override (RFC 5107).",
     ),
     ("dhcp-reply-delay", Changed, "Leasehold always replies immediately."),
-    ("dhcp-broadcast", Missing, "`always_broadcast` applies to whole subnets. Set it there."),
-    ("dhcp-", Missing, "The importer does not know this option. Look it up in the reference."),
+    (
+        "dhcp-broadcast",
+        Missing,
+        "`always_broadcast` applies to whole subnets. Set it in each subnet that needs it.",
+    ),
+    (
+        "dhcp-",
+        Missing,
+        "The importer does not recognize this option. Look for an equivalent in \
+         docs/reference/configuration.md.",
+    ),
 ];
 
 pub(super) const IPV6: &str = "IPv6 is not imported from dnsmasq. Add a [[subnet6]], and keep dnsmasq for router \

@@ -100,8 +100,8 @@ impl Importer<'_> {
     /// Adds the hosts of `ethers`. A `dhcp-host` for the same hardware address gets their values.
     pub(super) fn read_ethers(&mut self, place: &FileLine, config: &FileLine) {
         let Some((path, text)) = self.beside(config, "ethers") else {
-            let advice =
-                "Copy /etc/ethers into the directory of the configuration, and import again.";
+            let advice = "Copy /etc/ethers into the same directory as the configuration file, \
+                and import again.";
             return self.report.missing(place, "read-ethers", advice);
         };
         let keys = self.host_lines.iter().enumerate();
@@ -116,7 +116,7 @@ impl Importer<'_> {
                 self.report.unneeded(
                     &place,
                     &words.join(" "),
-                    "dnsmasq cannot read this line either.",
+                    "This line is invalid, and dnsmasq cannot parse it either.",
                 );
                 continue;
             };
@@ -168,8 +168,9 @@ impl Importer<'_> {
             if host.addresses.is_empty() && !host.blocked && host.host_name.is_some() {
                 host.addresses.extend(named.get(&host.name.to_ascii_lowercase()));
                 if host.addresses.is_empty() && !is_complete {
-                    let advice = "For a host without an address, dnsmasq looks up its name in /etc/hosts. \
-                         Copy that file into the directory of the configuration, and import again.";
+                    let advice = "For a host without an address, dnsmasq looks up its name in \
+                        /etc/hosts. Copy that file into the same directory as the configuration \
+                        file, and import again.";
                     self.report.changed(&host.place, &format!("host {}", host.name), advice);
                 }
             }

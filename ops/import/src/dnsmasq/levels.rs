@@ -72,8 +72,9 @@ impl Importer<'_> {
             let on_link = Condition::on_links([subnet.link()].into_iter());
             self.generated.ignore(on_link.and(served.not()), &subnet.place);
         } else if served != Condition::ALWAYS {
-            let advice = "dnsmasq ignored this host if it lacked the tags of all ranges in its subnet. \
-                 Leasehold assigns its address. To prevent that, block the host.";
+            let advice = "dnsmasq ignored this host unless it matched the tags of a range in its \
+                subnet. Leasehold always assigns the reserved address. To prevent that, block \
+                the host.";
             let shown = format!("a host in {prefix}");
             hosts.iter().for_each(|place| self.report.changed(place, &shown, advice));
         }
@@ -197,7 +198,8 @@ impl Importer<'_> {
     /// Returns the settings by which a level differs from the one around it.
     fn parameters(&mut self, level: &Level, outer: &Level, place: &FileLine) -> Parameters {
         for code in level.too_many.difference(&outer.too_many) {
-            let advice = "Too many tags change this option. Set it in a [[class]] for each tag.";
+            let advice = "The value of this option depends on too many tags. Set it in a \
+                [[class]] for each tag.";
             self.report.missing(place, &format!("option {code}"), advice);
         }
         let mut own = Parameters::default();

@@ -187,8 +187,8 @@ impl LineReader<'_> {
         for path in paths {
             if let Err(error) = self.file(&path, implied, depth + 1)? {
                 let advice = format!(
-                    "Cannot read this file ({error}). Copy it into the directory of the \
-                     configuration, and import again."
+                    "Cannot read this file ({error}). Copy it into the same directory as the \
+                     configuration file, and import again."
                 );
                 self.report.missing(&line.place, &line.shown(), advice);
             }

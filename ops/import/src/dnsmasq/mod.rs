@@ -148,7 +148,9 @@ impl<'s> Importer<'s> {
                 clients.set_client("always_broadcast", true)
             }
             "bootp-dynamic" if line.fields.is_empty() => clients.set_client("bootp", "automatic"),
-            "bootp-dynamic" => return Err("set `bootp` in `clients` of its subnets".to_owned()),
+            "bootp-dynamic" => {
+                return Err("set `clients.bootp` in the subnets that need BOOTP".to_owned());
+            }
             "no-ping" => drop(clients.clients.remove("ping_check")),
             "dhcp-sequential-ip" => self.is_sequential = true,
             "port" => self.serves_dns = has(|text| text == "53"),
@@ -171,8 +173,8 @@ impl<'s> Importer<'s> {
         if let Some(advice) = written_by_server(code).filter(|_| !matches!(code, 58 | 59)) {
             self.report.missing(&line.place, &line.shown(), advice);
         } else if option.names_server() && self.addresses.is_empty() {
-            let advice =
-                "0.0.0.0 means the address of the old server. Import again with its `--address`.";
+            let advice = "0.0.0.0 means the address of the old server. Import again with \
+                `--address` set to that server's address.";
             self.report.missing(&line.place, &line.shown(), advice);
         } else if option.is_of_vendor() {
             let advice = "With these options, dnsmasq echoed the client's option 60. If a client needs \
@@ -201,7 +203,11 @@ impl<'s> Importer<'s> {
         let mut names: BTreeMap<Ipv4Addr, String> = BTreeMap::new();
         for (place, [link, address]) in &self.shared {
             let Some(added) = Prefix::find(&prefixes, *address) else {
-                self.report.unneeded(place, "shared-network", "No range is in this subnet.");
+                self.report.unneeded(
+                    place,
+                    "shared-network",
+                    "This subnet contains no address range.",
+                );
                 continue;
             };
             let own = Prefix::find(&prefixes, *link);

@@ -143,8 +143,8 @@ impl OptionLines {
                 IMPLIED.contains(code) && lines.iter().all(|it| !it.filter.0.is_empty());
             let is_mixed = has_default || lines.iter().any(|line| !line.is_forced);
             for line in lines.iter().filter(|line| is_mixed && line.is_forced) {
-                let advice = "This option also has values that are not forced. Some clients may now \
-                     receive those without requesting them. Remove `send` to prevent that.";
+                let advice = "dnsmasq forced this option only for some clients. Other clients \
+                    may now also receive it without requesting it. Remove `send` to prevent that.";
                 report.changed(&line.place, &format!("dhcp-option-force={code}"), advice);
             }
         }

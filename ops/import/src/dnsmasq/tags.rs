@@ -145,16 +145,23 @@ impl Tags {
         report: &mut ImportReport,
     ) {
         let view = self.view_with(others.iter().copied(), |place| {
-            report.missing(place, "tag-if", "It is too large for one expression. Add a [[class]].");
+            report.missing(
+                place,
+                "tag-if",
+                "The condition is too large for one expression. Add a [[class]].",
+            );
         });
         for (place, filter) in filters.chain(self.rules.iter().map(|it| (&it.0, &it.2))) {
             let names = filter.0.iter().map(|tag| split(tag).0);
             for name in names.filter(|name| !view.has(name)) {
                 let advice = match name {
-                    "known-othernet" => "Hosts apply only on their own links. Add a [[class]].",
+                    "known-othernet" => {
+                        "Leasehold cannot match clients that have a host reservation only on \
+                         another link. Add a [[class]] for these clients."
+                    }
                     _ => {
-                        "No line sets this tag, so no client has it. If it is an interface, import \
-                         again with `--address INTERFACE=ADDRESS/LENGTH`."
+                        "No line sets this tag, so no client has it. If the tag is an interface \
+                         name, import again with `--address INTERFACE=ADDRESS/LENGTH`."
                     }
                 };
                 report.missing(place, &format!("tag:{name}"), advice);

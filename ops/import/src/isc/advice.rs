@@ -20,7 +20,7 @@ const LDAP: &str = "Hosts and subnets in LDAP are not imported. Add them to the 
 const DNS: &str = "Leasehold always updates DNS according to RFC 4703, with DHCID records.";
 const OPTION_VERBS: &str =
     "Options can only be configured as complete values. Set the complete value in `options`.";
-const ALWAYS: &str = "Leasehold always does this.";
+const ALWAYS: &str = "This behavior is always enabled in Leasehold.";
 const NEVER: &str = "Leasehold has no such setting, and does not need it to serve clients.";
 
 /// Statements by their first word.
@@ -28,9 +28,13 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "adaptive-lease-time-threshold",
         Missing,
-        "Lease times do not shrink when a pool fills. Choose a shorter `max`.",
+        "Leasehold does not shorten lease times as a pool fills up. Choose a shorter `max`.",
     ),
-    ("always-reply-rfc1048", Missing, "BOOTP clients get options only if they sent some."),
+    (
+        "always-reply-rfc1048",
+        Missing,
+        "BOOTP clients receive options only if their request included options.",
+    ),
     ("append", Missing, OPTION_VERBS),
     ("check-secs-byte-order", Unneeded, NEVER),
     ("db-time-format", Unneeded, FILES),
@@ -39,8 +43,8 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "ddns-hostname",
         Missing,
-        "Names come from clients and hosts. For clients without one, `generated` in \
-         `[clients.dns]` derives a name from the address.",
+        "DNS names are taken from the client's request or its host reservation. For clients \
+         without a name, `generated` in `[clients.dns]` derives a name from the address.",
     ),
     (
         "ddns-local-address4",
@@ -57,7 +61,11 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     ("default", Missing, OPTION_VERBS),
     ("define", Missing, PROGRAM),
     ("delayed-ack", Unneeded, FILES),
-    ("dhcp-cache-threshold", Unneeded, "Every renewal is stored; the cost is low."),
+    (
+        "dhcp-cache-threshold",
+        Unneeded,
+        "Leasehold stores every renewal efficiently, and needs no lease cache.",
+    ),
     ("dhcpv6-lease-file-name", Unneeded, IPV6),
     ("dhcpv6-pid-file-name", Unneeded, IPV6),
     ("dhcpv6-set-tee-times", Unneeded, IPV6),
@@ -117,7 +125,7 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
         "Alert on `leasehold_free_addresses`. deploy/alerts.yml has a rule for it.",
     ),
     ("max-ack-delay", Unneeded, FILES),
-    ("min-secs", Missing, "All servers are active, and share the clients among them."),
+    ("min-secs", Missing, "All servers are active, and clients are load-balanced across them."),
     ("omapi-key", Unneeded, OMAPI),
     ("omapi-port", Unneeded, OMAPI),
     ("on", Missing, PROGRAM),
@@ -164,12 +172,12 @@ const STATEMENTS: &[(&str, Weight, &str)] = &[
     (
         "use-host-decl-names",
         Missing,
-        "Set `hostname` in the host file for the hosts that need their names.",
+        "Set `hostname` in the host file for the hosts that must be sent a host name.",
     ),
     (
         "use-lease-addr-for-default-route",
         Missing,
-        "A client cannot be its own router. Set `routers`.",
+        "Leasehold cannot send a client's own address as its default router. Set `routers`.",
     ),
 ];
 
@@ -178,7 +186,8 @@ const PERMITS: &[(&str, Weight, &str)] = &[
     (
         "declines",
         Missing,
-        "A client may decline four addresses, and a line sixteen. Further declines are ignored.",
+        "Leasehold accepts up to 4 declined addresses per client and 16 per subscriber line. \
+         Further declines are ignored.",
     ),
     (
         "duplicates",

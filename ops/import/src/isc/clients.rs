@@ -132,8 +132,9 @@ impl Importer<'_> {
         for (place, shown) in
             self.hosts_of_classes.iter().filter(|_| self.uses_known || refuses_unknown)
         {
-            let advice = "This class has many clients, so they were imported as hosts, and now match \
-                 `known`. Add `and not member` with this class where that matters.";
+            let advice = "This class has many clients, so they were imported as hosts, and now \
+                match `known`. To exclude them, add `and not member` with this class to \
+                expressions that use `known`.";
             self.report.changed(place, shown, advice);
         }
         hosts
@@ -228,8 +229,9 @@ impl Importer<'_> {
         let is_open =
             |verdict: &Condition| ![Condition::ALWAYS, Condition::NEVER].contains(verdict);
         if is_open(&denied) || is_open(&allowed) && exceptions.is_some() {
-            let advice = "Whether this host may boot depends on a condition. Put it in a [[class]], and \
-                 add a second class with `member` of the first, the condition, and `ignore`.";
+            let advice = "Whether this host may boot depends on a condition. Put the host in a \
+                [[class]]. Then add a second class with `ignore = true` that matches members of \
+                the first class when they must not boot.";
             self.report.missing(&host.place, &shown, advice);
         } else if let Some(exceptions) = exceptions.filter(|_| allowed == Condition::ALWAYS) {
             host.classes.insert(self.exception(&mut exceptions.may_boot, "may-boot", &host.place));

@@ -205,8 +205,8 @@ impl Importer<'_> {
                 Some(who) if is_allowed => allowed.push(who),
                 Some(who) => denied.push(who.not()),
                 None => {
-                    let advice = "A pool is open to all clients or restricted to classes. Add a [[class]] \
-                         for these clients, and list it in the pool's `classes`.";
+                    let advice = "Access to a pool can be restricted only by class. Add a \
+                        [[class]] for these clients, and list it in the pool's `classes`.";
                     self.report.missing(&permit.place, &permit.shown(), advice);
                 }
             }

@@ -78,7 +78,7 @@ impl Truth {
         let questions = self.holds.size().1.max(self.has_result.size().1);
         match questions <= EXPRESSION_QUESTIONS_MAX {
             true => Ok(self),
-            false => Err("It is too large for one expression.".to_owned()),
+            false => Err("The condition is too large for one expression.".to_owned()),
         }
     }
 }
@@ -111,7 +111,7 @@ impl<'t> ExpressionReader<'t> {
     pub(super) fn condition(mut self) -> Answer<Condition> {
         match (self.expression()?, self.tokens) {
             (Expression::Condition(Truth { holds, .. }), []) => holds.text().map(|_| holds),
-            _ => Err("This is not a condition.".to_owned()),
+            _ => Err("Expected a condition here.".to_owned()),
         }
     }
 
@@ -122,7 +122,7 @@ impl<'t> ExpressionReader<'t> {
     pub(super) fn data(mut self) -> Answer<Data> {
         match (self.expression()?, self.tokens) {
             (Expression::Data(data), []) => Ok(data),
-            _ => Err("This is not a value.".to_owned()),
+            _ => Err("Expected a value here.".to_owned()),
         }
     }
 
@@ -256,7 +256,7 @@ impl<'t> ExpressionReader<'t> {
         let mut arguments = Vec::new();
         loop {
             let Expression::Data(argument) = self.expression()? else {
-                return Err(format!("`{name}` takes values only."));
+                return Err(format!("The arguments of `{name}` must be values, not conditions."));
             };
             arguments.push(argument);
             if self.takes_sign(')') {
@@ -452,7 +452,10 @@ impl Data {
             Data::Ascii { radix, separator, inner } => {
                 let parse = |text: Vec<u8>| from_ascii(&text, *radix, separator).map(Data::Text);
                 let values: Option<Vec<_>> = octets()?.into_iter().map(parse).collect();
-                inner.among(&values.ok_or_else(|| "No value has this text form.".to_owned())?)
+                inner.among(&values.ok_or_else(|| {
+                    "`binary-to-ascii` can never produce the string that it is compared with."
+                        .to_owned()
+                })?)
             }
             Data::First(choices) => {
                 let mut any = Vec::new();

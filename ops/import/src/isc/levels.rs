@@ -70,9 +70,10 @@ impl<'i> Resolver<'i> {
     ) -> Vec<Guarded<'i>> {
         let chain = self.blocks.chain(outer);
         if chain.iter().any(|at| self.is_partial(*at) && !self.blocks.0[*at].steps.is_empty()) {
-            let advice = "dhcpd gave these clients the options of the enclosing subnet or pool, even if \
-                 their address was in another one on that link. They now get the options of their \
-                 own address. Set the options that they need in the class or the host.";
+            let advice = "dhcpd gave these clients the options of the enclosing subnet or pool, \
+                even if their address was in another subnet or pool on that link. They now \
+                receive the options of the subnet and pool that contain their address. Set the \
+                options that they need in the class or the host.";
             report.changed(place, shown, advice);
         }
         let around =

@@ -176,8 +176,8 @@ impl<'s> Importer<'s> {
     /// Reports that a statement has names, which dhcpd looks up each time it starts.
     fn report_names(&mut self, statement: &Statement<'_>) {
         if std::mem::take(&mut self.sources.has_asked) {
-            let advice =
-                "The name was replaced by its current address. Update it here when DNS changes.";
+            let advice = "The DNS name was replaced by its current address. Update the address \
+                manually if the DNS record changes.";
             self.report.changed(&statement.place, &statement.shown(), advice);
         }
     }

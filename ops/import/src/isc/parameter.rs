@@ -362,7 +362,9 @@ pub(super) fn seconds(statement: &Statement<'_>) -> Result<u32, String> {
     let number =
         if word == "-1" || word == "infinite" { Some(u32::MAX) } else { word.parse().ok() };
     let number = number.filter(|_| statement.tokens.len() == 2);
-    number.ok_or_else(|| "The number depends on the client. Add a [[class]] for each.".to_owned())
+    number.ok_or_else(|| {
+        "The number depends on the client. Add a [[class]] for each value.".to_owned()
+    })
 }
 
 fn flag(statement: &Statement<'_>) -> Result<bool, String> {

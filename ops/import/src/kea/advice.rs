@@ -11,7 +11,7 @@ const CONTROL: &str = "The admin API replaces the control channel. Create a toke
 const TUNING: &str = "Leasehold does this automatically.";
 const LOG: &str = "Logging is configured in `[log]` of member.toml.";
 const OVER_IPV6: &str = "DHCPv4 over DHCPv6 (RFC 7341) is not supported.";
-const CACHE: &str = "Every renewal is stored; the cost is low.";
+const CACHE: &str = "Leasehold stores every renewal efficiently, and needs no lease cache.";
 const COMMENT: &str = "Only comments of networks, subnets, classes and reservations are carried \
     over.";
 const ORDER: &str = "Hosts are matched by client identifier, hardware address, circuit-id, remote-id, \
@@ -44,7 +44,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "adaptive-lease-time-threshold",
         Missing,
-        "Lease times do not shrink when a pool fills. Choose a shorter `max`.",
+        "Leasehold does not shorten lease times as a pool fills up. Choose a shorter `max`.",
     ),
     ("cache-max-age", Unneeded, CACHE),
     ("cache-threshold", Unneeded, CACHE),
@@ -64,7 +64,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
         Unneeded,
         "Hosts are always looked up first, before classes.",
     ),
-    ("echo-client-id", Unneeded, "Leasehold always does this."),
+    ("echo-client-id", Unneeded, "This behavior is always enabled in Leasehold."),
     ("expired-leases-processing", Unneeded, TUNING),
     ("host-reservation-identifiers", Changed, ORDER),
     ("hosts-database", Missing, HOSTS),
@@ -79,7 +79,7 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "ip-reservations-unique",
         Unneeded,
-        "An address belongs to one host, which may have several identifiers.",
+        "An address can be reserved for only one host, but that host may have several identifiers.",
     ),
     ("lease-database", Unneeded, STORAGE),
     ("loggers", Unneeded, LOG),
@@ -95,20 +95,21 @@ const KEYS: &[(&str, Weight, &str)] = &[
     (
         "relay-supplied-options",
         Changed,
-        "Check that clients need no option that a relay agent supplies (RFC 6422).",
+        "Options supplied by relay agents (RFC 6422) are not passed on. Check that no client \
+         needs them.",
     ),
     ("pd-allocator", Unneeded, TUNING),
     ("reservations-lookup-first", Unneeded, TUNING),
     ("server-tag", Unneeded, TUNING),
-    ("stash-agent-options", Unneeded, "Leasehold always does this."),
+    ("stash-agent-options", Unneeded, "This behavior is always enabled in Leasehold."),
     ("statistic-default-sample-age", Unneeded, "Metrics are at `/metrics`."),
     ("statistic-default-sample-count", Unneeded, "Metrics are at `/metrics`."),
     ("store-extended-info", Unneeded, "Leasehold always stores the relay agent information."),
     (
         "template-test",
         Missing,
-        "A class has one expression. To limit leases per line, set `addresses_per_circuit_id` or \
-         `addresses_per_remote_id` in a [[class]].",
+        "Template classes are not supported. To limit leases per subscriber line, set \
+         `addresses_per_circuit_id` or `addresses_per_remote_id` in a [[class]].",
     ),
     ("user-context", Unneeded, COMMENT),
 ];
@@ -148,7 +149,8 @@ const HOOKS: &[(&str, Weight, &str)] = &[
     (
         "libdhcp_ddns_tuning",
         Missing,
-        "Names come from clients and hosts. Set `hostname` in the host file.",
+        "DNS names are taken from the client's request or its host reservation. Set `hostname` \
+         in the host file.",
     ),
     ("libddns_gss_tsig", Missing, "GSS-TSIG is not supported. Create a TSIG key for these zones."),
     (

@@ -116,9 +116,9 @@ impl Importer<'_> {
             late.extend(is_late.then_some(&class.name[..]));
         }
         for (place, name) in self.guards.iter().filter(|(_, name)| late.contains(&name[..])) {
-            let advice = "Kea chose the subnet before it looked up the host, so a host's membership in \
-                 this class had no effect on that. Now it does. Remove the class from hosts for \
-                 which that is wrong.";
+            let advice = "Kea chose the subnet before it looked up the host, so a host's \
+                membership in this class did not affect subnet selection. In Leasehold it does. \
+                Remove the class from any host that should not be affected.";
             self.report.changed(place, &format!("\"client-class\": {name:?}"), advice);
         }
         let positions: BTreeMap<&str, (usize, Turn)> = classes
@@ -153,8 +153,9 @@ impl Importer<'_> {
         let read = if is_ipv6 { reader.for_ipv6() } else { reader }.condition();
         let read = read.and_then(|condition| condition.text().map(|_| condition));
         read.unwrap_or_else(|reason| {
-            let advice =
-                format!("{reason} Set `match` of this [[class]] manually. Until then it is empty.");
+            let advice = format!(
+                "{reason} Set `match` of this [[class]] manually. Until then the class is empty."
+            );
             self.report.missing(&node.place, &format!("{name}: {text}"), advice);
             Condition::Nobody
         })

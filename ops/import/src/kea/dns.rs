@@ -14,7 +14,7 @@ impl Importer<'_> {
         if client.boolean("enable-updates") == Some(true) {
             self.updates_dns = Some(client.place.clone());
         } else {
-            let advice = "Updates were disabled, so no DNS updates were sent.";
+            let advice = "DNS updates were disabled in Kea, so this setting had no effect.";
             self.report.unneeded(&client.place, "\"dhcp-ddns\"", advice);
         }
         name_rules(&mut client, "", &mut self.network.parameters);

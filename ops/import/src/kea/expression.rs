@@ -216,7 +216,7 @@ impl<'t> ExpressionReader<'t> {
             self.need(")")?;
             return match inner {
                 Data::Part(part) => Ok(Data::Hexadecimal(part, separator)),
-                _ => Err("Leasehold expressions take fields only.".to_owned()),
+                _ => Err("Leasehold expressions support only a message field here.".to_owned()),
             };
         }
         if self.is_ipv6

@@ -31,8 +31,8 @@ impl Importer<'_> {
             self.report.changed(&host.place, &shown, advice);
         }
         if is_divided == Some(true) && host.addresses.is_empty() {
-            let advice = "This host now applies in all subnets of its shared network. Give it an address \
-                 if it needs this subnet.";
+            let advice = "This host now applies in all subnets of its shared network. To keep it \
+                in this subnet, reserve an address for it.";
             self.report.changed(&host.place, &shown, advice);
         }
         self.hosts.push(host);
@@ -122,9 +122,9 @@ impl Importer<'_> {
             if let Some(host) =
                 host.filter(|it| (has_both || has_client_id) && reported.insert(&it.place))
             {
-                let advice = "A client that matches several hosts is now matched by client identifier \
-                     first, then by hardware address, then by line. Remove the host that should \
-                     not apply.";
+                let advice = "A client that matches several hosts is now matched by client \
+                    identifier first, then by hardware address, then by subscriber line. Remove \
+                    the host that should not apply.";
                 self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
             }
         }

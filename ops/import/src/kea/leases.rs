@@ -81,11 +81,12 @@ fn records(
         } else if let Some((prefix, lease)) = lease6(&column, place()) {
             leases.1.insert(prefix, lease);
         } else if columns.is_empty() {
-            let advice = "Kea's heading `address,…` is missing before this line. Copy the file \
-                again as Kea wrote it, and do not save it in a spreadsheet.";
+            let advice = "Kea's header row `address,…` is missing before this line. Copy the \
+                file again as Kea wrote it, and do not save it in a spreadsheet.";
             report.missing(&place(), line, advice);
         } else {
-            let advice = "This record cannot be read. Its client gets an address when it renews.";
+            let advice = "This record cannot be read. Its client will be assigned an address \
+                when it renews.";
             report.missing(&place(), line, advice);
         }
     }

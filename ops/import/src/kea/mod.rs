@@ -55,7 +55,8 @@ pub(crate) fn import(
     let mut ipv6 = None;
     for node in files.iter().filter_map(|file| file.get("Dhcp6")) {
         if ipv6.is_some() {
-            let advice = "Only one configuration of kea-dhcp6 is read. Import this one by itself.";
+            let advice = "Only one kea-dhcp6 configuration can be imported at a time. Import \
+                this file separately.";
             report.missing(&node.place, "\"Dhcp6\"", advice);
         } else if let Some(section) = KeaObject::new(node, &mut report) {
             let mut importer = Importer::new(sources, report);

@@ -175,7 +175,12 @@ impl Importer<'_> {
             let holds = code == 43 || self.names.carriers.values().any(|carrier| *carrier == code);
             let value_type = self.names.by_code(&space, code);
             if holds || !value_type.is_some_and(|value_type| value_type.atoms.is_empty()) {
-                self.report.unneeded(&place, &shown, "Its sub-options are sufficient.");
+                self.report.unneeded(
+                    &place,
+                    &shown,
+                    "This empty container option is not needed, because Leasehold builds it from \
+                     its sub-options.",
+                );
                 return Ok(None);
             }
         }

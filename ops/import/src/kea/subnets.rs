@@ -43,9 +43,9 @@ impl Importer<'_> {
             ignores_hosts |= self.subnet(subnet, &inherited, Some(&outer));
         }
         for host in self.hosts[first_host..].iter().filter(|_| ignores_hosts) {
-            let advice = "Kea missed this host if it started with a subnet of the shared network that \
-                 lacks `reservations-in-subnet`. It now always applies. Remove it if that is \
-                 wrong.";
+            let advice = "Kea ignored this host if it first selected a subnet of the shared \
+                network that lacks `reservations-in-subnet`. The reservation now always applies. \
+                Remove it if you do not want that.";
             self.report.changed(&host.place, &format!("the reservation {}", host.name), advice);
         }
         section.finish(&mut self.report);

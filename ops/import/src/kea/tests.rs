@@ -259,7 +259,7 @@ fn what_cannot_stand_in_one_configuration_is_reported() {
           ]}}"#,
         &[
             "The subnet of this host was skipped.",
-            "This address is in a different subnet from its host.",
+            "This reserved address is outside the host's subnet.",
             "{\"name\":\"00:16:3e:00:00:02\",\"subnet\":\"11.0.0.0/8\",\"mac\":[\"00:16:3e:00:00:02\"]}",
             "kea.conf:3: subnet 10.1.0.0/16",
             "This relay agent also belongs to subnet 10.0.0.0/8.",

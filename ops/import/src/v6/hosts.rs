@@ -113,10 +113,10 @@ pub(super) fn check_leases(
                 "This prefix overlaps a [[subnet6]]. Remove that subnet, or reserve another \
                  prefix."
             } else if overlapping(&reserved, *lease).next().is_some() {
-                "This overlaps an earlier reservation. Correct one of them."
+                "This address or prefix overlaps an earlier reservation. Correct one of them."
             } else if !seen.insert(around) {
-                "Only the first IA of each type gets a reserved lease. Add this one to `exclude` of \
-                 its pool while it is in use."
+                "Only the first IA of each type gets a reserved lease. Add this address or \
+                 prefix to its pool's `exclude` list while it is in use."
             } else {
                 *subnet = around.map(|at| subnets[at].prefix).or(*subnet);
                 return reserved.insert(*lease, ()).is_none();
@@ -193,7 +193,7 @@ fn absorb(ipv4: &mut Host, mut ipv6: Host, report: &mut ImportReport) {
     if let Some((own, other)) = ipv4.host_name.as_ref().zip(ipv6.host_name.as_ref())
         && !own.eq_ignore_ascii_case(other)
     {
-        let advice = "A host has one name for both families. The IPv4 name was used.";
+        let advice = "A host has one name for both address families. The IPv4 name was used.";
         report.changed(&ipv6.place, other, advice);
     }
     ipv4.keys.append(&mut ipv6.keys);

@@ -45,8 +45,8 @@ pub(crate) fn protocol_advice(option: OptionCode) -> Option<&'static str> {
     (!option.is_configurable()).then_some(match option {
         OptionCode::UNICAST => {
             "Server Unicast is obsolete. Clients that have this option get no reply until they \
-             rebind at T2. Remove it from the old server, and let them renew there before the \
-             cutover."
+             rebind at T2. Remove it from the old server, and let the clients renew there before \
+             the cutover."
         }
         OptionCode::RAPID_COMMIT => "Set `rapid_commit = true` in `[clients6]`.",
         OptionCode::RECONFIGURE_ACCEPT => "Set `reconfigure = true` in `[clients6]`.",

@@ -96,9 +96,9 @@ impl Network6 {
         }
         let advice = if of_prefixes.iter_mut().fold(false, |is_new, it| it.exclude(lease) | is_new)
         {
-            "This lease is in a pool with a different prefix length. Its client gets a new prefix \
-             when it renews. The old one is in `exclude`: apply this network.toml, and remove \
-             that entry when the lease has expired."
+            "This lease is in a pool with a different prefix length. Its client gets a new \
+             prefix when it renews. The old prefix was added to `exclude`: apply this \
+             network.toml, and remove that entry when the lease has expired."
         } else {
             "This lease is not in any pool or reservation, so its client will get a different \
              one. To keep it, add a pool or a reservation to the old configuration, and import \
@@ -166,8 +166,8 @@ impl Network6 {
                 let network = &subnets[at].network;
                 if other != at && (network.is_none() || *network != subnets[other].network) {
                     let advice = format!(
-                        "This also selects {}. Put both in the same `network` if they are on one \
-                         link.",
+                        "This relay address or Interface-Id also selects {}. Put both subnets in \
+                         the same `network` if they are on one link.",
                         subnets[other].prefix
                     );
                     report.missing(&subnets[at].place, &shown, advice);
@@ -282,8 +282,8 @@ impl Subnet6 {
                 leased.map(|(it, _)| Prefix6::new(it.address, 64)).collect();
             parts.extend(parts.is_empty().then_some(Prefix6::new(range.first, 64)));
             if range.enclosing_prefix().len < 64 {
-                let advice = "An address pool must be inside one /64. This one was reduced to the /64s \
-                     that have leases, or to the first /64 if none has.";
+                let advice = "An address pool must be inside one /64. This pool was reduced to \
+                    the /64s that have leases, or to the first /64 if there are no leases.";
                 report.changed(&pool.place, &pool.text(), advice);
             }
             let ranges = parts.iter().filter_map(|part| part.range().intersection(&range));

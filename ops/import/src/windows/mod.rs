@@ -132,7 +132,8 @@ impl Importer<'_> {
         }
         self.reservations(server, None, &[&values]);
         for partner in server.list("failovers") {
-            let advice = "Every server of a cluster has all leases.";
+            let advice = "Failover relationships are not needed, because all leases are \
+                replicated to every server.";
             self.report.unneeded(
                 &partner.place,
                 &format!("failover {}", partner.value("name")),
@@ -159,11 +160,13 @@ impl Importer<'_> {
                 (_, Err(reason)) => self.report.missing(&filter.place, text, format!("{reason}.")),
                 // The row of a table has the name of its list.
                 (None, _) if filter.name == "filters" => {
-                    let advice = "A CSV table does not show whether its list is enabled. Import the file \
-                         from `Export-DhcpServer`.";
+                    let advice = "A CSV table does not show whether its filter list is enabled. \
+                        Import the file from `Export-DhcpServer`.";
                     self.report.missing(&filter.place, text, advice);
                 }
-                (None, _) => self.report.unneeded(&filter.place, text, "This list is disabled."),
+                (None, _) => {
+                    self.report.unneeded(&filter.place, text, "This filter list is disabled.")
+                }
             }
         }
         let place = server.named("filters").next().map_or(&server.place, |filters| &filters.place);

@@ -129,7 +129,8 @@ impl Importer<'_> {
         let texts = option.named("value").map(|value| &value.text[..]);
         if option.value("value") == "System.String[]" {
             return Err(
-                "the table lacks its value; docs/operate/importers.md has the command".into()
+                "the table lacks its value; docs/operate/importers.md shows how to export it"
+                    .into(),
             );
         }
         let words =

@@ -66,7 +66,7 @@ pub(super) fn insert(server: &mut Element, rows: Vec<Element>, report: &mut Impo
     for row in others {
         match (by_id.get_mut(row.value("scopeid")), row.value("scopeid")) {
             _ if !row.value("policyname").is_empty() => {
-                let advice = "Tables lack the conditions of policies. Import the file of \
+                let advice = "CSV tables do not include policy conditions. Import the file from \
                     `Export-DhcpServer`.";
                 report.missing(&row.place, row.value("policyname"), advice);
             }

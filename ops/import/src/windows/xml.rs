@@ -56,10 +56,10 @@ pub(super) fn read(
             Event::GeneralRef(name) => match (name.resolve_char_ref(), resolve_xml_entity(&name)) {
                 (Ok(Some(character)), _) => inner.text.push(character),
                 (_, Some(text)) => inner.text.push_str(text),
-                _ => return Err(syntax(format!("`&{};` is not known", &*name))),
+                _ => return Err(syntax(format!("unknown XML entity `&{};`", &*name))),
             },
             Event::Eof if depth > 1 => {
-                return Err(syntax(format!("the file ends inside of `{}`", inner.name)));
+                return Err(syntax(format!("the file ends inside `{}`", inner.name)));
             }
             Event::Eof => break,
             _ => {}
@@ -69,7 +69,7 @@ pub(super) fn read(
     let families = server.map(|server| server.children).unwrap_or_default();
     let has_ipv6 =
         families.iter().any(|it| it.name == "ipv6" && it.list("scopes").next().is_some());
-    let reason = "this is no file of `Export-DhcpServer`: it lacks `DHCPServer` with `IPv4`".into();
+    let reason = "not an `Export-DhcpServer` file: it lacks `DHCPServer` with `IPv4`".into();
     let ipv4 = families.into_iter().find(|family| family.name == "ipv4");
     Ok((
         ipv4.ok_or(ImportError::Syntax { place: FileLine { line: 1, ..place }, reason })?,

@@ -512,7 +512,9 @@ impl std::fmt::Display for Refusal {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(match self {
             Refusal::NotServer => "the sender is not a server of this cluster",
-            Refusal::StaleSession => "the sender has since been isolated or restarted",
+            Refusal::StaleSession => {
+                "the server was isolated or restarted after it submitted the change"
+            }
             Refusal::NoPool => "the address is neither in a pool nor reserved",
             Refusal::HeldByAnother => "another client holds the address",
             Refusal::NotYetFree => {
@@ -524,22 +526,23 @@ impl std::fmt::Display for Refusal {
             Refusal::Declined => "the address is quarantined after a decline",
             Refusal::NoSuchBinding => "the client does not hold this address",
             Refusal::PromisedSince => "the client has since acquired the address again",
-            Refusal::MemberIdUsed => "the member id is or was in use",
+            Refusal::MemberIdUsed => "the member ID is in use, or belonged to a former member",
             Refusal::NoSuchMember => "there is no such member",
             Refusal::LastServer => {
-                "it is the last active server, so no other server could answer its clients"
+                "the member is the last active server, so no other server could answer its clients"
             }
             Refusal::RevisionChanged => "the configuration was changed concurrently",
             Refusal::BadBuckets => "the bucket map includes a member that is not a server",
             Refusal::NotSettled => "not all servers have confirmed the release of the address yet",
             Refusal::MergeGap => "an earlier journal record has not been merged yet",
-            Refusal::EpochChanged => "another epoch has begun",
+            Refusal::EpochChanged => "a partner-down or a restore has started a new cluster epoch",
             Refusal::NotWhileIsolated => "this change requires a quorum",
             Refusal::NoAuthority => {
                 "the time limit for granting leases without a quorum has expired"
             }
             Refusal::UnseenPromises => {
-                "the address is held, because it may have a lease that this cluster does not know"
+                "the address is in hold-down, because it may have a lease that is unknown to \
+                 this cluster"
             }
             Refusal::ServerMissing => {
                 "an unreachable server could assign the same addresses; start or remove it first"
@@ -557,13 +560,16 @@ impl std::fmt::Display for Refusal {
             Refusal::TokenRemovedSince => "tokens were removed concurrently; try again",
             Refusal::WrongKey => "the IPv6 lease does not belong to this pool or prefix length",
             Refusal::SharedKey => {
-                "two reserved IPv6 addresses of one /64 have the same hash; change the new one"
+                "two reserved IPv6 addresses of one /64 have the same hash; choose a different \
+                 address for the new reservation"
             }
             Refusal::Overlaps => {
                 "an IPv6 address or prefix overlaps a pool, reservation or lease of a different \
                  length"
             }
-            Refusal::VpnNumberTaken => "the hash of a new VPN's name is in use; rename the VPN",
+            Refusal::VpnNumberTaken => {
+                "the name of a new VPN has the same hash as another VPN name; rename the new VPN"
+            }
         })
     }
 }

@@ -44,7 +44,9 @@ impl TryFrom<(VpnNumber, u8, Prefix6)> for Space {
 
     fn try_from((vpn, len, base): (VpnNumber, u8, Prefix6)) -> Result<Space, &'static str> {
         let space = Space::around(vpn, base.address, len);
-        space.filter(|space| space.base == base).ok_or("the lengths of the space do not fit")
+        space
+            .filter(|space| space.base == base)
+            .ok_or("the prefix lengths of the address space are inconsistent")
     }
 }
 

@@ -23,7 +23,7 @@ impl TryFrom<(Ipv6Addr, u8)> for Prefix6 {
     fn try_from((address, len): (Ipv6Addr, u8)) -> Result<Prefix6, &'static str> {
         match Prefix6::new(address, len) {
             prefix if prefix.len != len => Err("the prefix length is above 128"),
-            prefix if prefix.address != address => Err("bits after the prefix length are set"),
+            prefix if prefix.address != address => Err("the prefix has host bits set"),
             prefix => Ok(prefix),
         }
     }

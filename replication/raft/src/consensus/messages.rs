@@ -77,7 +77,7 @@ impl AppendResponse {
                 check_term(&vote, request.vote.leader_id.term())?;
                 Ok(Err(AppendError::HigherVote(vote)))
             }
-            _ => Err(Malformed { what: "append response: it does not fit its request" }),
+            _ => Err(Malformed { what: "append response: it does not match the request" }),
         }
     }
 

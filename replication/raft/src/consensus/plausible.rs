@@ -16,7 +16,7 @@ const TERMS_AHEAD_MAX: u64 = 1 << 24;
 /// each names itself.
 pub(crate) fn check_sender(vote: &Vote, sender: MemberId, own_term: u64) -> Result<(), Malformed> {
     if *vote.leader_id.node_id() != sender.0 {
-        return Err(Malformed { what: "vote: it names another member than its sender" });
+        return Err(Malformed { what: "vote: the member ID does not match the sender" });
     }
     check_term(vote, own_term)
 }
@@ -37,7 +37,7 @@ pub(crate) fn check_entries<RT: AsyncRuntime>(
     let indexes = request.entries.iter().map(|entry| entry.log_id.index);
     match (first..).zip(indexes).all(|(expected, found)| expected == found) {
         true => Ok(()),
-        false => Err(Malformed { what: "entries: there is a gap between them" }),
+        false => Err(Malformed { what: "entries: the log indexes are not consecutive" }),
     }
 }
 

@@ -39,7 +39,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> MemberHandle<RT, S> {
         if self.drain_plan(member) == plan {
             return Ok(());
         }
-        self.context.commit_one(Command::PlanDrain { member, plan }, "changing the drain").await
+        self.context
+            .commit_one(Command::PlanDrain { member, plan }, "changing the drain state")
+            .await
     }
 
     fn drain_plan(&self, member: MemberId) -> DrainPlan {

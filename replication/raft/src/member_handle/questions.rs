@@ -43,9 +43,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
     /// The reason why there is no answer.
     pub(crate) async fn answer_question(&self, question: Bytes) -> Result<Bytes, String> {
         let answerer = self.questions.answerer.read().clone();
-        let answerer = answerer.ok_or("it is not serving clients yet")?;
+        let answerer = answerer.ok_or("the server is not serving clients yet")?;
         let place = self.questions.places.try_acquire();
-        let _place = place.map_err(|_| "it is busy; try again")?;
+        let _place = place.map_err(|_| "the server is busy; try again")?;
         RT::spawn_blocking(move || answerer(question)).await.map_err(|error| error.to_string())
     }
 
@@ -53,7 +53,7 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
         if server == self.me() {
             return self.answer_question(question).await;
         }
-        let peer = self.peer(server).ok_or("it is no longer a member")?;
+        let peer = self.peer(server).ok_or("the server is no longer a member")?;
         let lane = peer.lane(Lane::Control);
         let answer = lane.call(kind::QUESTION, question, limits::QUESTION_TIMEOUT).await;
         answer.map_err(|error| error.to_string())

@@ -73,7 +73,7 @@ impl Credentials {
         permitted: &PermittedNames,
     ) -> Result<String, TransportError> {
         let key = self.authority.as_ref().and_then(|authority| authority.key.as_ref());
-        let reason = "only servers of a cluster have the key of its authority".to_owned();
+        let reason = "only servers hold the private key of the cluster's CA".to_owned();
         let key =
             KeyPair::from_pem(key.ok_or(TransportError::Tls { reason })?).map_err(unusable)?;
         let mut parameters = authority_certificate();
@@ -87,7 +87,7 @@ impl Credentials {
 /// and serial number.
 fn random_serial_number() -> Result<SerialNumber, TransportError> {
     let mut octets = [0; 16];
-    let reason = "the system has no random numbers".to_owned();
+    let reason = "cannot get random numbers from the operating system".to_owned();
     aws_lc_rs::rand::fill(&mut octets).map_err(|_| TransportError::Tls { reason })?;
     Ok(SerialNumber::from_slice(&octets))
 }

@@ -167,7 +167,9 @@ impl<RT: AsyncRuntime, S: StateMachineStore> Context<RT, S> {
             Some(Ordering::Less) => {}
         }
         if !self.identity.is_key_of_server(*writer, key) {
-            return Err(format!("member {writer}, which took the backup, is not a server here"));
+            return Err(format!(
+                "member {writer}, which took the backup, is not a server of this cluster"
+            ));
         }
         match is_signed(key, &signed_octets(*lineage), signature) {
             true => Ok(Answer::Replaced),

@@ -214,8 +214,8 @@ fn read_interfaces(list: &ConfigValue<'_>, relay: Option<&Relay>) -> Vec<AccessI
         }
         if interface.circuit_id.has_vlan() && vlan_of(&interface.name).is_none() {
             item.fail(format!(
-                "{} has no VLAN number in its name for {{vlan}}; set circuit_id = \
-                 \"{{interface}}\" here",
+                "the interface name {} contains no VLAN number to substitute for {{vlan}}; set \
+                 circuit_id = \"{{interface}}\" for this interface",
                 interface.name
             ));
         }
@@ -237,7 +237,8 @@ fn check_circuits(list: &ConfigValue<'_>, interfaces: &[AccessInterface], relay:
         let circuit_id = interface.circuit_id.value(&interface.name, &[0; 6]);
         if let Some(other) = circuits.insert(circuit_id, &interface.name) {
             list.fail(format!(
-                "{other} and {} have the same circuit-id; add {{interface}} or {{vlan}} to it",
+                "{other} and {} have the same circuit-id; add {{interface}} or {{vlan}} to \
+                 circuit_id",
                 interface.name
             ));
             return;
@@ -283,7 +284,7 @@ fn read_interface(mut section: Section<'_>, relay: Option<&Relay>) -> Option<Acc
     let vpn = section.take("vpn").and_then(|item| {
         let name = item.text()?;
         if name.is_empty() || name.len() > 254 || !name.is_ascii() {
-            item.fail("must be an ASCII text of 1 to 254 characters (RFC 6607)");
+            item.fail("must be an ASCII string of 1 to 254 characters (RFC 6607)");
         }
         Some(name.to_owned())
     });
@@ -419,7 +420,9 @@ fn read_leasequery(mut section: Section<'_>) -> ServerQuerySettings {
 fn read_secret(section: &mut Section<'_>) -> Option<SecretFile> {
     let id = section.take("secret_id");
     let file = match id {
-        Some(_) => section.need("secret_file", "secret_id is the ID of the secret in that file"),
+        Some(_) => {
+            section.need("secret_file", "specify the file that contains the secret for secret_id")
+        }
         None => section.take("secret_file"),
     }?;
     let path = PathBuf::from(file.text()?);

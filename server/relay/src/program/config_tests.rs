@@ -104,7 +104,7 @@ fn problems_have_their_line_and_say_what_to_write() {
     );
     check(
         &(SMALL.to_owned() + "networks = [\"10.9.0.1/24\"]\ncircuit_id = \"{vlan}\"\n"),
-        "relay.toml:5: interface[0]: sub0 has no VLAN number in its name for {vlan}; set circuit_id = \"{interface}\" here\n\
+        "relay.toml:5: interface[0]: the interface name sub0 contains no VLAN number to substitute for {vlan}; set circuit_id = \"{interface}\" for this interface\n\
          relay.toml:7: interface[0].networks[0]: `10.9.0.1/24` has host bits set; use \"10.9.0.0/24\"",
     );
 }

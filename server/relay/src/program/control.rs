@@ -252,22 +252,22 @@ async fn status(device: &Rc<RefCell<Device>>) -> String {
 
 pub(crate) fn recovery_state(recovery: &Recovery<impl Copy + Ord>) -> &'static str {
     match recovery.is_complete() {
-        true => "a server has sent all leases since the start",
-        false => "no server has sent all leases since the start",
+        true => "lease table recovered from a server",
+        false => "lease table not yet recovered from any server",
     }
 }
 
 pub(crate) fn guard_note(mode: GuardMode) -> &'static str {
     match mode {
         GuardMode::Filter => "",
-        GuardMode::Learn => ", packets are counted and pass",
+        GuardMode::Learn => ", learn mode: packets are counted but not dropped",
         GuardMode::Off => ", not guarded",
     }
 }
 
 pub(crate) fn server_state<A>(health: &ServerHealth<A>, requestor: impl Display) -> String {
     match (health.is_silent, health.answered_at.is_some()) {
-        (true, _) => "DOES NOT ANSWER".to_owned(),
+        (true, _) => "NOT RESPONDING".to_owned(),
         _ if health.ignores_queries() => {
             format!("answers DHCP, but NO LEASEQUERY: permit queries from {requestor}")
         }
@@ -289,7 +289,7 @@ pub(crate) fn guard_state(
         _ if filtered == 0 => &format!("no interface has {key} = \"filter\""),
         Some(reason) => reason,
         None if recovery.is_closing() => "recovering the table from the servers",
-        None if recovery.is_open() => "no server answers",
+        None if recovery.is_open() => "no server is responding",
         None if filtered < all => {
             return format!("only subscribers pass on {filtered} of {all} interfaces{note}");
         }

@@ -146,8 +146,8 @@ impl Device {
                 tracing::warn!(
                     event = "server_silent",
                     server = %health.server,
-                    "{} has not responded for 10 s; clients depend on the other servers, and \
-                     subscribers stay online",
+                    "{} has not responded for 10 s; existing subscribers stay online, but only \
+                     the other servers can answer DHCP requests",
                     health.server.ip()
                 );
             }
@@ -155,8 +155,9 @@ impl Device {
                 tracing::warn!(
                     event = "leasequeries_ignored",
                     server = %health.server,
-                    "{} answers DHCP, but not leasequeries; permit queries from {} there, or a \
-                     lost table blocks subscribers until their next DHCP exchange",
+                    "{} answers DHCP, but not leasequeries; permit queries from {} on that \
+                     server. Otherwise, if the subscriber table is lost, subscribers are blocked \
+                     until their next DHCP exchange",
                     health.server.ip(),
                     self.giaddr
                 );
@@ -362,7 +363,7 @@ impl Device {
                 tracing::error!(
                     event = "guard_refused",
                     reason,
-                    "all packets pass until the kernel accepts the table"
+                    "all packets are permitted until the kernel accepts the subscriber table"
                 );
                 self.refused_by_kernel = Some(reason);
             }
@@ -370,9 +371,9 @@ impl Device {
             KernelNotice::Loaded => {
                 if self.refused_by_kernel.take().is_some() {
                     let who = if self.is_open() {
-                        "all packets still pass"
+                        "the source guard is still permitting all packets"
                     } else {
-                        "only subscribers pass"
+                        "the source guard is filtering packets again"
                     };
                     tracing::info!(event = "guard_works_again", "{who}");
                 }
@@ -412,19 +413,19 @@ impl Device {
             ),
             OperatorReport::Opened => tracing::warn!(
                 event = "guard_opened",
-                "no server has responded since startup, and there was no saved table: all packets \
-                 pass"
+                "no server has responded since startup, and there was no saved subscriber table: \
+                 all packets are permitted"
             ),
             // Nothing is filtered yet. `guard_works_again` follows when the kernel has the table.
             OperatorReport::Closed if self.kernel_fault().is_some() => {}
             OperatorReport::Closed => tracing::info!(
                 event = "guard_closed",
-                "a server has answered: only subscribers with a lease pass"
+                "a server has responded: only traffic from subscribers with a lease is permitted"
             ),
             OperatorReport::Recovered { subscribers_len } => tracing::info!(
                 event = "table_recovered",
                 subscribers = subscribers_len,
-                "a server has sent all leases behind this concentrator"
+                "recovered all leases of this relay agent from a server"
             ),
         }
     }

@@ -39,7 +39,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "guard_refused",
         "The kernel rejected the subscriber table; the reason gives the cause and the next step. \
-         All packets are permitted. The concentrator retries every 10 seconds.",
+         All packets are permitted. The relay agent retries every 10 seconds.",
     ),
     ("guard_works_again", "The kernel has accepted the table after guard_refused."),
     (
@@ -50,7 +50,7 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "old_guard_stays",
         "Cannot remove an nftables table or neighbor entry left by an earlier relay.toml, so \
-         packets may be dropped. Stop the concentrator, run `leasehold-relay unguard` as root, \
+         packets may be dropped. Stop the relay agent, run `leasehold-relay unguard` as root, \
          and start it again.",
     ),
     (
@@ -76,8 +76,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "interface_refused",
         "Cannot open a packet socket on this interface, so its clients are not served. The usual \
-         causes are a missing CAP_NET_RAW and the open file limit (`LimitNOFILE=`). The \
-         concentrator retries every 5 seconds.",
+         causes are a missing CAP_NET_RAW and the open file limit (`LimitNOFILE=`). The relay \
+         agent retries every 5 seconds.",
     ),
     (
         "interface_receive_failed",
@@ -93,8 +93,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "leasequeries_ignored",
         "A server answers DHCP, but not UDP leasequeries. Permit queries from the giaddr on that \
-         server, and check the secret if one is required. Until then, a lost table blocks \
-         subscribers until their next DHCP exchange.",
+         server, and check the secret if one is required. Until then, if the subscriber table is \
+         lost, subscribers are blocked until their next DHCP exchange.",
     ),
     ("server_answers_again", "A DHCP server is responding again after server_silent."),
     (
@@ -105,8 +105,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "changes_not_followed",
-        "A server does not support active leasequery (RFC 7724). Leases whose renewal was not \
-         seen are queried before they expire.",
+        "A server does not support active leasequery (RFC 7724). If the relay agent does not see \
+         a lease being renewed, it queries the lease before it expires.",
     ),
     (
         "leasequery_not_sent",
@@ -123,14 +123,19 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "table_not_written",
-        "Cannot save the subscriber table; see the error. After a reboot without it, subscribers \
-         are permitted only when a server has responded.",
+        "Cannot save the subscriber table; see the error. After a reboot without a saved table, \
+         subscribers are permitted only when a server has responded.",
     ),
     (
         "table6_recovered",
         "Received the complete IPv6 lease table from a server, for the first time since startup.",
     ),
-    ("guard6_opened", "Like guard_opened, for IPv6 and the DHCPv6 servers."),
+    (
+        "guard6_opened",
+        "The IPv6 source guard is open: there was no saved subscriber table at startup, and no \
+         DHCPv6 server has responded. All IPv6 packets are permitted. See guard_opened for what \
+         to check.",
+    ),
     ("guard6_closed", "A DHCPv6 server has answered after guard6_opened: IPv6 is filtered again."),
     ("interface6_up", "DHCPv6 clients on this interface are served, and its routes are installed."),
     (
@@ -141,13 +146,13 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "prefix_route_refused",
         "The kernel rejected the route of a delegated prefix or an IPv6 neighbor entry; see the \
-         error. Fix it and restart the concentrator.",
+         error. Fix it and restart the relay agent.",
     ),
     (
         "prefix_limit_reached",
-        "A delegated prefix exceeds `prefixes_max` or `prefixes_per_client` in relay.toml, so it \
-         gets no route. Raise the limit, or set the same limit on the servers. It is logged at \
-         most once every 10 seconds.",
+        "A delegated prefix exceeds `prefixes_max` or `prefixes_per_client` in relay.toml, so no \
+         route is installed for it. Raise the limit, or set the same limit on the servers. This \
+         event is logged at most once every 10 seconds.",
     ),
     ("metrics_refused", "Cannot listen on the metrics address in relay.toml; see the error."),
     ("thread_refused", "Cannot create a thread, so part of the program is not working."),

@@ -257,10 +257,12 @@ async fn run_plan<F: Protocol>(
     match collected.reports.into_iter().next() {
         Some(ServerReport { error: Some(error), .. }) => Err(error.to_string()),
         Some(ServerReport { outcomes, .. }) => match outcomes.into_iter().next().flatten() {
-            Some(QueryOutcome::Refused(status)) => Err(format!("the server refused: {status}")),
+            Some(QueryOutcome::Refused(status)) => {
+                Err(format!("the server refused the query: {status}"))
+            }
             _ => Ok(()),
         },
-        None => Err("no server was asked".to_owned()),
+        None => Err("no server was queried".to_owned()),
     }
 }
 

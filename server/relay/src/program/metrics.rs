@@ -35,7 +35,7 @@ pub(crate) fn install() -> Result<PrometheusHandle, BuildError> {
     describe_gauge!("leasehold_relay_subscribers", "Subscribers in the table, by state.");
     describe_counter!("leasehold_relay_messages_total", "DHCP messages that were relayed.");
     describe_counter!("leasehold_relay_dropped_total", "DHCP messages that were dropped.");
-    describe_counter!("leasehold_relay_asked_total", "Addresses queried from the servers.");
+    describe_counter!("leasehold_relay_asked_total", "Addresses looked up by leasequery.");
     describe_counter!(
         "leasehold_relay_address_conflicts_total",
         "Leasequery replies that reported a different client for an address in use."
@@ -166,7 +166,7 @@ async fn answer(
                 update(device).await;
                 ("200 OK", handle.render() + &ops_process_metrics::render())
             }
-            false => ("404 Not Found", "there is only /metrics\n".to_owned()),
+            false => ("404 Not Found", "not found; metrics are served at /metrics\n".to_owned()),
         };
     let head = format!(
         "HTTP/1.1 {status}\r\nContent-Type: text/plain; version=0.0.4\r\nContent-Length: {}\r\n\

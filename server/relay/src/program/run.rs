@@ -214,7 +214,8 @@ fn open_tables(
             tables.entry(vpn).or_insert(table).read()
         });
         let sources = sources.unwrap_or_else(|error| {
-            tracing::error!(event = "guard_refused", %error, "all packets pass");
+            tracing::error!(event = "guard_refused", %error, "the source guard is permitting all \
+                packets");
             Vec::new()
         });
         for source in sources {
@@ -312,7 +313,7 @@ fn take_notice(device: &Rc<RefCell<Device>>, notice: ThreadNotice) {
             device.carry_out();
         }
         ThreadNotice::TableDamaged(reason) => {
-            tracing::warn!(event = "guard_damaged", reason, "reloading the table");
+            tracing::warn!(event = "guard_damaged", reason, "reloading the nftables table");
             device.borrow_mut().load_kernel();
         }
         ThreadNotice::Kernel(notice) => device.borrow_mut().take_kernel_notice(notice),

@@ -21,7 +21,7 @@ pub fn authenticator(file: &SecretFile) -> Result<Authenticator> {
     // The counter is higher than in every earlier run, unless the clock was set back.
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     Authenticator::new(secret, since.as_nanos() as u64)
-        .with_context(|| format!("{place}: a token has at most {TOKEN_LEN_MAX} octets"))
+        .with_context(|| format!("{place}: a token must not exceed {TOKEN_LEN_MAX} octets"))
 }
 
 fn parse(text: &str, id: Option<u32>) -> Option<Secret> {

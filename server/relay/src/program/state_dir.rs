@@ -73,9 +73,9 @@ impl StateDir {
                     .filter(|octets| (1..=RELAY_ID_LEN_MAX).contains(&octets.len()));
                 let octets = octets.with_context(|| {
                     format!(
-                        "{} must contain 1 to {RELAY_ID_LEN_MAX} octets in hexadecimal; remove it \
-                         to generate a new relay-id, but the servers will not find the current \
-                         leases under that id",
+                        "{} must contain 1 to {RELAY_ID_LEN_MAX} octets in hexadecimal; remove \
+                         it to generate a new relay-id, but the servers will not find the \
+                         current leases under the new relay-id",
                         path.display()
                     )
                 })?;

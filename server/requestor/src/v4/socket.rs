@@ -60,12 +60,12 @@ pub(super) async fn bind(
         address,
         advice: match source.kind() {
             io::ErrorKind::PermissionDenied => {
-                "run as root, query over TCP, or choose a --source-port if the server replies to \
-                 it"
+                "run as root, query over TCP, or choose a --source-port if the server can reply \
+                 to other ports"
             }
             io::ErrorKind::AddrInUse => {
-                "a DHCP server or relay agent is using it; query over TCP, or choose a \
-                 --source-port if the server replies to it"
+                "a DHCP server or relay agent is using the port; query over TCP, or choose a \
+                 --source-port if the server can reply to other ports"
             }
             _ => "set --giaddr to an address of this host",
         },

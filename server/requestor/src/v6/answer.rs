@@ -129,7 +129,7 @@ pub enum ReplyFault {
     #[error("has the unexpected type {}", .0.0)]
     Unexpected(MessageType),
     /// It has no Server Identifier, or not the requestor's DUID.
-    #[error("lacks the DUID of the server or that of this requestor")]
+    #[error("lacks the server's or this requestor's DUID")]
     Identifiers,
 }
 

@@ -126,14 +126,14 @@ table! {
     /// The free addresses of the client's pools belong to another server.
     AddressesElsewhere => "addresses_elsewhere",
         "The free addresses of the pools belong to another server. With a quorum, this server \
-         gets a share within seconds, and the client's next attempt succeeds. If this persists, \
-         check `leasehold cluster status`.";
+         receives a share of them within seconds, and the client's next attempt succeeds. If \
+         this persists, check `leasehold cluster status`.";
     /// The free addresses of the client's pools wait until a lost server can no longer promise
     /// them.
     AddressesWait => "addresses_wait",
         "The pools have free addresses, but a lost or removed server may have leased them. They \
-         become available at most `cluster.mclt` plus `cluster.margin` after its loss. Restore \
-         the server or, if it is powered off, run `leasehold cluster resume`.";
+         become available at most `cluster.mclt` plus `cluster.margin` after that server was \
+         lost. Restore the server or, if it is powered off, run `leasehold cluster resume`.";
     "unseen_promises",
         "After a restore or a partner-down, the address is held for the longest lease time, \
          because a former member may have leased it. If the former members are powered off, run \
@@ -141,7 +141,8 @@ table! {
     /// This member is being drained, so it offers no addresses to new clients.
     Draining => "draining",
         "This server is drained and makes no offers to new clients. Another server answers the \
-         client's next attempt. If there is none, end the drain with `leasehold cluster undrain`.";
+         client's next attempt. If no other server is available, end the drain with `leasehold \
+         cluster undrain`.";
     /// The subnet serves only clients with a reservation, and this one has none.
     NotKnown => "not_known",
         "Only clients with a reservation are served here (`clients.known_only`, or `bootp = \
@@ -158,18 +159,19 @@ table! {
     /// The addresses are for clients of other classes. Another member may have newer data.
     NotForClass => "not_for_class",
         "The pools are restricted to other classes. Compare the pools' `classes` with the \
-         client's classes shown here, and the missing class's `match` with what the client sends.";
+         client's classes shown here. If the client lacks a class, compare that class's `match` \
+         expression with what the client sends.";
     "no_pool",
         "The address is neither in a pool nor reserved for this client, or its subnet has no \
          pool. Add a pool or a reservation.";
     /// A host answered at every address that was probed for this client.
     AddressesInUse => "addresses_in_use",
-        "Every address tried for this client answered a ping, although it has no lease. Look for \
-         `address_in_use` events, and find the hosts that are using these addresses.";
+        "Every address tried for this client answered a ping, although none of them is leased. \
+         Look for `address_in_use` events, and find the hosts that are using these addresses.";
     /// The message is from a BOOTP client, without option 53, and the subnet does not serve these.
     Bootp => "bootp",
         "The client uses BOOTP, and its subnet does not serve BOOTP clients. Set `clients.bootp` \
-         there.";
+         in that subnet.";
     /// A BOOTP client needs an infinite lease, and this member has no quorum for it.
     NoPermanentPromise => "no_permanent_promise",
         "BOOTP addresses are permanent, and a server without a quorum can grant only short \
@@ -178,28 +180,30 @@ table! {
     // Limits.
     /// The clients with this remote-id have all addresses that they may have.
     RemoteIdLimit => "remote_id_limit",
-        "The clients with this remote-id have reached `clients.addresses_per_remote_id`. Release \
-         one of their leases, or raise the limit.";
+        "The clients with this remote-id have reached the limit \
+         `clients.addresses_per_remote_id`. Release one of their leases, or raise the limit.";
     /// The clients of this circuit have all addresses that they may have.
     CircuitIdLimit => "circuit_id_limit",
-        "The clients on this line have reached `clients.addresses_per_circuit_id`. The default \
-         limit is half of the pools, but at least 16 and at most 128. Release one of their \
-         leases, or raise the limit. If the relay agent sends no circuit-id, set \
-         `clients.addresses_per_remote_id`.";
+        "The clients on this subscriber line have reached the limit \
+         `clients.addresses_per_circuit_id`. The default limit is half of the addresses in the \
+         pools, but at least 16 and at most 128. Release one of their leases, or raise the \
+         limit. If the relay agent sends no circuit-id, set `clients.addresses_per_remote_id`.";
     /// The hardware address has all addresses that it may have with different client identifiers.
     HardwareLimit => "hardware_limit",
-        "This hardware address has reached `clients.addresses_per_mac` under other client \
-         identifiers. The default limit is 64, or 4 while less than a fifth of the pools is free. \
-         If it is one machine, set `clients.ignore_client_id`. Otherwise, raise the limit.";
+        "This MAC address has reached the limit `clients.addresses_per_mac` by using different \
+         client identifiers. The default limit is 64, or 4 while less than a fifth of the pool \
+         addresses are free. If these identifiers all belong to one client, set \
+         `clients.ignore_client_id`. Otherwise, raise the limit.";
     /// The clients of this class have all addresses that they may have.
     ClassLimit => "class_limit",
         "The client's class has reached its `addresses` limit. Release one of its leases, or \
          raise the limit.";
     /// The client or its circuit has declined the permitted number of addresses.
     DeclineLimit => "decline_limit",
-        "The client or its line has reached the limit on declined addresses. The client gets \
-         another address, but this one is not quarantined and may go to other clients. Find the \
-         hosts that are using addresses without a lease, or check whether the client is faulty.";
+        "The client or its subscriber line has reached the limit on declined addresses. The \
+         client gets another address, but the declined address is not quarantined and may be \
+         assigned to other clients. Find the hosts that are using addresses without a lease, or \
+         check whether the client is faulty.";
     /// One client sent too many messages.
     ClientRate => "client_rate",
         "The client exceeds the per-client rate limit (`rates.client` of its subnet or server). \
@@ -207,16 +211,17 @@ table! {
          down.";
     /// One circuit of a relay agent sent too many messages.
     CircuitRate => "circuit_rate",
-        "The clients on this line exceed the per-line rate limit (`rates.circuit` of their subnet \
-         or server). Find the faulty client, or raise the limit if many clients share the line.";
+        "The clients on this subscriber line exceed the per-line rate limit (`rates.circuit` of \
+         their subnet or server). Find the faulty client, or raise the limit if many clients \
+         share the line.";
     /// One relay agent sent too many messages.
     RelayRate => "relay_rate",
         "This relay agent exceeds its rate limit (`rates.relay` of the subnet or server). Look \
          for a loop in the network behind it, or raise the limit.";
     /// One circuit of a relay agent sent too many DHCPDECLINEs.
     DeclineRate => "decline_rate",
-        "The clients on this line are declining addresses too fast. Find the hosts that are using \
-         addresses without a lease, or the faulty client.";
+        "The clients on this subscriber line are declining addresses too fast. Find the hosts \
+         that are using addresses without a lease, or the faulty client.";
     /// Too many promises wait for their commit.
     Overloaded => "overloaded",
         "Too many leases are waiting to be committed. Clients retransmit, and are answered when \
@@ -252,12 +257,14 @@ table! {
     /// A DHCPRELEASE or DHCPDECLINE did not come from the client that has the address, or not from
     /// its place.
     NotFromClient => "not_from_client",
-        "A release or decline of this client's address came from another line or source address, \
-         and was ignored. If the client has moved, it gets a new address at its next request.";
+        "A release or decline of this client's address came from another subscriber line or \
+         source address, and was ignored. If the client has moved, it gets a new address at its \
+         next request.";
     "held_by_another",
         "The address is leased to another client; `leasehold lease show ADDRESS` shows which. If \
-         this client got a DHCPNAK, it now requests a new address. If the address is reserved for \
-         it and the other client is gone, run `leasehold lease release ADDRESS --now`.";
+         this client was sent a DHCPNAK, it will request a new address. If the address is \
+         reserved for this client and the other client is gone, run `leasehold lease release \
+         ADDRESS --now`.";
     "not_yet_free",
         "The address was leased to another client, which may still be using it, or not all \
          servers have confirmed the end of that lease. `leasehold lease show ADDRESS` shows how \
@@ -269,55 +276,59 @@ table! {
         "The address is quarantined because a client found another host using it. Find that host. \
          The quarantine ends after `lease.quarantine`, or with `leasehold lease release ADDRESS`.";
     "not_owner",
-        "The address belongs to another server now. The client gets another one at its next \
-         attempt. Nothing to do.";
+        "The address belongs to another server now. The client is offered a different address \
+         when it retries. No action is needed.";
     "disowned",
-        "The address is being transferred between servers. The client gets another one at its \
-         next attempt. Nothing to do.";
+        "The address is being transferred between servers. The client is offered a different \
+         address when it retries. No action is needed.";
     "no_such_binding",
-        "The client released an address that it no longer has. Nothing to do.";
+        "The client released an address that it no longer has. No action is needed.";
     "promised_since",
-        "The client acquired the address again after releasing it, and keeps it. Nothing to do.";
+        "The client acquired the address again after releasing it, and keeps it. No action is \
+         needed.";
 
     // DHCPNAK.
     "the client is blocked",
         "An operator has blocked this client, so its lease is not renewed. `leasehold host show \
          NAME` shows the note with the reason, if there is one.";
     "an address of its own waits for the client",
-        "A different address is reserved for this client. It got a DHCPNAK and now requests the \
-         reserved one. Nothing to do.";
+        "A different address is reserved for this client. The client was sent a DHCPNAK and will \
+         request the reserved one. No action is needed.";
     "the address is not on this network",
         "The client requested an address from another network, most likely because it has moved. \
-         It got a DHCPNAK and now requests a new address. Nothing to do.";
+         The client was sent a DHCPNAK and will request a new address. No action is needed.";
     "the client has another address",
-        "The client requested an address that is not its own. It got a DHCPNAK and now starts \
-         again. Nothing to do.";
+        "The client requested an address other than the one assigned to it. The client was sent \
+         a DHCPNAK and will restart with a DHCPDISCOVER. No action is needed.";
     "the client has no address here",
         "The client tried to renew an address without a lease, and `clients.authoritative = \
-         \"clients\"` means that no other server can have its lease. It got a DHCPNAK and now \
-         requests a new address. Nothing to do.";
+         \"clients\"` means that no other server can have its lease. The client was sent a \
+         DHCPNAK and will request a new address. No action is needed.";
     "the address is not for clients of this class",
-        "The address is in a pool for other classes. The client got a DHCPNAK and now requests a \
-         new address. If it should keep this one, compare `classes` of the pool with the classes \
-         shown here.";
+        "The address is in a pool for other classes. The client was sent a DHCPNAK and will \
+         request a new address. If it should keep this address, compare `classes` of the pool \
+         with the classes shown here.";
     "the address belongs to a router or a server",
         "The client requested an address that is in a pool, but belongs to a router, a relay \
-         agent or a member. It got a DHCPNAK and now requests a new address. Nothing to do.";
+         agent or a member. The client was sent a DHCPNAK and will request a new address. No \
+         action is needed.";
     "another client has the address",
         "The client tried to renew an address that was assigned to another client after `cluster \
-         resume`. It got a DHCPNAK and now requests a new address. Nothing to do.";
+         resume`. The client was sent a DHCPNAK and will request a new address. No action is \
+         needed.";
     "the server of the offer does not answer",
-        "The client accepted an offer from a server that has since stopped serving. It got a \
-         DHCPNAK on behalf of that server and now starts again. Nothing to do.";
+        "The client accepted an offer from a server that has since stopped serving. The client \
+         was sent a DHCPNAK on behalf of that server and will restart with a DHCPDISCOVER. No \
+         action is needed.";
     "the offer has run out",
-        "The offer expired, and the address was offered to another client. This client got a \
-         DHCPNAK and now starts again. If this happens often, look for delays between client and \
-         server.";
+        "The offer expired, and the address was offered to another client. This client was sent \
+         a DHCPNAK and will restart with a DHCPDISCOVER. If this happens often, look for delays \
+         between client and server.";
 
     // The state of the member.
     "silent_starting",
-        "The server has just started and has not reached the other members yet. Other servers \
-         answer. If this persists, `leasehold status` says what to do.";
+        "The server has just started and has not reached the other members yet. The other \
+         servers answer its clients. If this persists, `leasehold status` shows the next step.";
     "silent_no_quorum",
         "The server has been without a quorum for too long to grant more leases. Start or \
          reconnect another member. If the others are permanently lost, run `leasehold cluster \
@@ -326,22 +337,25 @@ table! {
         "The server has reconnected and is replicating its leases. It resumes service within \
          seconds.";
     "silent_not_voter",
-        "The server is new and is still copying the database. Other servers answer.";
+        "The server is new and is still copying the database. The other servers answer its \
+         clients.";
     "silent_disk_slow",
-        "The server's disk writes are stalled. Other servers answer. Check the disk.";
+        "The server's disk writes are stalled. The other servers answer its clients. Check the \
+         disk.";
     "silent_disk_failed",
-        "The server's disk writes are failing. Other servers answer. If the disk is full, free \
-         some space, and the server resumes service. Otherwise, repair the disk and restart the \
-         server.";
+        "The server's disk writes are failing. The other servers answer its clients. If the disk \
+         is full, free some space, and the server resumes service. Otherwise, repair the disk \
+         and restart the server.";
     "silent_replaced",
         "The cluster is running without this member, after a removal, a partner-down or a \
          restore. Add it again with `leasehold cluster rejoin`.";
     "silent_state_differs",
-        "This member's database differs from all others. Recover it with `leasehold cluster \
-         rejoin`.";
+        "This member's database differs from those of all other members. Recover it with \
+         `leasehold cluster rejoin`.";
     "not_while_isolated",
-        "The server has no quorum, so it cannot tell whether the address has been reassigned. The \
-         client gets another address, or this one when the quorum is back.";
+        "The server has no quorum, so it cannot tell whether the address has been reassigned. \
+         The client is assigned a different address, or can obtain this address once the quorum \
+         is restored.";
     "no_authority",
         "The server has no quorum and cannot grant more leases. Start or reconnect another member.";
     /// The command could not be proposed, or its outcome is unknown.
@@ -350,7 +364,7 @@ table! {
          If this persists, check `leasehold cluster status`.";
     "stale_session",
         "The server lost the quorum or restarted while processing the message. The client \
-         retransmits. Nothing to do.";
+         retransmits. No action is needed.";
     "not_server",
         "This member was removed from the cluster. Stop it, or join it again.";
 
@@ -427,11 +441,12 @@ table! {
         "The requestor may not send leasequeries. Add it to `leasequery.permitted`.";
     /// A leasequery has no giaddr to which the answer could go.
     QueryWithoutGiaddr => "query_without_giaddr",
-        "The leasequery has no giaddr to answer to. Correct the requestor, or set \
+        "The leasequery has no giaddr to send the reply to. Correct the requestor, or set \
          `leasequery.answer_without_giaddr`.";
     /// A leasequery has no key, or several.
     QueryKeys => "query_keys",
-        "The leasequery has no key, or several. The requestor is faulty.";
+        "The leasequery does not specify exactly one address or identifier to look up. The \
+         requestor is faulty.";
     /// A leasequery over UDP is about all VPNs at once, or has an unassigned type of VPN.
     QueryVpn => "query_vpn",
         "The leasequery is for all VPNs, or has an unknown VPN type.";
@@ -444,31 +459,31 @@ table! {
          when it has caught up. Until then, query another server.";
     /// One requestor sent too many leasequeries, and others wait.
     QueryFlood => "query_flood",
-        "The requestor is sending enough leasequeries to delay others, so only some of them are \
-         answered.";
+        "The requestor is sending so many leasequeries that it delays other requestors, so some \
+         of its queries are dropped.";
     "query_authentication_missing",
         "The leasequery has no authentication, and `leasequery.authentication_required` is set.";
     "query_authentication_method",
         "The leasequery is authenticated by a method that is not supported. Use `delayed` or \
          `token`.";
     "query_authentication_secret",
-        "The leasequery names a secret that does not exist or is not this requestor's. Compare \
-         `[[leasequery.secret]]` and `secret_ids`.";
+        "The leasequery uses a secret ID that does not exist or is not assigned to this \
+         requestor. Compare `[[leasequery.secret]]` and `secret_ids`.";
     "query_authentication_mismatch",
         "The requestor's secret does not match `[[leasequery.secret]]`, or the leasequery was \
          altered in transit.";
     "query_replayed",
-        "The leasequery is a replay. Someone is replaying it, or the requestor has lost its \
-         counter.";
+        "The leasequery failed replay detection. Either someone is replaying a captured query, \
+         or the requestor has reset its replay counter.";
     "query_replay_guard_full",
-        "Too many requestors have sent authenticated leasequeries. Restart the member if they \
-         were not yours.";
+        "Too many requestors have sent authenticated leasequeries, so the replay detection table \
+         is full. If these requestors are not legitimate, restart the member to clear the table.";
 
     // Only in DHCPv6. Most of these also explain a status in a reply.
     /// All prefixes of the client's pools are delegated.
     NoPrefix => "no_prefix",
-        "All prefixes in the client's pools are delegated, or held for their lines by `hold`. Add \
-         a `[[prefix_pool]]` to the subnet's `prefix_pools`.";
+        "All prefixes in the client's pools are delegated, or held for their previous subscriber \
+         lines (the `hold` setting). Add a `[[prefix_pool]]` to the subnet's `prefix_pools`.";
     /// The free prefixes overlap leases of another length.
     PrefixesOverlap => "prefixes_overlap",
         "The pool's delegated length has changed, and its new prefixes overlap old ones that may \
@@ -476,25 +491,25 @@ table! {
          then, add a second `[[prefix_pool]]`.";
     /// The line has all IPv6 leases of this type that it may have.
     LineLimit => "line_limit",
-        "The line has reached `clients6.prefixes_per_line` or `clients6.addresses_per_line`. The \
-         defaults are 4 prefixes and 128 addresses. Release one of its leases, or raise the \
-         limit. If its router was replaced, set `clients6.identify_by` to identify clients by \
-         line.";
+        "The subscriber line has reached the limit `clients6.prefixes_per_line` or \
+         `clients6.addresses_per_line`. The defaults are 4 prefixes and 128 addresses. Release \
+         one of its leases, or raise the limit. If its router was replaced, set \
+         `clients6.identify_by` to identify clients by line.";
     /// The message has more IAs of one type than get a lease.
     TooManyIas => "too_many_ias",
         "The client asks for more than 4 addresses or 4 prefixes, or for more than one of each \
-         where `clients6.identify_by` is not the DUID. It gets the first ones. Configure fewer \
-         IAs on the client.";
+         where `clients6.identify_by` is not the DUID. Only the first IAs, up to that limit, are \
+         served. Configure fewer IAs on the client.";
     /// The client names a lease of another link.
     NotOnLink => "not_on_link",
-        "The client has an address or prefix from another link, most likely because it has moved. \
-         It gets a new one. If it has not moved, put all subnets of its link in the same \
-         `network`, and look for another device with its DUID.";
+        "The client has an address or prefix from another link, most likely because it has \
+         moved. The client is assigned a new lease. If it has not moved, put all subnets of its \
+         link in the same `network`, and look for another device with its DUID.";
     /// No member has promised the lease to this client.
     NoBinding => "no_binding",
         "The client is renewing or releasing an address or prefix for which it has no lease in \
-         this cluster. It gets a new one if it needs one. After a migration, `leasehold lease \
-         import` lets clients keep their leases.";
+         this cluster. The client is assigned a new lease if necessary. After a migration, \
+         `leasehold lease import` lets clients keep their leases.";
     /// Another member may know the lease.
     LeaseUncertain => "lease_uncertain",
         "The client has a lease that this server does not know, but that another server may have \
@@ -502,8 +517,8 @@ table! {
          powered off, run `leasehold cluster resume`.";
     /// Another lease is reserved for the client than the one that it renews.
     ReservedInstead => "reserved_instead",
-        "A different address or prefix is reserved for this client. It got the reserved one, and \
-         zero lifetimes for the old one. Nothing to do.";
+        "A different address or prefix is reserved for this client. The reply assigned the \
+         reservation, and set the lifetimes of the old lease to zero. No action is needed.";
     /// The message names the DUID of another server.
     OtherServerDuid => "other_server_duid",
         "The client chose, or is renewing with, another DHCPv6 server. If this cluster replaces \
@@ -551,9 +566,9 @@ table! {
         "The message has two Client Identifiers, Server Identifiers or Relay Message options. The \
          client or its relay agent is faulty.";
     "no_relay_message",
-        "A Relay-forward has no message inside. The relay agent is faulty.";
+        "A Relay-forward message has no Relay Message option. The relay agent is faulty.";
     "too_many_layers",
-        "The message has passed more than 9 relay agents. Look for a loop among them.";
+        "The message has passed through more than 9 relay agents. Look for a loop among them.";
     "misplaced_type",
         "The message mixes Relay-forward and Relay-reply. A relay agent is faulty.";
 }

@@ -23,7 +23,7 @@ impl From<DecodeReason> for DecodeError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Error)]
 pub enum DecodeReason {
     /// A message has less than 4 octets, or a relay layer less than 34.
-    #[error("shorter than its header")]
+    #[error("message is shorter than its header")]
     Truncated,
     /// The length of an option exceeds the message or the option around it.
     #[error("option extends past the end of the message")]
@@ -35,13 +35,13 @@ pub enum DecodeReason {
     #[error("option is repeated")]
     OptionRepeated,
     /// A relay layer has no Relay Message option.
-    #[error("relay layer has no message")]
+    #[error("Relay Message option is missing")]
     NoRelayMessage,
     /// There are more layers than relay agents may add.
-    #[error("too many relay layers")]
+    #[error("too many nested relay messages")]
     TooManyLayers,
     /// Relay-forward and Relay-reply are mixed, or a layer and a message are confused.
-    #[error("message type does not fit its place")]
+    #[error("message type is not valid at this level of relay encapsulation")]
     MisplacedType,
 }
 
@@ -78,5 +78,5 @@ impl DecodeReason {
 
 /// What was to be written is longer than a UDP datagram can be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
-#[error("message is longer than a datagram")]
+#[error("message is too long for a UDP datagram")]
 pub struct TooLong;

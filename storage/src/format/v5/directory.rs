@@ -253,7 +253,7 @@ fn check_log_files(database: &Path, needs_write_ahead_log: bool) -> Result<()> {
         }
     }
     if needs_write_ahead_log && !has_write_ahead_log {
-        return Err(MigrationError::damaged(database, "its file *.log is missing"));
+        return Err(MigrationError::damaged(database, "its *.log file is missing"));
     }
     Ok(())
 }

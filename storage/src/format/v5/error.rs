@@ -58,13 +58,13 @@ pub enum MigrationError {
         path: PathBuf,
     },
     /// A process has the lock of the data directory.
-    #[error("the member of {} is still running; stop all members first", path.display())]
+    #[error("the member that owns {} is still running; stop all members first", path.display())]
     Running {
         /// The directory.
         path: PathBuf,
     },
     /// The member never founded or joined a cluster.
-    #[error("the member of {} never joined a cluster; omit this directory", path.display())]
+    #[error("the member that owns {} never joined a cluster; omit this directory", path.display())]
     NoCluster {
         /// The directory.
         path: PathBuf,
@@ -99,7 +99,7 @@ pub enum MigrationError {
     #[error(
         "{} (epoch {}) and {} (epoch {}) were separated by a partner-down or a restore; omit the \
          member that was declared down. To keep its last leases, first transfer them with \
-         `cluster join` of the release that wrote it",
+         `cluster join` using the release that wrote it",
         .first.0.display(),
         .first.1,
         .second.0.display(),

@@ -184,7 +184,7 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nvpn = \"0x0102\"",
-        &["n.toml:3: subnet[0].vpn: `0x0102` is not a VPN-ID, which has seven octets"],
+        &["n.toml:3: subnet[0].vpn: `0x0102` is not a VPN-ID; a VPN-ID must be seven octets long"],
     );
     check(
         "[[subnet]]\nprefix = \"10.0.0.0/24\"\nnetwork = \"a\"\nvpn = \"red\"\n\
@@ -196,7 +196,7 @@ fn bad_rules_are_refused_with_line_key_and_reason() {
     check(
         "[[network]]\nlease = { default = \"0s\" }",
         &[
-            "n.toml:1: network[0].name: missing; specify the name that its subnets have in `network`",
+            "n.toml:1: network[0].name: missing; specify the name of the shared network, as used in the `network` key of its subnets",
             "n.toml:2: network[0].lease.default: must not be 0",
         ],
     );

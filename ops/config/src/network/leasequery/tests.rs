@@ -171,7 +171,7 @@ fn limits_and_dialects_are_checked() {
     check(
         "authentication_required = true",
         &[
-            "2 authentication_required: no requestor could authenticate; add at least one [[leasequery.secret]]",
+            "2 authentication_required: no requestor can authenticate without a secret; add at least one [[leasequery.secret]]",
         ],
     );
     check(
@@ -293,5 +293,5 @@ fn secrets_can_be_left_out_of_a_text_and_nothing_else() {
     assert_eq!(without_secrets("secret = \"of a text that is no TOML"), "");
     // A file that was shown cannot be applied with its ellipses as secrets.
     let error = network("n.toml", &hidden).expect_err("the secrets are not in it").to_string();
-    assert!(error.contains("enter the secret"), "{error}");
+    assert!(error.contains("enter the actual secret"), "{error}");
 }

@@ -186,10 +186,10 @@ fn enterprise(number: &str, table: &ConfigValue<'_>, known: &Definitions6) -> Op
 fn refuse_set_by_server(code: OptionCode, item: &ConfigValue<'_>) -> Option<()> {
     let instead = match code {
         OptionCode::SERVER_ID => "use the key server_duid",
-        OptionCode::PREFERENCE => "use the key preference of [clients6]",
-        OptionCode::RAPID_COMMIT => "use the key rapid_commit of [clients6]",
+        OptionCode::PREFERENCE => "use the key preference in [clients6]",
+        OptionCode::RAPID_COMMIT => "use the key rapid_commit in [clients6]",
         OptionCode::CLIENT_FQDN => "use the `hostname` key of a reservation",
-        OptionCode::PREFIX_EXCLUDE => "use the key link_subnet of a prefix pool",
+        OptionCode::PREFIX_EXCLUDE => "use the key link_subnet in a prefix pool",
         _ if code.is_configurable() => return Some(()),
         _ => "the server sets it automatically; remove it",
     };

@@ -284,7 +284,7 @@ fn a_server_may_have_only_dhcp6() {
     };
     let config = member("listen = ['[::]:547']\ninterfaces = ['eth1']").unwrap();
     assert!(config.dhcp.is_none() && config.dhcp6.is_some_and(|it| it.interfaces == ["eth1"]));
-    assert!(member("listen = []").unwrap_err().contains("has nothing to listen on"));
+    assert!(member("listen = []").unwrap_err().contains("has no address or interface"));
     assert!(member("listen = ['[::1]:546']").unwrap_err().contains("the client port"));
     assert!(member("listen = ['[::1]:547', '[::]:547']").unwrap_err().contains("both be bound"));
 }

@@ -95,7 +95,7 @@ impl Importer6<'_, '_> {
                 return self.network.server_duids.extend(parameter::server_duid(statement));
             }
             "subnet" | "pool" | "range" => {
-                let advice = "This is for IPv4. Pass that configuration without `-6`.";
+                let advice = "This statement is for IPv4. Pass that configuration without `-6`.";
                 return self.common.report.missing(place, &statement.shown(), advice);
             }
             _ => return self.common.declaration(statement, around),

@@ -114,8 +114,8 @@ impl Importer6<'_, '_> {
                 part.field.name.split_once('.').and_then(|(_, name)| option_code(name));
         }
         if parameter("replace-client-id") == Some("true") {
-            let advice = "Set `identify_by` in `[clients6]`. Kea's lease file does not have the DUIDs of \
-                 these clients, so they get new leases.";
+            let advice = "Set `identify_by` in `[clients6]`. Kea's lease file does not contain \
+                the DUIDs of these clients, so they get new leases.";
             self.common.report.missing(&hook.place, "\"replace-client-id\": true", advice);
         }
     }

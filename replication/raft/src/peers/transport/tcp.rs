@@ -129,7 +129,7 @@ impl TcpTransport {
         valid: Range<u64>,
         own_authority: Option<&PermittedNames>,
     ) -> Result<AdminCertificate, TransportError> {
-        let reason = "the cluster has no authority of its own".to_owned();
+        let reason = "the cluster has no built-in CA".to_owned();
         let keys = self.keys.as_ref().ok_or(TransportError::Tls { reason })?;
         keys.credentials().issue_for_admin_port(keys.member(), names, valid, own_authority)
     }
@@ -139,7 +139,7 @@ impl TcpTransport {
     /// # Errors
     /// If this member does not have the key of the authority.
     pub fn reissue_authority(&self, permitted: &PermittedNames) -> Result<String, TransportError> {
-        let reason = "the cluster has no authority of its own".to_owned();
+        let reason = "the cluster has no built-in CA".to_owned();
         let keys = self.keys.as_ref().ok_or(TransportError::Tls { reason })?;
         keys.credentials().reissue_authority(permitted)
     }

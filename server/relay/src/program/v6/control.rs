@@ -63,8 +63,8 @@ fn status([no_lease, dhcp, discovery, looped, frames]: [u64; 5], device: &Device
         ),
         format!(
             "refused6     {no_lease} packets without a lease, {dhcp} forged DHCPv6 messages, \
-             {discovery} forged neighbour discovery messages, {looped} packets to the sender's own \
-             prefix, {frames} frames of other VLANs"
+             {discovery} forged neighbor discovery messages, {looped} packets to the sender's \
+             own prefix, {frames} frames of other VLANs"
         ),
         format!("relayed6     {} messages, {dropped} dropped{reasons}", counters.relayed),
     ];
@@ -139,7 +139,9 @@ async fn ask(device: &RefCell<Device6>, address: Ipv6Addr) -> String {
             let answer = match answer {
                 ServerAnswer6::Known(records) => records.iter().find_map(lease),
                 ServerAnswer6::Unknown | ServerAnswer6::Links(_) => None,
-                ServerAnswer6::Refused(status) => Some(format!("the server refused: {status}")),
+                ServerAnswer6::Refused(status) => {
+                    Some(format!("the server refused the query: {status}"))
+                }
                 ServerAnswer6::Missing(_) => Some(NO_ANSWER.to_owned()),
             };
             text += &format!("{server}{vpn}: {}\n", answer.as_deref().unwrap_or("not leased"));

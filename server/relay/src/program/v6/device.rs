@@ -102,14 +102,15 @@ impl Relay for Device6 {
                 Action6::ReportRecovered => tracing::info!(
                     event = "table6_recovered",
                     leases = self.concentrator.leases.len(),
-                    "a server has sent all IPv6 leases behind this concentrator"
+                    "recovered all IPv6 leases of this relay agent from a server"
                 ),
                 Action6::ReportLimit(prefix, lease) => tracing::warn!(
                     event = "prefix_limit_reached",
                     %prefix,
                     duid = mac_text(&lease.duid),
                     interface = self.settings.interface(lease.at.interface).name,
-                    "the prefix gets no route; raise prefixes_max or prefixes_per_client"
+                    "no route was installed for the delegated prefix; raise prefixes_max or \
+                     prefixes_per_client"
                 ),
             }
         }
@@ -173,7 +174,8 @@ impl Device6 {
                 tracing::warn!(
                     event = "server_silent",
                     server = %health.server,
-                    "no answer for 10 s; clients depend on the other servers, and routes stay"
+                    "the DHCPv6 server has not responded for 10 s; existing routes are kept, but \
+                     only the other servers can answer clients"
                 );
             }
         }
@@ -194,7 +196,8 @@ impl Device6 {
         match is_open {
             true => tracing::warn!(
                 event = "guard6_opened",
-                "no DHCPv6 server has answered, and there was no table: all IPv6 packets pass"
+                "no DHCPv6 server has responded since startup, and there was no saved subscriber \
+                 table: all IPv6 packets are permitted"
             ),
             false => tracing::info!(event = "guard6_closed", "a DHCPv6 server has answered"),
         }
@@ -219,11 +222,15 @@ impl Device6 {
                 self.carry_out();
             }
             ThreadNotice::TableDamaged(reason) => {
-                tracing::warn!(event = "guard_damaged", reason, "reloading the table");
+                tracing::warn!(event = "guard_damaged", reason, "reloading the nftables table");
                 self.load_kernel();
             }
             ThreadNotice::Kernel(KernelNotice::Refused(reason)) => {
-                tracing::error!(event = "guard_refused", reason, "all IPv6 packets pass");
+                tracing::error!(
+                    event = "guard_refused",
+                    reason,
+                    "the source guard is permitting all IPv6 packets"
+                );
                 self.kernel_fault = Some(reason);
             }
             ThreadNotice::Kernel(KernelNotice::Retry) => self.load_kernel(),

@@ -16,14 +16,15 @@ pub(crate) fn describe() {
     );
     describe_counter!("leasehold_relay_messages6_total", "DHCPv6 messages that were relayed.");
     describe_counter!("leasehold_relay_dropped6_total", "DHCPv6 messages that were dropped.");
-    describe_counter!("leasehold_relay_asked6_total", "IPv6 addresses queried from the servers.");
+    describe_counter!("leasehold_relay_asked6_total", "IPv6 addresses looked up by leasequery.");
     describe_counter!(
         "leasehold_relay_refused_packets6_total",
         "IPv6 packets that the source guard dropped, or would have dropped in learn mode."
     );
     describe_gauge!(
         "leasehold_relay_open6",
-        "1 while all IPv6 packets pass on an interface that should filter them."
+        "1 while the source guard permits all IPv6 packets on an interface that is configured to \
+         filter them."
     );
     describe_gauge!(
         "leasehold_relay_recovered6",

@@ -44,7 +44,8 @@ pub(crate) fn start(
     }
     ensure!(
         duid::is_valid(relay_id),
-        "{}/relay-id must have at least {DUID_LEN_MIN} octets for DHCPv6; remove it for a new one",
+        "{}/relay-id must have at least {DUID_LEN_MIN} octets for DHCPv6; delete the file to \
+         generate a new relay-id",
         settings.state_dir.display()
     );
     let mut tables = open_tables(settings)?;
@@ -129,7 +130,9 @@ fn open_tables(settings: &Arc<ConcentratorSettings>) -> Result<Tables6> {
         links: vec![Link6::default(); interfaces.len()],
         sockets: AccessSockets::new(interfaces.len()),
         interfaces,
-        tables: tables.context("cannot guard IPv6; guard6 = \"off\" relays without a filter")?,
+        tables: tables.context(
+            "cannot enable the IPv6 source guard; set guard6 = \"off\" to relay without filtering",
+        )?,
         routes: PrefixRoutes::open()?,
         udp: Arc::new(udp),
     })

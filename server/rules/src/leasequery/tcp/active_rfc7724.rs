@@ -69,7 +69,7 @@ pub(crate) fn read(message: &Message<'_>) -> Result<ActiveRequest, ActiveQueryEr
     let malformed = |message| Err(ActiveQueryError { code: StatusCode::MalformedQuery, message });
     // An active leasequery has no end time.
     if message.option(OptionCode::QUERY_END_TIME).is_some() {
-        return malformed("query-end-time in an active leasequery");
+        return malformed("query-end-time is not allowed in an active leasequery");
     }
     // It has no key (section 7.3).
     let header = &message.header;
@@ -77,10 +77,10 @@ pub(crate) fn read(message: &Message<'_>) -> Result<ActiveRequest, ActiveQueryEr
         || header.hlen != 0
         || message.option(OptionCode::CLIENT_IDENTIFIER).is_some();
     if has_key {
-        return malformed("a key in an active leasequery");
+        return malformed("an active leasequery cannot select a client or relay agent");
     }
     let Some(scope) = Scope::from_message(message) else {
-        return malformed("option 221 of a type that nobody has assigned");
+        return malformed("option 221 has an unassigned VSS type");
     };
     Ok(ActiveRequest { start: message.u32_option(OptionCode::QUERY_START_TIME), scope })
 }

@@ -122,10 +122,10 @@ impl CloseReason {
     pub(crate) const fn explanation(self) -> &'static str {
         match self {
             CloseReason::ShutDown => "the server is shutting down",
-            CloseReason::DuplicateXid => "two queries with one xid",
-            CloseReason::Failed => "another answer on this connection failed",
-            CloseReason::NotPermitted => "not permitted any more",
-            _ => "the connection cannot be read any more",
+            CloseReason::DuplicateXid => "two queries have the same transaction ID",
+            CloseReason::Failed => "another reply on this connection failed",
+            CloseReason::NotPermitted => "this requestor is no longer permitted",
+            _ => "cannot read from the connection",
         }
     }
 }

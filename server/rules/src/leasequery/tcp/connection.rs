@@ -266,8 +266,10 @@ impl<P: PastView> LeasequeryConnection<P> {
     fn admit(&self, kind: LeasequeryKind) -> Result<(), &'static str> {
         self.rights.allow(kind, &self.connected)?;
         match kind {
-            LeasequeryKind::Active if !self.is_unused() => Err("another query has this connection"),
-            _ if self.active.is_some() => Err("an active leasequery has this connection"),
+            LeasequeryKind::Active if !self.is_unused() => {
+                Err("another query is using this connection")
+            }
+            _ if self.active.is_some() => Err("an active leasequery is using this connection"),
             _ => Ok(()),
         }
     }

@@ -30,7 +30,7 @@ pub(crate) struct Refusal {
 impl Refusal {
     pub(super) const NOT_CONFIGURED: Refusal = Refusal {
         code: StatusCode::NOT_CONFIGURED,
-        text: "no subnet or prefix pool has this address",
+        text: "no subnet or prefix pool contains this address",
     };
 
     pub(super) fn malformed(text: &'static str) -> Refusal {
@@ -58,10 +58,10 @@ impl From<QueryFault> for Refusal {
         match fault {
             QueryFault::UnknownType => Refusal {
                 code: StatusCode::UNKNOWN_QUERY_TYPE,
-                text: "the types 1 to 5 are supported",
+                text: "only query types 1 to 5 are supported",
             },
             QueryFault::Malformed => {
-                Refusal::malformed("the query option is cut off or lacks its key")
+                Refusal::malformed("the query option is truncated or lacks the value to search for")
             }
         }
     }
@@ -101,7 +101,9 @@ impl Request {
     fn new(query: QueryOption, message: &Message<'_>) -> Result<Request, Refusal> {
         let options = message.options;
         let time = |code| match options.time(code) {
-            None if options.has(code) => Err(Refusal::malformed("a time must have four octets")),
+            None if options.has(code) => {
+                Err(Refusal::malformed("a time option must be four octets long"))
+            }
             time => Ok(time),
         };
         let window = TimeWindow {
@@ -110,7 +112,7 @@ impl Request {
         };
         // [Y-27]
         if window.end.is_some() && message.message_type == MessageType::ACTIVE_LEASEQUERY {
-            return Err(Refusal::malformed("an active leasequery has no end time"));
+            return Err(Refusal::malformed("an active leasequery cannot have an end time"));
         }
         let scope = Scope::from_vss(options.get(OptionCode::VSS))
             .ok_or(Refusal::malformed("the VSS option has an unassigned type"))?;

@@ -37,66 +37,66 @@ pub const VALUE_LEN_MAX: usize = 65_535 - 240 - 2 * 257;
 /// The format of an option's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Format {
-    /// The option has no value. If it is present: `true`.
+    /// The option has no value. Set it to `true` to send it.
     Flag,
     /// One octet, 0 or 1: `true` or `false`.
     Boolean,
     /// A number from 0 to 255.
     U8,
-    /// Numbers from 0 to 255, at least one.
+    /// One or more numbers from 0 to 255.
     U8List,
     /// A number from 0 to 65535.
     U16,
-    /// Numbers from 0 to 65535, at least one.
+    /// One or more numbers from 0 to 65535.
     U16List,
     /// A number from 0 to 4294967295.
     U32,
-    /// A number of four octets, two's complement: `-3600`.
+    /// A signed 32-bit integer: `-3600`.
     I32,
     /// One address.
     Address,
     /// At least one address.
     AddressList,
-    /// Any number of addresses, none included.
+    /// A list of addresses, which may be empty.
     AddressesOrNone,
-    /// Pairs of addresses, at least one: `10.0.0.0 255.0.0.0`.
+    /// One or more pairs of addresses: `10.0.0.0 255.0.0.0`.
     AddressPairs,
-    /// Text with at least one octet.
+    /// A non-empty string.
     Text,
-    /// Octets without structure: `01:02:ff`.
+    /// Raw octets in hexadecimal: `01:02:ff`.
     Opaque,
-    /// Option 61 with at least one octet. The client writes it.
+    /// Option 61 with at least one octet. Sent by the client.
     ClientId,
-    /// Option 81. The client writes it, and the server answers it.
+    /// Option 81. Sent by the client; the server generates the reply.
     ClientFqdn,
-    /// Option 82. The relay agent writes it.
+    /// Option 82. Added by the relay agent.
     RelayAgent,
-    /// Option 90. The protocol writes it.
+    /// Option 90. Generated automatically.
     Authentication,
     /// One IPv6 address.
     Ipv6Address,
-    /// Names in the encoding of RFC 1035.
+    /// Domain names, encoded as in RFC 1035.
     DomainList,
-    /// One name in the encoding of RFC 1035.
+    /// One domain name, encoded as in RFC 1035.
     DomainName,
     /// Option 120: names or addresses, depending on the first octet.
     SipServers,
     /// Option 121: `10.0.0.0/8 192.0.2.1`.
     Routes,
-    /// Options 124 and 125. In the configuration, they are a table of tables, by enterprise number.
+    /// Options 124 and 125. Configured as one table of sub-options per enterprise number.
     VendorData,
-    /// Option 151. The protocol writes it.
+    /// Option 151. Generated automatically.
     StatusCode,
-    /// Option 221. The client writes it, and the server returns it.
+    /// Option 221. Sent by the client and echoed by the server.
     Vss,
-    /// Option 78: `mandatory` or not, then addresses.
+    /// Option 78: the optional keyword `mandatory`, followed by addresses.
     SlpDirectoryAgent,
-    /// Option 79: `mandatory` or not, then scopes `east,west`.
+    /// Option 79: the optional keyword `mandatory`, followed by scopes such as `east,west`.
     SlpServiceScope,
     /// Option 83: functions, access, flags, security, addresses:
     /// `0x0007 0x0003 0x0001 0x00000001 192.0.2.1`.
     Isns,
-    /// Option 99: `client DE`, `network DE` or `server DE`, then elements `3 Munich`.
+    /// Option 99: `client DE`, `network DE` or `server DE`, then elements such as `3 Munich`.
     GeoconfCivic,
     /// Option 122: sub-options by number:
     /// `1 192.0.2.1`, `3 mta.example`, `4 100 2000 8`, `6 CABLE.EXAMPLE`.
@@ -104,7 +104,7 @@ pub enum Format {
     /// Option 123: degrees and altitude with resolutions, datum: `38.89868/18 -77.03723/18 15m/17
     /// wgs84`.
     Geoconf,
-    /// Option 144: as option 123, with codes of uncertainty.
+    /// Option 144: like option 123, with uncertainty codes instead of resolutions.
     Geoloc,
     /// Option 139: `is`, `cs` or `es`, then addresses: `is 192.0.2.1 192.0.2.2`.
     MosAddresses,
@@ -113,11 +113,11 @@ pub enum Format {
     /// Option 143: URIs, `https://bootstrap.example:8443`.
     SztpRedirect,
     /// Option 146: preference, two servers, names:
-    /// `high 192.0.2.1 0.0.0.0 corp.example`; `.` is every name.
+    /// `high 192.0.2.1 0.0.0.0 corp.example`; `.` matches every name.
     RdnssSelection,
     /// Option 158: the addresses of each server: `192.0.2.1 192.0.2.2`.
     PcpServers,
-    /// Option 159: offset, port set and its bits: `6 52/8`.
+    /// Option 159: offset, port set ID (PSID) and PSID length: `6 52/8`.
     PortParameters,
     /// Option 162: `1 resolver.example`, or with addresses and parameters
     /// `1 resolver.example 192.0.2.53 alpn=dot port=8530`.
@@ -329,7 +329,7 @@ impl Format {
         let octets = parse_hexadecimal(text)
             .filter(|octets| !octets.is_empty())
             .ok_or_else(|| malformed("a sequence of hexadecimal octets"))?;
-        self.check_received(&octets).map_err(|_| malformed("a value of the option's format"))?;
+        self.check_received(&octets).map_err(|_| malformed("a valid value for this option"))?;
         Ok(octets)
     }
 }

@@ -8,7 +8,7 @@ use super::structure::{Structure, addresses, push_addresses};
 
 /// Option 78.
 pub(crate) static DIRECTORY_AGENT: Structure = Structure {
-    wanted: "an address, or `mandatory` before all of them",
+    wanted: "an address (the list may begin with `mandatory`)",
     is_list: true,
     read: |value| {
         let (mut texts, rest) = read_mandatory(value)?;
@@ -25,7 +25,7 @@ pub(crate) static DIRECTORY_AGENT: Structure = Structure {
 
 /// Option 79.
 pub(crate) static SERVICE_SCOPE: Structure = Structure {
-    wanted: "a list of scopes such as `east,west`, or `mandatory` before it",
+    wanted: "a list of scopes such as `east,west`, optionally preceded by `mandatory`",
     is_list: true,
     read: |value| {
         let (mut texts, rest) = read_mandatory(value)?;

@@ -11,7 +11,8 @@ use crate::reader::Reader;
 const WHAT: [&str; 3] = ["server", "network", "client"];
 
 pub(crate) static GEOCONF_CIVIC: Structure = Structure {
-    wanted: "first such as `client DE`, then elements such as `3 Munich`",
+    wanted: "a location type and country such as `client DE`, followed by elements such as `3 \
+        Munich`",
     is_list: true,
     read: |value| {
         let mut reader = Reader::new(value);

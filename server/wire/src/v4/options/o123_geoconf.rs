@@ -25,7 +25,7 @@ pub(crate) static GEOLOC: Structure = Structure {
     write: |_, text, out| write(text, UNCERTAINTY, out),
 };
 
-const WANTED: &str = "a place such as `38.89868/18 -77.03723/18 15m/17 wgs84`";
+const WANTED: &str = "a location such as `38.89868/18 -77.03723/18 15m/17 wgs84`";
 
 /// The differences between the two options.
 #[derive(Clone, Copy)]

@@ -8,7 +8,7 @@ use crate::reader::Reader;
 use std::net::Ipv6Addr;
 
 pub(crate) static IPV6_RAPID_DEPLOYMENT: Structure = Structure {
-    wanted: "a domain such as `8 2001:db8::/32 192.0.2.1`",
+    wanted: "a 6rd configuration such as `8 2001:db8::/32 192.0.2.1`",
     is_list: false,
     read: |value| {
         let mut reader = Reader::new(value);

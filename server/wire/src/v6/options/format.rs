@@ -11,9 +11,9 @@ use crate::{Format as Format4, TextError};
 /// The format of an option's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Format {
-    /// The protocol writes it; it cannot be configured.
+    /// Generated automatically, and cannot be configured.
     Protocol,
-    /// The option has no value. If it is present: `true`.
+    /// The option has no value. Set it to `true` to send it.
     Flag,
     /// One octet, 0 or 1: `true` or `false`.
     Boolean,
@@ -21,25 +21,25 @@ pub enum Format {
     U8,
     /// A number from 0 to 65535.
     U16,
-    /// Numbers from 0 to 65535, at least one.
+    /// One or more numbers from 0 to 65535.
     U16List,
     /// A number from 0 to 4294967295.
     U32,
-    /// A number of four octets, two's complement: `-3600`.
+    /// A signed 32-bit integer: `-3600`.
     I32,
     /// One IPv6 address.
     Address,
     /// At least one IPv6 address.
     AddressList,
-    /// Text with at least one octet.
+    /// A non-empty string.
     Text,
-    /// Texts, at least one. Each is sent after its length.
+    /// One or more strings. Each is sent with a length prefix.
     TextList,
     /// A URL, with an IPv6 address in brackets: `tftp://[2001:db8::69]/boot.efi`.
     Url,
-    /// Octets without structure: `01:02:ff`.
+    /// Raw octets in hexadecimal: `01:02:ff`.
     Opaque,
-    /// Domain names, at least one.
+    /// One or more domain names.
     DomainList,
     /// One domain name.
     DomainName,
@@ -47,7 +47,7 @@ pub enum Format {
     VendorOptions,
     /// Option 32: seconds, at least 600.
     RefreshTime,
-    /// Option 36: `client DE`, `network DE` or `server DE`, then elements `3 Munich`.
+    /// Option 36: `client DE`, `network DE` or `server DE`, then elements such as `3 Munich`.
     GeoconfCivic,
     /// Option 56: addresses, multicast groups or names.
     NtpServers,
@@ -55,7 +55,7 @@ pub enum Format {
     RetransmissionTime,
     /// Option 94: rules `rule 2001:db8::/40 192.0.2.0/24 16` with the length of the EA bits, and
     /// border relays `br 2001:db8:ff::1`. A rule may end in `forwarding`, then in `ports 6 0/0`:
-    /// offset, port set and its bits.
+    /// offset, port set ID (PSID) and PSID length.
     MapE,
     /// Option 95: rules as in option 94, and one default rule `dmr 2001:db8:64::/64`.
     MapT,

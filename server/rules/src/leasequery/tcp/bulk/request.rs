@@ -53,9 +53,9 @@ impl Failure {
     pub(crate) fn explanation(self) -> &'static str {
         match self {
             Failure::Unspecified => "this server cannot read its leases",
-            Failure::UnknownQueryType => "this server has no query by this relay agent sub-option",
+            Failure::UnknownQueryType => "queries by this relay agent sub-option are not supported",
             Failure::Malformed => "a field or an option is malformed or does not belong to a query",
-            Failure::SeveralKeys => "a query has one key at most",
+            Failure::SeveralKeys => "only one search criterion is allowed per query",
             Failure::NotAllowed => "this requestor may not send this kind of query",
             Failure::Terminated => "this server is stopping",
         }
