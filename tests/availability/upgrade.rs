@@ -247,7 +247,7 @@ impl Upgrade {
     fn needs_the_new_format_too_early(&self) -> Result<()> {
         let refused = self.member(PIONEER).command(&["token", "adopt"])?;
         let said = String::from_utf8_lossy(&refused.stderr);
-        ensure!(said.contains("needs format 7") && said.contains("waits for m1"), "{said}");
+        ensure!(said.contains("needs format 7") && said.contains("waiting for m1"), "{said}");
         Ok(())
     }
 

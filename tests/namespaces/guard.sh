@@ -227,7 +227,7 @@ check "reloads under traffic lose no packet" \
 check "nobody else has changed the table" not changed
 nft flush ruleset
 check "a removed table is noticed" within 5 changed 'removed rules'
-check "a change says so too" says 'load it again' add 10.9.0.30 sub0 $MAC1
+check "a change says so too" says 'reload it' add 10.9.0.30 sub0 $MAC1
 guard load 20000
 guard add 10.9.0.10 sub0 $MAC1
 check "the host passes again" passes_ip host1
@@ -254,7 +254,7 @@ check "and its neighbour does not" not passes_ip host2
 start_guard
 check "a new process finds the table" says "^= 10.9.0.10 sub0 $MAC1\$" read
 guard load 1
-check "a full table says so" says 'only room for 1' add 10.9.0.20 sub1 $MAC2
+check "a full table says so" says 'limited to 1 ' add 10.9.0.20 sub1 $MAC2
 check "and who was there still passes" passes_ip host1
 guard load 20000
 

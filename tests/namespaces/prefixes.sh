@@ -191,7 +191,7 @@ with_leasehold() {
   replace_device 1 $'guard6 = "filter"\n[leasequery]\ntcp = false'
   check "without bulk leasequery, a packet brings its route back" within 10 passes client1 "$(home client1)"
   replace_device 2
-  check "with it, a new device gets all leases" within 10 says "2 addresses, 2 prefixes; a server has sent" status
+  check "with it, a new device gets all leases" within 10 says "2 addresses, 2 prefixes; lease table recovered" status
   for place in client1 client2; do check "and serves $place" within 5 is_served $place; done
   server admin server1 lease release --yes "$(leased client1 prefix)" >>"$WORK/checks.out"
   check "a release at the server removes the route" within 10 not has_route client1

@@ -37,7 +37,7 @@ systemctl restart leasehold-relay
 leasehold-relay ask "$(cat tagged.address)" | grep -q "leased to"
 
 check "a subscriber that is released at the server is cut off within a minute"
-within 20 says "; a server has sent all leases"
+within 20 says "; lease table recovered"
 passes tagged
 server lease release --yes "$(cat tagged.address)" >/dev/null
 within 60 is_refused tagged

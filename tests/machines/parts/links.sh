@@ -80,7 +80,7 @@ dpkg --install /mnt/leasehold-relay_*.deb >/dev/null
   done
 } >/etc/leasehold/relay.toml
 systemctl --quiet enable --now leasehold-relay
-within 20 says "OPEN, everybody passes: no server answers"
+within 20 says "OPEN, all packets pass: no server is responding"
 
 for link in "${LINKS[@]}"; do
   read -r interface place port number <<<"$link"
