@@ -23,12 +23,13 @@ TEST_PROFILE ?=
 LONG_PARTS := simulate mutations endurance soak imports alerts fuzz schemathesis console
 
 .PHONY: help toolchain compilers build demo package test test-system test-long $(LONG_PARTS)
-.PHONY: upgrade machines audit bench lint fix shell
+.PHONY: upgrade machines audit bench docs lint fix shell
 
 help:
 	@echo "make demo         build, then run two servers, a witness and clients (DEMO_OPTIONS=...)"
 	@echo "make package      build optimized packages, archives and a container image (PACKAGES=FOLDER;"
-	@echo "                  TRAINING=no compiles once instead of twice, and gives a slower server)"
+	@echo "                  TRAINING=no compiles once instead of twice, but the server is slower)"
+	@echo "make docs         build the manual as a searchable site in target/manual, and check its links"
 	@echo
 	@echo "make test         unit tests, simulations, conformance and clusters on loopback; needs no root"
 	@echo "make test-system  real clients and servers, packages, QEMU and a browser; needs root"
@@ -65,6 +66,9 @@ package: compilers
 	@tests/install-packages.sh rpm
 	ops/deploy/build.sh
 	ops/deploy/package.sh $(CARGO_TARGET_DIR)/programs $(PACKAGES)
+
+docs:
+	@ops/manual/build.sh
 
 test test-system test-long: build
 	@$(RUNNER) $@ $(PARTS)
