@@ -168,7 +168,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.instance }} is failing writes, so it is not serving clients"
-          action: "Check the disk and its free space. Then restart the member."
+          action: "If the disk is full, free some space. Otherwise, repair the disk and restart the member."
           description: "The member cannot store leases. Any other servers take over its clients."
           page: docs/operate/monitoring.md#leaseholddiskfailed
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholddiskfailed
@@ -349,7 +349,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The webhook at {{ $labels.host }} is not accepting events"
-          action: "See the `hook_failed` event in the leader's log for the cause. Nothing is lost; the events are queued."
+          action: "See the `hook_failed` event in the leader's log for the cause. Events are queued until their retention period ends."
           description: "The receiver is missing lease events. DHCP service is not affected."
           page: docs/operate/monitoring.md#leaseholdwebhookfails
           runbook_url: file:///usr/share/doc/leasehold/operate/monitoring.md#leaseholdwebhookfails

@@ -133,7 +133,7 @@ package() {
       ;;
     leasehold-relay)
       install -m 644 "$deploy/relay.toml" "$doc/examples"
-      install -m 644 docs/operate/concentrator.md "$doc"
+      install -m 644 docs/operate/concentrator.md docs/reference/relay.md "$doc"
       ;;
   esac
   chmod -R u=rwX,go=rX "$root/usr"

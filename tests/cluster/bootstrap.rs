@@ -87,7 +87,7 @@ fn empty_members_form_one_cluster_and_a_wiped_founder_joins_it_again() -> Result
     let mut cluster = listed(2, true)?;
     cluster.members[2].start()?;
     cluster.members[0].start()?;
-    waits_because(&cluster.members[0], &["m2 at 127.0.0.2", "does not answer"])?;
+    waits_because(&cluster.members[0], &["m2 at 127.0.0.2", "is not responding"])?;
     refused(&cluster.members[0].command(&["cluster", "init"])?, &["[bootstrap]"])?;
     let secret = cluster.members[1].config_path().with_file_name("secret");
     fs::write(&secret, SECRET.to_uppercase())?;

@@ -30,7 +30,7 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
     ensure!(child.wait().context("cannot wait")?.success(), "{said}");
     for words in expected.iter().chain(&[
         "not for measuring performance",
-        "of a pair and a witness",
+        "with two servers and a witness",
         "200 served",
         "(SIGKILL), the leader",
         "every client kept its address",
@@ -48,7 +48,7 @@ fn the_demo_serves_both_families_on_loopback() -> Result<()> {
         "skipped     the access concentrator",
         "by dhcp-a: LeaseActive",
         "by dhcp-b: LeaseActive",
-        "200 got an address and a prefix",
+        "200 clients got an address and a prefix",
     ];
     // Without `unshare` and `ip`, root gets the same demo as other users.
     demo_shows(&["PATH=/nonexistent"], None, &expected)
@@ -58,9 +58,9 @@ fn the_demo_serves_both_families_on_loopback() -> Result<()> {
 #[ignore = "test-system: needs root"]
 fn the_demo_serves_both_families_behind_a_concentrator() -> Result<()> {
     let expected = [
-        "refused     10.77.255.253",
-        "the servers sent it 200 leases",
-        "the routes of 200 prefixes were back",
+        "blocked     traffic from 10.77.255.253",
+        "recovered 200 leases from the servers",
+        "the routes of 200 prefixes were restored",
     ];
     demo_shows(&[], Some("30s"), &expected)
 }

@@ -53,7 +53,7 @@ fn a_replaced_router_gets_the_prefix_of_its_line_and_renews_when_any_server_tell
         .succeed(&["lease", "reconfigure", &prefix])
         .err()
         .context("no refusal")?;
-    ensure!(format!("{refusal:#}").contains("it has no key"), "{refusal:#}");
+    ensure!(format!("{refusal:#}").contains("has no reconfigure key"), "{refusal:#}");
 
     let new = Client6 { relay_options: old.relay_options, ..Client6::new(2) };
     let advertise = relay.exchange(&new.solicit(), TIMEOUT)?;

@@ -79,7 +79,7 @@ fn a_member_that_has_just_stopped_does_not_count_for_the_quorum() -> Result<()> 
     cluster.members[2].stop()?;
     cannot_stop(&cluster.members[0], &["no quorum"])?;
     let drain = cluster.members[0].command(&["cluster", "drain", "m2", "--yes", "--wait", "2s"])?;
-    refused(&drain, &["cannot be stopped yet"])
+    refused(&drain, &["still cannot be stopped"])
 }
 
 #[test]

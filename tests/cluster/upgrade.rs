@@ -61,7 +61,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     in_force(&cluster, old)?;
     let shown = cluster.members[0].succeed(&["cluster", "status"])?;
     let names: Vec<String> = [0, 2].map(|place| cluster.members[place].name.clone()).into();
-    let waits = format!("version    {old}; {new} as soon as {} can read it", names.join(" and "));
+    let waits = format!("version    data format {old}; upgrades to {new} as soon as {} can read it", names.join(" and "));
     ensure!(shown.contains(&waits), "{waits:?} is not in {shown}");
     runs(&mut cluster, 2, new);
     cluster.members[2].stop()?;
@@ -82,7 +82,7 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     cluster.members[1].stop()?;
     ensure!(cluster.members[1].start().is_err(), "it cannot read its own disk");
     let words = cluster.members[1].last_words();
-    let said = "has layout 11, and the newest that this program opens is 9";
+    let said = "has layout 11, but this release supports only layouts up to 9";
     ensure!(words.contains(said), "{said:?} is not in {words}");
     cluster.members[1].kill()?;
     runs(&mut cluster, 1, new);

@@ -121,12 +121,12 @@ END
   expect "$here/person.exp" "" nsenter --net="/run/netns/$lab-container" unshare -m bash "$root/commands" \
     >>"$work/container.out" 2>&1
 }
-check "docs/operate/install.md: Without systemd: a container"
+check "docs/operate/install.md: Run in a container"
 connect container 192.0.2.40/24
 if container <<<"docker load <leasehold-image.tar && docker run --rm leasehold:0.3.0 --version"; then
   typed=()
   while IFS= read -r -d '' heading && read -r -d '' _ && IFS= read -r -d '' command; do
-    [ "$heading" != "Without systemd: a container" ] || typed+=("$command")
+    [ "$heading" != "Run in a container" ] || typed+=("$command")
   done < <(commands docs/operate/install.md)
   # The first `setup` ends when it has written member.toml. The last one may come before the member answers.
   {
@@ -149,23 +149,23 @@ run other "leasehold lease list && test -e /srv/leases/authorization && systemct
 
 machine a
 page README.md "The first lease" "target/packages/="
-page docs/operate/install.md "Install Leasehold, and give out the first lease"
+page docs/operate/install.md "Install Leasehold"
 address=$(lease)
 [[ $address == 192.0.2.* ]]
 run a "leasehold lease list"
 shows "$address"
 
-page docs/operate/why.md "Why has this customer no address?"
+page docs/operate/why.md "Troubleshoot a client that has no address"
 shows "$address"
 page docs/operate/why.md "Are all clients served?"
-page docs/operate/waits.md "Waits"
-page docs/operate/history.md "Find out who had an address"
-page docs/operate/admin-port.md "On the member's machine"
+page docs/operate/waits.md "Address hold-downs (waits)"
+page docs/operate/history.md "Lease history and abuse inquiries"
+page docs/operate/admin-port.md "Local access"
 on a mkdir -p /etc/prometheus
-page docs/operate/admin-port.md "For everybody else"
-page docs/reference/api.md "Programs: the HTTP API"
+page docs/operate/admin-port.md "Tokens and roles"
+page docs/reference/api.md "HTTP API"
 shows "\"$address\""
-page docs/operate/console.md "The console"
+page docs/operate/console.md "Web console"
 
 # A client that comes while somebody looks.
 new_client() {
@@ -175,10 +175,10 @@ new_client() {
   ip -n "$lab-client" link set eth1 address $mac
 }
 new_client 02:00:00:00:00:07 &
-watch=15 page docs/operate/events.md "Look"
+watch=15 page docs/operate/events.md "Watch events"
 shows "lease_began .* 02:00:00:00:00:07"
 new_client 02:00:00:00:00:08 &
-watch=15 page docs/operate/events.md "Read events with a program"
+watch=15 page docs/operate/events.md "Stream events from the API"
 shows '^data: .*02:00:00:00:00:08'
 
 edits a 'cat /exchange/more.toml >>"$1"'
@@ -193,28 +193,28 @@ options = { routers = ["10.16.0.1"] }
 prefix = "10.20.0.0/16"
 pools = ["10.20.1.0-10.20.255.250"]
 END
-page docs/operate/configuration.md "One change"
-page docs/operate/configuration.md "Back to an earlier revision" "history 8=history $(revision)" \
+page docs/operate/configuration.md "Edit and apply the configuration"
+page docs/operate/configuration.md "Configuration history and rollback" "history 8=history $(revision)" \
   "rollback 7=rollback $(on a leasehold config history --output json | jq '.[1].revision')"
 run a "leasehold config apply --yes network.toml --replaces any"
 on a sh -c 'mkdir /root/site && leasehold config show | tail -n +2 >/root/site/20-north.toml'
-page docs/operate/configuration.md "Several files"
-page docs/operate/configuration.md "Files from git, and scripts" "8=$(revision)"
+page docs/operate/configuration.md "Split the configuration into multiple files"
+page docs/operate/configuration.md "Apply from Git or a script" "8=$(revision)"
 on a sh -c 'cp /root/site/20-north.toml /root/north.toml; echo "[history]" >/root/common.toml'
 
-for each in "Add and change a subnet" "Pools for some clients" "Options for all subnets" "A token for some subnets" \
-  "Remove a subnet"; do
+for each in "Add and change a subnet" "Restrict a pool to a client class" "Global options" \
+  "Restrict a token to specific subnets" "Remove a subnet"; do
   page docs/operate/subnets.md "$each"
 done
-page docs/operate/netbox.md "The two calls"
+page docs/operate/netbox.md "Synchronization API"
 shows '"added":\["10.60.0.0/24"\]'
 
-page docs/operate/hosts.md "A boot file for one modem"
-page docs/operate/hosts.md "An address for one client"
-page docs/operate/hosts.md "A lease time and a boot script for one machine"
-page docs/operate/hosts.md "No address for one client"
+page docs/operate/hosts.md "Assign a boot file"
+page docs/operate/hosts.md "Reserve a fixed address"
+page docs/operate/hosts.md "Set a lease time and an iPXE script"
+page docs/operate/hosts.md "Block a client"
 page docs/operate/subnets.md "IPv6 subnets and prefix pools"
-page docs/operate/hosts.md "An IPv6 address and a prefix"
+page docs/operate/hosts.md "Reserve an IPv6 address and prefix"
 # The files of old servers of both families. One client has an address of the subnet above.
 dual=$work/a/dual
 mkdir "$dual"
@@ -234,7 +234,7 @@ END
 page docs/operate/moving-in.md "DHCPv6" "leasehold =cd /exchange/dual && leasehold " "6.leases --into site=6.leases --into change"
 on a leasehold lease release 2001:db8:50::9 --now --yes
 page docs/operate/history.md "IPv6"
-page docs/operate/history.md "Both families of a subscriber" "--remote-id modem-7=--mac 00:16:3e:00:00:0b"
+page docs/operate/history.md "Look up a dual-stack subscriber" "--remote-id modem-7=--mac 00:16:3e:00:00:0b"
 shows branch
 # These members have no [dhcp6], which `status` would report below.
 on a leasehold host remove branch
@@ -242,45 +242,45 @@ on a leasehold subnet remove 2001:db8:50::/64
 on a leasehold prefix-pool remove homes
 awk '/^```csv/ { on = 1; next } /^```/ { on = 0 } on' docs/operate/hosts.md >"$work/a/modems.csv"
 on a cp /exchange/modems.csv /root
-page docs/operate/hosts.md "Many hosts"
+page docs/operate/hosts.md "Import and export reservations"
 before=$(on a leasehold host history modem-7 --output json | jq '.[0].revision')
-page docs/operate/hosts.md "Who changed a host, and back again" "31007=$before"
+page docs/operate/hosts.md "Reservation history and rollback" "31007=$before"
 
-page docs/operate/install.md "A second server"
+page docs/operate/install.md "Add a second server"
 machine b package
 machine witness package
 page docs/operate/pair.md "Add the members"
-page docs/operate/pair.md "See that it works"
+page docs/operate/pair.md "Verify the cluster"
 
 # The port opens to other machines.
 open_port() { on "$1" sed -i 's/^listen = "127.0.0.1:6780"/listen = "0.0.0.0:6780"/' /etc/leasehold/member.toml; }
 open_port a
-page docs/operate/pair.md "Use it from your own machine"
-page docs/operate/install.md "The console, from another machine"
-page docs/operate/admin-port.md "From other machines"
+page docs/operate/pair.md "Enable remote administration"
+page docs/operate/install.md "Open the console remotely"
+page docs/operate/admin-port.md "Remote access"
 page docs/operate/certificates.md "Certificates"
-page docs/operate/certificates.md "Call the admin port from other machines"
+page docs/operate/certificates.md "Trust the cluster CA"
 page docs/operate/certificates.md "Name constraints"
-page docs/operate/certificates.md "Certificates of your own"
-page docs/operate/admin-port.md "Tokens of one member"
-page docs/operate/monitoring.md "Let Prometheus read the members"
+page docs/operate/certificates.md "Use your own certificates"
+page docs/operate/admin-port.md "Member-local tokens"
+page docs/operate/monitoring.md "Configure Prometheus"
 on a cp /usr/share/doc/leasehold/examples/alerts.yml /etc/prometheus/leasehold-alerts.yml
 page docs/operate/monitoring.md "Load the alerts and the dashboard"
 on a grep -q 'runbook_url: .*https://docs.example.net/leasehold/' /etc/prometheus/leasehold-alerts.yml
 
 connect office 192.0.2.30/24
 machine office package
-page docs/operate/scale.md "More than one cluster" "198.51.100.1=192.0.2.2" "02:00:00:00:00:01=$mac"
+page docs/operate/scale.md "Multiple clusters" "198.51.100.1=192.0.2.2" "02:00:00:00:00:01=$mac"
 shows "$address"
 for each in "a 1" "b 2"; do
   ip -n "$lab-${each% *}" address add "198.51.100.${each#* }/24" dev eth1
 done
 on b sed -i 's/192.0.2.2:6747/198.51.100.2:6747/' /etc/leasehold/member.toml
 on b systemctl restart leasehold
-page docs/operate/maintenance.md "Change addresses"
+page docs/operate/maintenance.md "Change a server's IP address"
 page docs/operate/maintenance.md "Relay coverage"
-page docs/operate/maintenance.md "Check that a member can be stopped"
-page docs/operate/maintenance.md "Stop a server for a longer time"
+page docs/operate/maintenance.md "Restart or reboot a server"
+page docs/operate/maintenance.md "Drain a server for longer maintenance"
 dpkg-deb --raw-extract "$packages"/leasehold_*.deb "$work/next"
 sed -i 's/^Version: .*/Version: 9.0.0/' "$work/next/DEBIAN/control"
 dpkg-deb --root-owner-group -Zzstd --build "$work/next" "$work/a/leasehold_9.0.0_amd64.deb" >/dev/null
@@ -300,8 +300,8 @@ ip -n "$lab-router" link set sub0 up
 ip -n "$lab-subscriber" link set eth1 up
 ip netns exec "$lab-router" sysctl -q net.ipv4.ip_forward=1
 machine router
-at="a b" page docs/operate/concentrator.md "What the servers need"
-at=router page docs/operate/concentrator.md "Install it"
+at="a b" page docs/operate/concentrator.md "Configure the DHCP servers"
+at=router page docs/operate/concentrator.md "Install the relay agent"
 subscriber=$(lease subscriber)
 [[ $subscriber == 10.16.* ]]
 run router "leasehold-relay list"
@@ -321,22 +321,22 @@ is_lost() {
   on a leasehold cluster status --output json |
     jq -e --argjson id "$1" '.members[] | select(.id == $id) | .contact == false'
 }
-page docs/operate/failures.md "When something fails"
+page docs/operate/failures.md "Failures and recovery"
 lose 2
 until_true on a journalctl -u leasehold --grep WARN
 page docs/operate/monitoring.md "Read the log"
 shows 'WARN event=.* message='
 [[ $(<"$work/command.txt") != *INFO* ]]
-page docs/operate/failures.md "A server never comes back"
+page docs/operate/failures.md "Replace a failed server"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747"
 lose 4
-page docs/operate/install.md "When a server is lost for good"
+page docs/operate/install.md "Replace a failed server"
 wipe b
 run b "leasehold setup eth1 --join 192.0.2.1:6747 --id 5"
-page docs/operate/maintenance.md "Take a server out for good"
+page docs/operate/maintenance.md "Decommission a server"
 
-page docs/operate/backup.md "Make a backup"
+page docs/operate/backup.md "Create a backup"
 page docs/operate/backup.md "Scheduled backups"
 run a "leasehold cluster restore --check --password-file /etc/leasehold/backup.password /var/lib/leasehold-backups/*"
 on a test -s /var/lib/leasehold/last-scheduled-backup
@@ -344,11 +344,11 @@ on a systemctl is-active leasehold-backup.timer
 machine c package
 copy a /root/dhcp-2026-12-20 c /root
 for each in a witness; do on $each systemctl stop leasehold; done
-page docs/operate/backup.md "Restore it"
+page docs/operate/backup.md "Restore a backup"
 on a sh -c 'echo 192.0.2.4 dhcp-c >>/etc/hosts'
 on a systemctl start leasehold
 until_true on a sh -c "leasehold cluster status | grep 'silent (replaced)'"
-page docs/operate/backup.md "Old members that start later"
+page docs/operate/backup.md "Rejoin old members after a restore"
 until_true has_mode a quorum
 
 # Old servers, and new ones beside them.
@@ -392,11 +392,11 @@ END
 on a sh -c 'cd /root && mkdir a b && cp /exchange/dhcpd.leases a && cp /exchange/dhcpd.leases b'
 # The old server's address is a further one of dhcp-a.
 old=("192.0.2.1=192.0.2.11" "eth0=eth1")
-page docs/operate/moving-in.md "3. Change over" "${old[@]}"
-page docs/operate/moving-in.md "4. Look after it"
+page docs/operate/moving-in.md "3. Cutover" "${old[@]}"
+page docs/operate/moving-in.md "4. Verify the migration"
 copy a /root/dhcpd.conf witness /etc/dhcp
 on witness mkdir -p /var/lib/kea
-at=witness page docs/operate/moving-in.md "Go back" "${old[@]}"
+at=witness page docs/operate/moving-in.md "Roll back to the old servers" "${old[@]}"
 on witness grep -q "lease 10.20.1.9" /var/lib/dhcp/dhcpd.leases
 on witness grep -q "^10.20.1.9,02:00:00:00:00:09," /var/lib/kea/kea-leases4.csv
 
@@ -406,12 +406,12 @@ for each in a b witness; do on $each systemctl stop leasehold; done
 on a sh -ec 'mkdir /root/old; tar -xzf /exchange/store-9961a72.tar.gz -C /root/old
   rm -r /var/lib/leasehold/*; cp -r /root/old/1/data/. /var/lib/leasehold
   sed -i "s/^id = .*/id = 9/" /etc/leasehold/member.toml'
-page docs/operate/upgrade.md "From format 5" "scp -r dhcp-b:/var/lib/leasehold-5=cp -r /root/old/2/data"
+page docs/reference/format-5.md "Migrate from data format 5" "scp -r dhcp-b:/var/lib/leasehold-5=cp -r /root/old/2/data"
 until_true has_mode a sole
 [ "$(on a leasehold lease list --state active --output json | jq length)" = 250 ]
 
 check "all commands of the pages were run"
-done["docs/operate/install.md: Without systemd: a container"]=yes
+done["docs/operate/install.md: Run in a container"]=yes
 find ./*.md docs -name '*.md' | while read -r file; do
   file=${file#./}
   commands "$file" | while IFS= read -r -d '' heading && IFS= read -r -d '' machine && IFS= read -r -d '' command; do

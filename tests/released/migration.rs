@@ -197,7 +197,7 @@ fn the_old_member_toml_needs_a_new_id_and_a_new_directory() -> Result<()> {
     edit("1/data/new\"", "1/data\"")?;
     ensure!(old_files(&store)? == before, "the old directories have changed");
 
-    // These are the steps of docs/operate/upgrade.md.
+    // These are the steps of docs/reference/format-5.md.
     fs::rename(store.path("1/data"), store.path("old"))?;
     let both = ["old", "2/data"];
     says(restore(&store, &member, &both, &["--yes"])?, 1, &["member id 1 is or was in use"])?;
@@ -242,5 +242,5 @@ fn a_damaged_file_is_named_and_nothing_is_written() -> Result<()> {
     let mut copy = Command::new("cp");
     ensure!(copy.arg("-r").args([store.path("1/data"), store.path("copy")]).status()?.success());
     fs::remove_file(store.path("copy/log/000010.log"))?;
-    refused(&["copy", "2/data"], "copy/log is damaged: its file *.log is missing")
+    refused(&["copy", "2/data"], "copy/log is damaged: its *.log file is missing")
 }

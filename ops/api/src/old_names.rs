@@ -1,4 +1,4 @@
-//! Values in the form of 9961a72. docs/operate/upgrade.md says where they are shown.
+//! Values in the form of 9961a72. docs/reference/format-5.md says where they are shown.
 
 use crate::leases::Lease;
 use ops_config::value::identifier;

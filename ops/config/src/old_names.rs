@@ -1,4 +1,4 @@
-//! Keys of 9961a72 that today's files do not have. docs/operate/upgrade.md lists them.
+//! Keys of 9961a72 that today's files do not have. docs/reference/format-5.md lists them.
 
 use ops_config_file::{ConfigValue, Section};
 

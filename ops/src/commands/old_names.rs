@@ -1,6 +1,6 @@
 //! Commands and flags of 9961a72 that today's command line does not have. Only the parser of the
 //! arguments knows them, so help, manual pages and completions do not show them.
-//! docs/operate/upgrade.md lists them.
+//! docs/reference/format-5.md lists them.
 
 use super::{cluster, dns};
 use crate::client::AdminTarget;

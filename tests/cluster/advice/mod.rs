@@ -263,7 +263,7 @@ fn the_advice_about_members_brings_the_service_back() -> Result<()> {
     has_no_problem(&cluster.members[0])?;
 
     cluster.members[1].kill()?;
-    ensure!(problem(&cluster.members[0], "no_contact")?.starts_with("Start its machine"));
+    ensure!(problem(&cluster.members[0], "no_contact")?.starts_with("Start the member's machine"));
     ensure!(
         problem(&cluster.members[0], "isolated")?.starts_with("Start or reconnect another member")
     );

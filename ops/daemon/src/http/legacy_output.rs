@@ -2,7 +2,7 @@
 //!
 //! No reply can suit the programs of both commits, so the cluster has a switch, which a migration
 //! from format 5 turns on. The console and our commands send `Prefer: return=minimal`, and always
-//! get today's form. docs/operate/upgrade.md lists the differences.
+//! get today's form. docs/reference/format-5.md lists the differences.
 
 use super::old_names::prefers_minimal;
 use super::routes::Route;

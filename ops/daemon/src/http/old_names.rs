@@ -1,5 +1,5 @@
 //! Routes, parameters and fields of 9961a72 that today's API does not have. They are translated
-//! around today's handlers, and are not in openapi.json. docs/operate/upgrade.md lists them.
+//! around today's handlers, and are not in openapi.json. docs/reference/format-5.md lists them.
 
 use super::error::ApiError;
 use super::routes::Route;

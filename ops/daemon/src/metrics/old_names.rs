@@ -1,5 +1,5 @@
 //! Metrics of 9961a72 that today's code does not record. They are added to the text of `/metrics`,
-//! so nothing is counted twice. docs/operate/upgrade.md lists them.
+//! so nothing is counted twice. docs/reference/format-5.md lists them.
 
 use nix::time::ClockId;
 use std::sync::LazyLock;

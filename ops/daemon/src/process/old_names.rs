@@ -1,5 +1,5 @@
 //! Log events and fields of 9961a72 that today's code does not write. The formatter of the log adds
-//! them. docs/operate/upgrade.md lists them.
+//! them. docs/reference/format-5.md lists them.
 
 use ops_config::LogFormat;
 use serde_json::Value;

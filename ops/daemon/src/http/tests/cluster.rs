@@ -75,7 +75,7 @@ fn a_drain_is_begun_shown_and_taken_back() {
     };
     let (status, body) = post("drain", "{}");
     assert_eq!(status, 409);
-    assert!(body.contains("it is the last active server, so no other server"), "{body}");
+    assert!(body.contains("is the last active server, so no other server"), "{body}");
     called.member.enroll_another();
     // Without a member in the body, the call is about the member that answers. Repeating it changes
     // nothing.

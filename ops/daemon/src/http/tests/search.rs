@@ -145,7 +145,7 @@ fn wrong_searches_name_their_parameter() {
         ("/v1/address-map?prefix=ten", 400, "prefix: `ten`"),
         ("/v1/search/leases?after=x", 400, "after: use the `next` value"),
         ("/v1/search/hosts?vpn=blue", 404, "blue"),
-        (&format!("/v1/search/subnets?text={}", "a+".repeat(17)), 400, "at most 16 words"),
+        (&format!("/v1/search/subnets?text={}", "a+".repeat(17)), 400, "at most 16 search terms"),
     ] {
         let (found, body) = called.get(path);
         assert!(found == status && body.contains(text), "{path}: {found} {body}");
