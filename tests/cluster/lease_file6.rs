@@ -37,7 +37,10 @@ fn imported_leases_are_renewed_and_the_others_are_explained() -> Result<()> {
         ("2001:db8:1:0:a:b:c:d,000301,7,2099-01-01,", ""),
         ("2001:db8:1ab:cd00::/56,000301,8,never,", ""),
         ("2001:db8:1::6,,,2099-01-01,declined", ""),
-        ("2001:db8:1ab:cd00::/56,000302,8,never,", "cd00::/56: the address or prefix is leased to another client"),
+        (
+            "2001:db8:1ab:cd00::/56,000302,8,never,",
+            "cd00::/56: the address or prefix is leased to another client",
+        ),
         ("2001:db8:1ab:cd10::/60,000302,8,never,", "cd10::/60: the lease is not in any pool"),
         ("2001:db8:200::/56,000302,8,never,", "200::/56: the lease is not in any pool"),
         ("2001:db8:1::5,000302,8,never,", "::5: the address or prefix is reserved"),

@@ -61,7 +61,10 @@ fn a_cluster_is_upgraded_member_by_member_without_a_client_noticing() -> Result<
     in_force(&cluster, old)?;
     let shown = cluster.members[0].succeed(&["cluster", "status"])?;
     let names: Vec<String> = [0, 2].map(|place| cluster.members[place].name.clone()).into();
-    let waits = format!("version    data format {old}; upgrades to {new} as soon as {} can read it", names.join(" and "));
+    let waits = format!(
+        "version    data format {old}; upgrades to {new} as soon as {} can read it",
+        names.join(" and ")
+    );
     ensure!(shown.contains(&waits), "{waits:?} is not in {shown}");
     runs(&mut cluster, 2, new);
     cluster.members[2].stop()?;

@@ -23,7 +23,7 @@ pub(crate) fn confirm(yes: bool, consequences: &str) -> Result<()> {
             "cannot ask for confirmation without a terminal; add --yes to proceed:\n{consequences}"
         );
     }
-    if !ask(&format!("{consequences}\nGo on?"))? {
+    if !ask(&format!("{consequences}\nContinue?"))? {
         bail!("nothing was changed");
     }
     Ok(())

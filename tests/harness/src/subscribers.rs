@@ -5,12 +5,12 @@ use std::net::{Ipv4Addr, SocketAddrV4, SocketAddrV6};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
 use crate::client::{Client, Relay, fresh_xid};
 use crate::client6::{Client6, Relay6};
 use crate::cluster::Cluster;
 use crate::packet::{self, Packet};
 use crate::packet6::{self, Packet6};
+use anyhow::Result;
 
 static NEXT_CLIENT: AtomicU32 = AtomicU32::new(1_000_000);
 

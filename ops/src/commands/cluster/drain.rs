@@ -1,6 +1,6 @@
 //! `leasehold cluster drain` and `undrain`: prepares a member for a stop, and brings it back.
 
-use super::named_member::NamedMember;
+use super::named_member::{NamedMember, label_in};
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::explain;
 use crate::terminal::progress::CommandProgress;
@@ -74,6 +74,7 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.server_in(&cluster)?;
+    let name = label_in(&cluster, id);
     super::redundancy::warn_of_unconfirmed_relays(&api, id);
     let until_restart = arguments.until_restart;
     let way_back = match until_restart {
@@ -84,18 +85,18 @@ pub(crate) fn drain(arguments: &DrainArguments) -> Result<()> {
         arguments.member.yes,
         &format!(
             "The other servers take over the clients, the free addresses and the leadership of \
-             member {id}.\nWarning: with two servers, there is no failover until the drain ends: \
+             {name}.\nWarning: with two servers, there is no failover until the drain ends: \
              {way_back}."
         ),
     )?;
     let body = DrainRequest { member: Some(id), until_restart, force: arguments.force };
     let cluster: Cluster = api.post(DRAIN_PATH, &body)?;
     if arguments.wait == 0 {
-        println!("member {id} is being drained: {}", progress_of(&cluster, id)?);
+        println!("{name} is being drained: {}", progress_of(&cluster, id)?);
         return Ok(());
     }
-    wait_until_drained(&api, id, Duration::from_secs(arguments.wait.into()))?;
-    println!("member {id} is drained and can be stopped; {way_back}");
+    wait_until_drained(&api, id, &name, Duration::from_secs(arguments.wait.into()))?;
+    println!("{name} is drained and can be stopped; {way_back}");
     Ok(())
 }
 
@@ -103,22 +104,21 @@ pub(crate) fn undrain(arguments: &UndrainArguments) -> Result<()> {
     let api = AdminClient::new(&arguments.member.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
     let id = arguments.member.server_in(&cluster)?;
+    let name = label_in(&cluster, id);
     explain(
         arguments.member.yes,
         &format!(
-            "Member {id} becomes a voter again when it has caught up, and gets its share of the \
+            "{name} becomes a voter again when it has caught up, and gets its share of the \
              clients and free addresses."
         ),
     )?;
     let body = TargetMember { member: Some(id) };
     let _: Cluster = api.post(UNDRAIN_PATH, &body)?;
-    println!(
-        "member {id} is back in service; clients and free addresses are rebalanced automatically"
-    );
+    println!("{name} is back in service; clients and free addresses are rebalanced automatically");
     Ok(())
 }
 
-fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<()> {
+fn wait_until_drained(api: &AdminClient, id: u64, name: &str, timeout: Duration) -> Result<()> {
     let until = Instant::now() + timeout;
     let is_terminal = io::stderr().is_terminal();
     let mut printed = String::new();
@@ -146,12 +146,12 @@ fn wait_until_drained(api: &AdminClient, id: u64, timeout: Duration) -> Result<(
         if Instant::now() >= until {
             let waited = display_duration(timeout.as_secs());
             bail!(
-                "member {id} still cannot be stopped after {waited}: {text}; the drain continues \
+                "{name} still cannot be stopped after {waited}: {text}; the drain continues \
                  in the background, and `cluster status` shows its progress"
             );
         }
         if text != printed && progress.is_none() {
-            eprintln!("member {id}: {text}");
+            eprintln!("{name}: {text}");
             printed = text;
         }
         std::thread::sleep(CHECK_INTERVAL);
@@ -190,17 +190,11 @@ pub(crate) fn text(drain: &Drain) -> String {
             drain.buckets > 0,
             format!("transferring {} of 256 load-balancing buckets", drain.buckets),
         ),
-        (
-            drain.owned_addresses > 0,
-            format!("releasing {} free addresses and prefixes", drain.owned_addresses),
-        ),
-        (
-            drain.moving_addresses > 0,
-            format!("transferring {} free addresses and prefixes", drain.moving_addresses),
-        ),
+        (drain.owned_addresses > 0, "releasing free addresses and prefixes".to_owned()),
+        (drain.moving_addresses > 0, "transferring free addresses and prefixes".to_owned()),
         (
             drain.unsettled_members > 0,
-            format!("waiting for {} members to confirm", drain.unsettled_members),
+            format!("waiting for {} of the members to confirm", drain.unsettled_members),
         ),
         (drain.vote_needed, VOTE_NEEDED.to_owned()),
     ];
@@ -226,14 +220,14 @@ mod tests {
         let check = |drain: Drain, expected: &str| assert_eq!(text(&drain), expected);
         check(done, "done");
         check(Drain { vote_needed: true, ..done }, "its vote is still needed for a quorum");
-        check(Drain { unsettled_members: 1, ..done }, "waiting for 1 members to confirm");
+        check(Drain { unsettled_members: 1, ..done }, "waiting for 1 of the members to confirm");
         check(
             Drain { moving_addresses: 2, vote_needed: true, ..done },
-            "transferring 2 free addresses and prefixes",
+            "transferring free addresses and prefixes",
         );
         check(
             Drain { owned_addresses: 3, moving_addresses: 2, ..done },
-            "releasing 3 free addresses and prefixes",
+            "releasing free addresses and prefixes",
         );
         check(
             Drain { buckets: 4, owned_addresses: 3, ..done },

@@ -29,7 +29,7 @@ use clap::{Args, Subcommand};
 use drain::{DrainArguments, UndrainArguments};
 use formation::{InitArguments, JoinArguments};
 use legacy_output::LegacyOutputArguments;
-use named_member::NamedMember;
+use named_member::{NamedMember, label_in};
 use ops_api::cluster::{
     ADDRESS_PATH, CLUSTER_PATH, Cluster, JOIN_TOKEN_PATH, JoinToken, Member, MemberMode,
     MemberRole, NewAddress, REMOVE_PATH, TRANSFER_PATH, TargetMember, Transferred,
@@ -278,7 +278,7 @@ fn remove(arguments: &RemoveArguments) -> Result<()> {
     confirm(arguments.yes, &consequences_of_removing(&cluster, id))?;
     let body = TargetMember { member: Some(id) };
     let _: Cluster = api.post(REMOVE_PATH, &body)?;
-    println!("member {id} was removed");
+    println!("{} was removed", label_in(&cluster, id));
     Ok(())
 }
 
@@ -312,8 +312,9 @@ fn wait_for_vote(api: &AdminClient, member: u64) -> String {
 /// Returns the consequences of a removal, as a text for the operator.
 pub(super) fn consequences_of_removing(cluster: &Cluster, id: u64) -> String {
     let mut text = format!(
-        "Member {id} is removed permanently: its id cannot be reused, and its data directory is \
-         no longer usable.\nAny addresses that it may have leased are held until those leases have expired."
+        "{} is removed permanently: its id cannot be reused, and its data directory is \
+         no longer usable.\nAny addresses that it may have leased are held until those leases have expired.",
+        label_in(cluster, id)
     );
     let Some(member) = cluster.members.iter().find(|member| member.id == id) else { return text };
     if member.role == MemberRole::Server {
@@ -623,7 +624,7 @@ mod tests {
         check(
             [true, true, true],
             2,
-            &["permanently", "7 free addresses of member 2 are held until", "drain 2"],
+            &["permanently", "7 free addresses of", "(member 2) are held until", "drain 2"],
             &["QUORUM"],
         );
         check([true, true, false], 3, &["permanently"], &["drain 3", "QUORUM"]);

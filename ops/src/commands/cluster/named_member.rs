@@ -1,7 +1,7 @@
 //! A member as an operator names it in a command: by its id or by its name.
 
 use anyhow::{Result, bail};
-use ops_api::cluster::Cluster;
+use ops_api::cluster::{Cluster, Member};
 use std::convert::Infallible;
 use std::str::FromStr;
 
@@ -43,10 +43,20 @@ impl NamedMember {
     }
 }
 
+/// Identifies a member in a message. Names need not be unique, so the id is included.
+pub(super) fn label(member: &Member) -> String {
+    format!("{} (member {})", member.name, member.id)
+}
+
+/// Returns the [`label`] of a member, or only its id if the cluster does not list it.
+pub(super) fn label_in(cluster: &Cluster, id: u64) -> String {
+    let member = cluster.members.iter().find(|member| member.id == id);
+    member.map_or_else(|| format!("member {id}"), label)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use ops_api::cluster::Member;
 
     #[test]
     fn a_name_must_be_that_of_one_member_and_a_number_is_an_id() {
@@ -58,6 +68,7 @@ mod tests {
             let found = NamedMember(text.into()).id_in(&cluster).map_err(|it| it.to_string());
             assert_eq!(found, expected.map_err(str::to_owned));
         };
+        assert_eq!([4, 9].map(|id| label_in(&cluster, id)), ["b (member 4)", "member 9"]);
         check("a", Ok(1));
         check("1", Ok(1));
         check("9", Ok(9));

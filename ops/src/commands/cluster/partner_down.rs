@@ -1,5 +1,6 @@
 //! `leasehold cluster partner-down`: continues with this member alone, because the others are lost.
 
+use super::named_member::label_in;
 use crate::client::{AdminClient, AdminTarget};
 use crate::terminal::confirmation::confirm;
 use anyhow::Result;
@@ -33,7 +34,7 @@ pub(crate) fn run(arguments: &PartnerDownArguments) -> Result<()> {
     }
     let case: PartnerDownCase = api.get(PARTNER_DOWN_PATH)?;
     let renew_known_leases = arguments.renew_known_leases;
-    let consequences = consequences(cluster.member, &case, renew_known_leases);
+    let consequences = consequences(&cluster, &case, renew_known_leases);
     if arguments.check {
         println!("{consequences}");
         return Ok(());
@@ -60,20 +61,28 @@ pub(super) fn assert(
 }
 
 /// Returns the consequences of a partner-down, as a text for the operator.
-pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) -> String {
+pub(super) fn consequences(
+    cluster: &Cluster,
+    case: &PartnerDownCase,
+    renews_known: bool,
+) -> String {
+    let me = label_in(cluster, cluster.member);
     let names = case.others.iter().map(|other| match other.heard_seconds_ago {
-        Some(seconds) => format!("member {} (last message {seconds} s ago)", other.id),
-        None => format!("member {} (no message since this member started)", other.id),
+        Some(seconds) => {
+            format!("\n  {}, last message {seconds} s ago", label_in(cluster, other.id))
+        }
+        None => {
+            format!("\n  {}, no message since this member started", label_in(cluster, other.id))
+        }
     });
-    let names = names.collect::<Vec<_>>().join(", ");
+    let names = String::from_iter(names);
     let mut wait = display_duration(case.wait_seconds);
     wait.extend(case.ipv6_wait_seconds.map(|it| format!(" (IPv6: {})", display_duration(it))));
     let mut text = format!(
-        "You confirm that {names} will not serve clients again: POWERED OFF, not just \
-         unreachable. Member {me} begins\n\
-         epoch {} as the only voter, with normal lease times. Addresses that the others owned or \
-         may have renewed are held for {wait}.\n\
-         If one of them is still serving, two clients can get the same address; the conflict is \
+        "You confirm that these members are POWERED OFF, not just unreachable:{names}\n\
+         {me} continues as the only voter, in epoch {}, with normal lease times.\n\
+         Addresses that the others owned or may have renewed are held for {wait}.\n\
+         If another member is still serving, two clients can get the same address; the conflict is \
          reported when it returns.\n\
          The other members cannot simply restart: each needs `cluster rejoin`.",
         case.epoch
@@ -87,7 +96,7 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
     if case.lossy {
         text.push_str(&format!(
             "\nLOSSY: the cluster had more than two members, so the others may have granted \
-             leases that member {me} never saw. It was last known to\nbe {} log entries behind. \
+             leases that {me} never saw. It was last known to\nbe {} log entries behind. \
              Until the hold-down ends, an address whose lease has expired is not assigned, even \
              to its last client.",
             case.entries_behind
@@ -95,13 +104,13 @@ pub(super) fn consequences(me: u64, case: &PartnerDownCase, renews_known: bool) 
     }
     if case.authority_over && renews_known {
         text.push_str(&format!(
-            "\nMember {me} had exceeded its time limit without a quorum, and you are asking it to \
+            "\n{me} had exceeded its time limit without a quorum, and you are asking it to \
              renew the leases in its database. If the others\nhave reassigned one of these \
              addresses, two clients will have the same address."
         ));
     } else if case.authority_over {
         text.push_str(&format!(
-            "\nMember {me} had exceeded its time limit without a quorum. Until the hold-down \
+            "\n{me} had exceeded its time limit without a quorum. Until the hold-down \
              ends, existing leases are not renewed, and\nnew clients are not served. To serve all \
              clients sooner, use `leasehold cluster resume`."
         ));
@@ -126,17 +135,17 @@ mod tests {
             ipv6_wait_seconds: None,
         };
         let check = |case: &PartnerDownCase, words: &[&str], absent: &[&str]| {
-            let text = consequences(1, case, false);
+            let text = consequences(&Cluster { member: 1, ..Cluster::default() }, case, false);
             words.iter().for_each(|word| assert!(text.contains(word), "{word}: {text}"));
             absent.iter().for_each(|word| assert!(!text.contains(word), "{word}: {text}"));
         };
-        let plain = ["member 2 (last message 70 s ago)", "epoch 3", "POWERED OFF"];
+        let plain = ["member 2, last message 70 s ago", "epoch 3", "POWERED OFF"];
         check(&case, &plain, &["LOSSY", "time limit"]);
         let lossy = PartnerDownCase { lossy: true, entries_behind: 17, ..case.clone() };
         check(&lossy, &["LOSSY", "17 log entries behind"], &["time limit", "IPv6"]);
         let longer = PartnerDownCase { ipv6_wait_seconds: Some(7200), ..lossy.clone() };
         check(&longer, &["(IPv6: 2"], &[]);
         let over = PartnerDownCase { authority_over: true, ..lossy };
-        check(&over, &["LOSSY", "Member 1 had exceeded its time limit"], &[]);
+        check(&over, &["LOSSY", "member 1 had exceeded its time limit"], &[]);
     }
 }

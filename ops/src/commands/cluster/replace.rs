@@ -1,6 +1,6 @@
 //! `leasehold cluster replace`: removes a lost member, and prints how a new one joins.
 
-use super::named_member::NamedMember;
+use super::named_member::{NamedMember, label, label_in};
 use super::{consequences_of_removing, next_member, partner_down};
 use crate::client::{AdminClient, AdminTarget, escape};
 use crate::terminal::confirmation::confirm;
@@ -45,10 +45,11 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
     let text = match &case {
         None => consequences_of_removing(&cluster, id),
         Some(case) => format!(
-            "There is no quorum without member {id}, so member {} must continue alone.\n{}\n{}",
-            cluster.member,
+            "There is no quorum without {}, so {} must continue alone.\n{}\n{}",
+            label(lost),
+            label_in(&cluster, cluster.member),
             locked(lost, case.wait_seconds),
-            partner_down::consequences(cluster.member, case, false)
+            partner_down::consequences(&cluster, case, false)
         ),
     };
     if arguments.check {
@@ -69,7 +70,7 @@ pub(crate) fn run(arguments: &ReplaceArguments) -> Result<()> {
             wait_until_sole(&arguments.target)?;
         }
     }
-    println!("member {id} was removed");
+    println!("{} was removed", label(lost));
     // The member may have started again with another address.
     let api = AdminClient::new(&arguments.target)?;
     let cluster: Cluster = api.get(CLUSTER_PATH)?;
@@ -87,8 +88,9 @@ fn lost_member(cluster: &Cluster, id: u64) -> Result<&Member> {
     })?;
     if member.contact || id == cluster.member {
         bail!(
-            "member {id} is not lost: it is reachable. To replace it anyway, join the new member \
-             first, then run `leasehold cluster drain {id}` and `leasehold cluster remove {id}`"
+            "{} is still reachable. To replace it anyway, join the new member \
+             first, then run `leasehold cluster drain {id}` and `leasehold cluster remove {id}`",
+            label(member)
         );
     }
     Ok(member)
@@ -100,8 +102,8 @@ pub(super) fn locked(member: &Member, wait_seconds: u64) -> String {
     let until = jiff::Timestamp::from_second(until).unwrap_or(jiff::Timestamp::MAX);
     let until = until.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%H:%M %Z on %F");
     match member.free_addresses {
-        0 => format!("Member {} has no free addresses.", member.id),
-        free => format!("{free} free addresses of member {} are held until {until}.", member.id),
+        0 => format!("{} has no free addresses.", label(member)),
+        free => format!("{free} free addresses of {} are held until {until}.", label(member)),
     }
 }
 
@@ -136,17 +138,17 @@ mod tests {
             (found, _) => panic!("{id}: {found:?}"),
         };
         check(2, Ok(()));
-        check(1, Err("is not lost"));
-        check(3, Err("is not lost"));
+        check(1, Err("is still reachable"));
+        check(3, Err("is still reachable"));
         check(4, Err("no member 4"));
     }
 
     #[test]
     fn locked_addresses_are_counted_with_their_end() {
-        let member = Member { id: 2, free_addresses: 7, ..Member::default() };
+        let member = Member { id: 2, name: "b".into(), free_addresses: 7, ..Member::default() };
         let text = locked(&member, 3600);
-        assert!(text.starts_with("7 free addresses of member 2 are held until "), "{text}");
+        assert!(text.starts_with("7 free addresses of b (member 2) are held until "), "{text}");
         let none = Member { free_addresses: 0, ..member };
-        assert_eq!(locked(&none, 3600), "Member 2 has no free addresses.");
+        assert_eq!(locked(&none, 3600), "b (member 2) has no free addresses.");
     }
 }
