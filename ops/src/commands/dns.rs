@@ -83,7 +83,7 @@ macro_rules! row {
                 &["ip", "vpn", "name", "records", "removing", "waiting", "result", "retry"];
             const RARE: &'static [&'static str] = &["vpn"];
 
-            fn for_people(&self) -> Option<(&'static str, String)> {
+            fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
                 let retry = jiff::Timestamp::from_second(self.retry?.try_into().ok()?).ok()?;
                 Some(("retry", retry.to_string()))
             }

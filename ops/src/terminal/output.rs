@@ -36,8 +36,8 @@ pub(crate) trait Row: Serialize {
     /// Returns one text for each column. A missing value is an empty text.
     fn cells(&self) -> Vec<String>;
 
-    /// Returns the column whose value people see in another form, and that form.
-    fn for_people(&self) -> Option<(&'static str, String)> {
+    /// Returns each column whose value people see in another form, and that form.
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
         None
     }
 }
@@ -89,12 +89,12 @@ impl<W: Write> Listing<W> {
         let widths: Vec<Option<usize>> = columns
             .map(|(column, (name, longest))| match known(column) {
                 None if longest == 0 && R::RARE.contains(name) => None,
-                width => Some(width.unwrap_or_else(|| longest.max(name.len()))),
+                width => Some(width.unwrap_or_else(|| longest.max(heading(name).len()))),
             })
             .collect();
         if widths != self.widths {
             self.widths = widths;
-            let names: Vec<String> = R::COLUMNS.iter().map(|name| name.to_uppercase()).collect();
+            let names: Vec<String> = R::COLUMNS.iter().map(|name| heading(name)).collect();
             self.table_line(&names)?;
         }
         for row in cells {
@@ -141,12 +141,22 @@ impl<W: Write> Listing<W> {
 
 fn table_cells<R: Row>(row: &R) -> Vec<String> {
     let mut cells = row.cells();
-    if let Some((column, text)) = row.for_people()
-        && let Some(position) = R::COLUMNS.iter().position(|name| *name == column)
-    {
-        cells[position] = text;
+    for (column, text) in row.for_people() {
+        if let Some(position) = R::COLUMNS.iter().position(|name| *name == column) {
+            cells[position] = text;
+        }
     }
     cells
+}
+
+/// Returns the heading of a column in a table. CSV keeps the released name.
+fn heading(column: &str) -> String {
+    let suffix = ["stands_for_", "standing_"].iter().find_map(|prefix| column.strip_prefix(prefix));
+    match suffix {
+        Some(suffix) => format!("CURRENT_{}", suffix.to_uppercase()),
+        None if column == "settled" => "DURABLE".to_owned(),
+        None => column.to_uppercase(),
+    }
 }
 
 #[cfg(test)]
@@ -197,6 +207,33 @@ mod tests {
         let expected = "NUMBER\n1\nRARE  NUMBER\n-     2\nx     3\n-     1\n";
         check(OutputFormat::Table, &[without, with, without], expected);
         check(OutputFormat::Csv, &[without], "rare,number\n,1\n");
+    }
+
+    #[derive(Serialize)]
+    struct Reworded;
+
+    impl Row for Reworded {
+        const COLUMNS: &'static [&'static str] = &["stands_for_mac", "settled"];
+
+        fn cells(&self) -> Vec<String> {
+            vec!["a".to_owned(), "b".to_owned()]
+        }
+
+        fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
+            [("settled", "y".to_owned()), ("stands_for_mac", "x".to_owned())]
+        }
+    }
+
+    #[test]
+    fn csv_keeps_the_released_names_and_values() {
+        for (format, expected) in [
+            (OutputFormat::Table, "CURRENT_MAC  DURABLE\nx            y\n"),
+            (OutputFormat::Csv, "stands_for_mac,settled\na,b\n"),
+        ] {
+            let mut out = Vec::new();
+            Listing::new(&mut out, format).page(&[Reworded]).unwrap();
+            assert_eq!(String::from_utf8_lossy(&out), expected);
+        }
     }
 
     #[test]

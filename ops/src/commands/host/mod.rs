@@ -393,7 +393,7 @@ impl Row for HostEntry {
     }
 
     /// Scripts read the CSV form, so only the table has IPv6 in this column.
-    fn for_people(&self) -> Option<(&'static str, String)> {
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
         let ipv6 = self.ipv6()?;
         Some(("address", [&self.address[..], &ipv6.address, &ipv6.prefix].concat().join(" ")))
     }

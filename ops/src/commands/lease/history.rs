@@ -143,8 +143,9 @@ impl Row for HeldLease {
     ];
     const RARE: &'static [&'static str] = &["vpn"];
 
-    fn for_people(&self) -> Option<(&'static str, String)> {
-        Some(("hostname", self.hostname_text.clone()?))
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
+        let end = self.end.is_none().then(|| ("end", "active".to_owned()));
+        end.into_iter().chain(self.hostname_text.clone().map(|name| ("hostname", name)))
     }
 
     fn cells(&self) -> Vec<String> {

@@ -213,7 +213,7 @@ impl Row for Lease {
     ];
     const RARE: &'static [&'static str] = &["vpn"];
 
-    fn for_people(&self) -> Option<(&'static str, String)> {
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
         Some(("hostname", self.hostname_text.clone()?))
     }
 

@@ -34,7 +34,7 @@ impl Row for Lease6 {
     const COLUMNS: &'static [&'static str] = columns!["state", "remaining", "member"];
     const RARE: &'static [&'static str] = RARE;
 
-    fn for_people(&self) -> Option<(&'static str, String)> {
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
         readable_name(&self.assignment)
     }
 
@@ -48,8 +48,9 @@ impl Row for HeldLease6 {
     const COLUMNS: &'static [&'static str] = columns!["begin", "end"];
     const RARE: &'static [&'static str] = RARE;
 
-    fn for_people(&self) -> Option<(&'static str, String)> {
-        readable_name(&self.assignment)
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
+        let end = self.end.is_none().then(|| ("end", "active".to_owned()));
+        end.into_iter().chain(readable_name(&self.assignment))
     }
 
     fn cells(&self) -> Vec<String> {

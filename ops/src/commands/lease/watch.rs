@@ -90,7 +90,7 @@ impl Row for EventEntry {
     const COLUMNS: &'static [&'static str] =
         &["at", "kind", "ip", "mac", "hostname", "remote_id", "other", "id"];
 
-    fn for_people(&self) -> Option<(&'static str, String)> {
+    fn for_people(&self) -> impl IntoIterator<Item = (&'static str, String)> {
         let name = match &self.lease6 {
             Some(lease) => &lease.assignment.hostname_text,
             None => &self.lease.as_ref()?.hostname_text,
