@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const NEARLY_FULL_PERCENT: u64 = 5;
 
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
-    let mut all: Vec<ServiceProblem> = evidence.cluster.waits.iter().filter_map(wait).collect();
+    let mut all: Vec<ServiceProblem> = Vec::new();
     let findings = || evidence.findings.values();
     // A pool of one address is meant to be full, so it is a problem only if a client is refused.
     let refuses = findings().any(|it| !it.unserved.is_empty());
@@ -23,7 +23,12 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
         let pools = evidence.pools.iter().filter(|it| it.size != 1 || refuses);
         all.extend(pools.filter_map(|it| pool(it, evidence)));
     }
-    if all.iter().all(|problem| problem.kind != ProblemKind::UnseenLeases) {
+    if !evidence
+        .cluster
+        .waits
+        .iter()
+        .any(|wait| matches!(wait.kind, WaitKind::UnseenLeases | WaitKind::UnseenLeases6))
+    {
         let pools = evidence.pools6.iter().filter(|it| it.size != 1 || refuses6);
         all.extend(pools.filter_map(pool6).map(of_ipv6));
     }
@@ -31,6 +36,8 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     all.extend(
         unserved(findings().flat_map(|it| &it.unserved6), "IPv6 lease", "duid").map(of_ipv6),
     );
+    let lacks_addresses = !all.is_empty();
+    all.splice(..0, evidence.cluster.waits.iter().filter_map(|it| wait(it, lacks_addresses)));
     for (member, findings) in &evidence.findings {
         let name = evidence.name_of(*member);
         let missing =
@@ -63,7 +70,7 @@ fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceP
     if section == "dhcp" { found } else { of_ipv6(found) }
 }
 
-fn wait(wait: &Wait) -> Option<ServiceProblem> {
+fn wait(wait: &Wait, lacks_addresses: bool) -> Option<ServiceProblem> {
     let (kind, severity, title) = match wait.kind {
         WaitKind::UnseenLeases => (
             ProblemKind::UnseenLeases,
@@ -85,7 +92,14 @@ fn wait(wait: &Wait) -> Option<ServiceProblem> {
         _ => return None,
     };
     let detail = format!("Not available to clients: {}.", wait.scope);
-    let advice = format!("If {}, run `{}`.", wait.statement, wait.command);
+    // Ending a hold-down risks duplicate addresses, so it is suggested only if clients need it.
+    let advice = match severity == Critical || lacks_addresses {
+        true => format!("If {}, run `{}`.", wait.statement, wait.command),
+        false => {
+            "No action is needed while the pools have free addresses. See `leasehold wait list`."
+                .to_owned()
+        }
+    };
     let found = problem(kind, severity, title.to_owned(), detail, advice);
     Some(ServiceProblem { member: wait.member, until: wait.until, ..found })
 }
