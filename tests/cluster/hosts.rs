@@ -8,6 +8,8 @@ use tests::cluster::Cluster;
 use tests::packet::kind;
 use tests::wait;
 
+use crate::formation::refused;
+
 /// Returns the hardware address of a client in the form that commands accept.
 fn mac(client: &Client) -> String {
     client.mac.map(|octet| format!("{octet:02x}")).join(":")
@@ -134,4 +136,14 @@ fn a_file_of_hosts_goes_in_and_comes_out() -> Result<()> {
     let reason = String::from_utf8_lossy(&output.stderr).into_owned();
     ensure!(!output.status.success() && reason.contains("line 4201: unknown field"), "{reason}");
     Ok(())
+}
+
+#[test]
+fn a_change_without_a_quorum_names_the_unreachable_member() -> Result<()> {
+    let mut cluster = Cluster::start(2, false)?;
+    cluster.members[1].kill()?;
+    let add = ["host", "add", "modem-1", "--mac", &mac(&Client::new(1))];
+    wait::success(|| {
+        refused(&cluster.members[0].command(&add)?, &["without a quorum; m2 is unreachable"])
+    })
 }

@@ -24,6 +24,9 @@ enum Obstacle {
 
 /// Returns the error for changes that the ledger has refused.
 pub(super) fn explained(api: &Api, asked: &[HostChange], refusal: Refusal) -> ApiError {
+    if refusal == Refusal::NotWhileIsolated {
+        return no_quorum(api);
+    }
     match api.backend.read(|view| explain(asked, refusal, view)) {
         Some((host, obstacle)) => error(api, host, refusal, obstacle),
         None if matches!(refusal, Refusal::HostAddressTaken | Refusal::Overlaps) => {
@@ -31,6 +34,12 @@ pub(super) fn explained(api: &Api, asked: &[HostChange], refusal: Refusal) -> Ap
         }
         None => ApiError::Refused(refusal),
     }
+}
+
+fn no_quorum(api: &Api) -> ApiError {
+    let unreachable = api.backend.status().members.into_iter().filter(|it| !it.in_contact);
+    let causes = String::from_iter(unreachable.map(|it| format!("; {} is unreachable", it.name)));
+    ApiError::NotNow { reason: format!("cannot change host reservations without a quorum{causes}") }
 }
 
 fn overlap(api: &Api, asked: &[HostChange], refusal: Refusal) -> Option<ApiError> {
