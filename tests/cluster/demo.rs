@@ -46,8 +46,8 @@ fn demo_shows(environment: &[&str], exit_after: Option<&str>, expected: &[&str])
 fn the_demo_serves_both_families_on_loopback() -> Result<()> {
     let expected = [
         "skipped     the access concentrator",
-        "by dhcp-a: LeaseActive",
-        "by dhcp-b: LeaseActive",
+        "by dhcp-a: leaseactive",
+        "by dhcp-b: leaseactive",
         "200 clients got an address and a prefix",
     ];
     // Without `unshare` and `ip`, root gets the same demo as other users.

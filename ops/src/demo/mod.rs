@@ -369,7 +369,7 @@ fn show_leasequery(clients: &mut DemoClients, members: &Members) -> Result<()> {
             std::thread::sleep(POLL);
         };
         println!(
-            "leasequery  {address} by {}: {:?}, client {}, {} s left, last seen {} s ago, \
+            "leasequery  {address} by {}: {}, client {}, {} s left, last seen {} s ago, \
              remote-id {}",
             server.name,
             answer.message_type,

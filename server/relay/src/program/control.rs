@@ -18,7 +18,7 @@ use crate::settings::{ConcentratorSettings, GuardMode, InterfaceIndex};
 use crate::subscribers::{SubscriberAddress, VpnIndex};
 use serde::Serialize;
 use server_guard::Ipv6Prefix;
-use server_requestor::ServerAnswer;
+use server_requestor::{IgnoredReply, ServerAnswer};
 use std::cell::RefCell;
 use std::fmt::{Display, Write};
 use std::net::{IpAddr, Ipv4Addr};
@@ -414,7 +414,15 @@ async fn ask(device: &Rc<RefCell<Device>>, ip: Ipv4Addr) -> String {
             }
             ServerAnswer::Unknown => "unknown to this server".to_owned(),
             ServerAnswer::Missing(None) => NO_ANSWER.to_owned(),
-            ServerAnswer::Missing(Some(ignored)) => format!("the answer was ignored: {ignored:?}"),
+            ServerAnswer::Missing(Some(ignored)) => {
+                let reason = match ignored {
+                    IgnoredReply::NotOutstanding => "does not match a pending query",
+                    IgnoredReply::OtherSubject => "is for a different address or client",
+                    IgnoredReply::OtherVpn => "is for a different VPN",
+                    IgnoredReply::Unproven => "failed authentication; check the shared secret",
+                };
+                format!("the reply was ignored because it {reason}")
+            }
         };
         let _ = writeln!(text, "{server}: {answer}");
     }
