@@ -9,22 +9,27 @@ pub(crate) const COMPLETE_GROUPS: &[&str] =
 pub(crate) const DEVIATIONS: &[(&str, &str)] = &[
     (
         "L-41",
-        "Optional. Nothing configured says where a device without DHCP is attached, so there is nothing to make up.",
+        "Optional. The configuration does not record where hosts without DHCP are attached, so \
+         the server cannot synthesize option 82 for them.",
     ),
     (
         "O-22",
-        "No relay agent sends sub-option 8, ours included: it would protect one hop, with HMAC-SHA1 and a key in each device. Where others can \
-         read or change packets between relay agents and servers, use a tunnel. Leasequeries have option 90 and TLS.",
+        "Relay agents, including `leasehold-relay`, do not send sub-option 8. It protects only \
+         one hop, uses HMAC-SHA1, and requires a key on each device. If an attacker could read or \
+         change packets between relay agents and servers, use a tunnel. Leasequeries can be \
+         protected with option 90 or TLS.",
     ),
     ("O-23", "See O-22."),
     (
         "O-44",
-        "No client of today has option 90: RFC 3118 wants a key of its own in each before it can ask for an address. What is authenticated \
-         is leasequery.",
+        "Current clients do not support option 90, which requires provisioning a key on each \
+         client before it can request an address (RFC 3118). Leasehold uses option 90 only for \
+         leasequery.",
     ),
     ("O-45", "See O-44."),
     (
         "O-61",
-        "Nothing here wants a client to renew before its time, so no FORCERENEW is sent. It would need what O-44 says, or RFC 6704.",
+        "Leasehold never asks a DHCPv4 client to renew early, so it does not send FORCERENEW. The \
+         message would require client authentication (see O-44) or RFC 6704.",
     ),
 ];

@@ -167,9 +167,9 @@ fn rest_of_call(tokens: &[Token]) -> (String, Vec<String>) {
 #[test]
 fn every_metric_has_a_meaning_and_the_page_is_current() {
     let mut page = String::from(
-        "These Prometheus metrics are served at `/metrics` on the [admin port](../operate/admin-port.md), \
-         or on the relay agent's metrics port.\n\
-         Both `leasehold` and `leasehold-relay` also export the standard `process_*` metrics.\n\n\
+        "The following Prometheus metrics are available at `/metrics` on the [admin \
+         port](../operate/admin-port.md), or on the relay agent's metrics port.\nBoth `leasehold` \
+         and `leasehold-relay` also export the standard `process_*` metrics.\n\n\
          | name | kind | labels | meaning | crate |\n| --- | --- | --- | --- | --- |\n",
     );
     let mut silent = Vec::new();
@@ -288,8 +288,8 @@ pub(crate) fn quantity(name: &str, expression: &[Token], doc: &str) -> Option<St
 #[test]
 fn the_page_of_constants_is_current() {
     let mut page = String::from(
-        "The sizes and timeouts in the `limits.rs` of each crate. [Limits](../reference/limits.md) lists \
-         the limits that affect operators.\n\n",
+        "This page lists the sizes and timeouts in each crate's `limits.rs`. \
+         [Limits](../reference/limits.md) lists the limits that affect operators.\n\n",
     );
     for (home, path, tokens) in program() {
         if !path.ends_with("/limits.rs") {
@@ -390,8 +390,9 @@ fn formats(family: &str) -> Vec<(String, String)> {
 #[test]
 fn the_page_of_options_is_current() {
     let page = format!(
-        "Use these option names in `options` and `options6` in network.toml, in class expressions, and in leasequeries. \
-         [Configuration](configuration.md#options) describes the syntax.\n\n## DHCPv4\n\n{}\n## DHCPv6\n\n{}",
+        "Use these option names in the `options` and `options6` sections of network.toml, in \
+         class expressions, and in leasequeries. [Configuration](configuration.md#options) \
+         describes the syntax.\n\n## DHCPv4\n\n{}\n## DHCPv6\n\n{}",
         tables_of_options("v4", 140, 30),
         tables_of_options("v6", 70, 20),
     );
@@ -510,7 +511,7 @@ fn every_event_has_a_text_for_the_operator_and_the_page_is_current() {
 pub(crate) fn current(name: &str, title: &str, body: &str) {
     let page = format!(
         "# {title}\n\n{}\n\nThis page is generated from the source code. \
-         [Tests](../develop/tests.md#pages-that-are-generated) explains how to regenerate it.\n",
+         To regenerate it, see [Tests](../develop/tests.md#pages-that-are-generated).\n",
         body.trim_end()
     );
     let path = root().join("docs").join(format!("{name}.md"));

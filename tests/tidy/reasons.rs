@@ -118,10 +118,10 @@ fn every_reason_has_a_text_for_the_operator_and_the_page_is_current() {
     assert!(gone.is_empty(), "there is no reason {gone:?}, which {TABLE} explains");
     assert_eq!(rows.len(), explained.len(), "each reason stands in one row");
     let mut page = String::from(
-        "This page lists the reasons why a request is dropped or refused. \
-         [`leasehold why`](../operate/why.md) shows these \
-         reasons for one client, and `leasehold_dhcp_drops_total` counts them across all clients.\n\n\
-         | reason | meaning, and what to do |\n| --- | --- |\n",
+        "This page lists the reasons why a server may drop or reject a DHCP request. [`leasehold \
+         why`](../operate/why.md) shows these reasons for one client, and the metric \
+         `leasehold_dhcp_drops_total` counts them across all clients.\n\n\
+         | reason | meaning and suggested action |\n| --- | --- |\n",
     );
     for (label, text) in &rows {
         page += &format!("| `{label}` | {text} |\n");

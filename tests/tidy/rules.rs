@@ -79,9 +79,9 @@ fn every_requirement_is_fulfilled_or_says_why_not() {
 #[test]
 fn the_rule_map_is_current() {
     let mut map = String::from(
-        "# Rule map\n\nWhere each rule stands in the code, and which test proves it. IDs are those of [the \
-         rules](../reference/rules.md); `AV-` rules are those of [Promises](promises.md).\n\n\
-         | ID | code | test |\n| --- | --- | --- |\n",
+        "# Rule map\n\nThis page shows where each rule is implemented and tested. The IDs are \
+         defined in [the rules](../reference/rules.md); `AV-` rules are defined in \
+         [Promises](promises.md).\n\n| ID | code | test |\n| --- | --- | --- |\n",
     );
     let list = |files: &BTreeSet<String>| {
         files.iter().map(|file| format!("`{file}`")).collect::<Vec<_>>().join(" ")
