@@ -6,40 +6,43 @@ use utoipa::ToSchema;
 /// The CA certificate of the admin port.
 pub const AUTHORITY_PATH: &str = "/v1/cluster/authority";
 
-/// The key or certificate with which a member authenticates itself at one of its ports.
+/// A key or certificate that a member uses to authenticate itself on one of its ports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Certificate {
-    /// The member.
+    /// The ID of the member that uses the key or certificate.
     pub member: u64,
-    /// The port: peer (between members), admin or leasequery.
+    /// The port on which the key or certificate is used: `peer` (traffic between members), `admin`
+    /// or `leasequery`.
     pub port: String,
     /// The common name of the CA that signed the certificate.
     pub issuer: String,
-    /// The expiry time, as a Unix timestamp; null if it never expires.
+    /// When the certificate expires, as a Unix timestamp; null if it never expires.
     pub end: Option<i64>,
-    /// The file with the certificate; null if the cluster issues and renews it.
+    /// The path to the certificate file; null if the cluster issues and renews the certificate
+    /// itself.
     pub file: Option<String>,
-    /// SHA-256 of the member's public key, which is the only one that the others accept; null if
-    /// renewals may change the key.
+    /// The SHA-256 fingerprint of the member's pinned public key; null if the key is not pinned and
+    /// may change when the certificate is renewed.
     pub key: Option<String>,
 }
 
 /// The DNS names that were added to the name constraints of the cluster's CA.
 pub const AUTHORITY_NAMES_PATH: &str = "/v1/cluster/authority/names";
 
-/// The request to add DNS names to the cluster's CA.
+/// A request to add DNS names to the name constraints of the cluster CA.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAuthorityNames {
-    /// The DNS names. A name that contains a dot also covers its subdomains.
+    /// The DNS names to add. A name that contains a dot also covers its subdomains.
     pub names: Vec<String>,
 }
 
-/// The DNS names that were added to the cluster's CA after it was created.
+/// The DNS names that have been added to the cluster CA's name constraints since the CA was
+/// created.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuthorityNames {
-    /// The added names.
+    /// The DNS names that have been added to the cluster CA's name constraints.
     pub added: Vec<String>,
-    /// Host names of the responding member that are missing from its certificate.
+    /// Any of the responding member's hostnames that its certificate does not cover.
     pub lacking: Vec<String>,
 }

@@ -33,147 +33,159 @@ pub const LEGACY_OUTPUT_PATH: &str = "/v1/cluster/legacy-output";
 /// Makes a [`JoinToken`].
 pub const JOIN_TOKEN_PATH: &str = "/v1/cluster/token";
 
-/// The state of the cluster, as one member sees it.
+/// The cluster status, as seen by the responding member.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Cluster {
-    /// The cluster's name; null before `cluster init` or `cluster join`.
+    /// The cluster name; null if the member has not yet created or joined a cluster.
     pub cluster: Option<String>,
-    /// The member that served this request.
+    /// The ID of the member that handled this request.
     pub member: u64,
-    /// The member's mode: quorum, isolated, silent or sole.
+    /// The member's operating mode: `quorum` (normal operation), `isolated` (serving clients
+    /// without a quorum), `silent` (not serving clients) or `sole` (the only voter after a
+    /// partner-down declaration).
     pub mode: MemberMode,
-    /// Why the member is not serving (mode `silent`); null otherwise.
+    /// The reason why the member is not serving clients; null unless `mode` is `silent`.
     pub reason: Option<String>,
-    /// How many more seconds the member may serve clients without a quorum; null if it is not
-    /// isolated, or if there is no limit.
+    /// The number of seconds for which the member can continue to serve clients without a quorum;
+    /// null if the member is not isolated or there is no time limit.
     pub isolated_seconds_left: Option<u64>,
-    /// True while the member rebuilds damaged files from the other members.
+    /// True while the member is rebuilding its damaged files using data from the other members.
     #[serde(default)]
     pub rebuilding: bool,
-    /// The member lost leases because of a damaged file. Their addresses are held until this Unix
-    /// timestamp; null if none are held.
+    /// When the hold-down caused by a damaged file ends, as a Unix timestamp; null if there is no
+    /// such hold-down. A member that has lost lease records does not assign the affected addresses
+    /// until this time.
     #[serde(default)]
     pub keeps_back_until: Option<u64>,
-    /// The leader; null if there is none.
+    /// The leader's member ID; null if there is no leader.
     pub leader: Option<u64>,
-    /// The leader's term.
+    /// The current Raft election term.
     pub term: u64,
-    /// The newest entry of the log.
+    /// The index of the last entry in the replication log.
     pub last_log_index: u64,
-    /// The newest committed entry.
+    /// The index of the last committed entry in the replication log.
     pub committed_index: u64,
-    /// The newest applied entry.
+    /// The index of the last replication log entry that was applied to the lease database.
     pub applied_index: u64,
-    /// The newest log entry that is durable on this member and matches the leader's log.
+    /// The index up to which the member's replication log is stored on disk and matches the
+    /// leader's log.
     pub settled_index: u64,
-    /// The revision of the active configuration.
+    /// The revision number of the active configuration.
     pub config_revision: u64,
-    /// The data format version that members write. It is raised when all of them can read a higher
-    /// one.
+    /// The data format version that the cluster uses. The version is raised once all members
+    /// support a newer format.
     pub version: u8,
-    /// True if leases, subnets and the configuration are returned in the legacy format of the
-    /// pre-release version (data format 5). Calls with `Prefer: return=minimal` always get the
-    /// format described here.
+    /// True if leases, subnets and the configuration are returned in the legacy pre-release format
+    /// (data format 5). Requests with the `Prefer: return=minimal` header always receive the
+    /// current format.
     #[serde(default)]
     pub legacy_output: bool,
-    /// Addresses available to new clients, across all pools.
+    /// The number of addresses available to new clients, across all pools.
     pub free_addresses: u64,
-    /// The number of addresses that were assigned to two clients since the cluster was created.
-    /// `GET /v1/conflicts` lists the newest.
+    /// The number of address conflicts (duplicate assignments) since the cluster was created.
+    /// `GET /v1/conflicts` lists the most recent conflicts.
     pub conflicts: u64,
-    /// Every member.
+    /// All members of the cluster.
     pub members: Vec<Member>,
-    /// Removed servers whose addresses are not free yet.
+    /// The servers that have been removed from the cluster and whose addresses are still in
+    /// hold-down.
     pub removed: Vec<Removed>,
-    /// The hold-downs that affect many addresses, including those of the responding member.
+    /// The active hold-downs, including any that apply only to the responding member. Hold-downs on
+    /// individual addresses are not listed.
     #[serde(default)]
     pub waits: Vec<Wait>,
-    /// If a server were removed now, its addresses would become free after this time.
+    /// The number of seconds for which a server's addresses would remain in hold-down if the server
+    /// were removed now.
     pub removal_wait_seconds: u64,
-    /// An id that has never been used, for a new member.
+    /// A member ID that has never been used and can be assigned to a new member.
     pub next_id: u64,
-    /// True if the member has no cluster, and its member.toml has no id. It joins by `POST
-    /// /v1/cluster/rejoin`.
+    /// True if the member does not belong to a cluster and no ID is set in its member.toml. Use
+    /// `POST /v1/cluster/rejoin` to add such a member to a cluster.
     #[serde(default)]
     pub needs_id: bool,
-    /// The keys of all members, and the certificates of the responding member.
+    /// Details of each member's key and of the responding member's certificates.
     pub certificates: Vec<Certificate>,
 }
 
-/// A removed server whose addresses are not free yet, because clients may still use its leases.
+/// A removed server whose addresses cannot be reassigned yet, because clients may still be using
+/// leases that it granted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Removed {
-    /// The member id, which is never reused.
+    /// The removed server's member ID. IDs are never reused.
     pub id: u64,
-    /// The name.
+    /// The removed server's name.
     pub name: String,
     /// When the server was removed, as a Unix timestamp.
     pub removed: u64,
-    /// When the server's addresses become free, as a Unix timestamp.
+    /// When the removed server's addresses can be reassigned, as a Unix timestamp.
     pub waits_until: u64,
 }
 
-/// One member.
+/// A cluster member.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Member {
-    /// The member id.
+    /// The member ID.
     pub id: u64,
-    /// The name.
+    /// The member's name.
     pub name: String,
-    /// The role: server or witness.
+    /// The member's role: `server` or `witness`.
     pub role: MemberRole,
-    /// The peer address, to which other members connect.
+    /// The member's peer address, which the other members connect to.
     pub address: String,
     /// The DHCP server identifier; null for a witness.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub server_id: Option<std::net::Ipv4Addr>,
     /// True if the member is the leader.
     pub leader: bool,
-    /// True if the member is a voter.
+    /// True if the member is a voter and therefore counts toward the quorum.
     pub voter: bool,
     /// True if the member is reachable from the responding member.
     pub contact: bool,
-    /// True if the responding member can connect to this member.
+    /// True if the responding member can connect to the listed member.
     pub hears: bool,
-    /// True if the member can connect to the responding member.
+    /// True if the listed member can connect to the responding member.
     pub heard: bool,
-    /// Seconds since the member's last message; null for the responding member, and if none has
-    /// arrived since startup.
+    /// The number of seconds since a message was last received from the listed member. Null if no
+    /// message has been received since startup, or if the entry describes the responding member
+    /// itself.
     pub heard_seconds_ago: Option<u64>,
-    /// The ids of reachable members that cannot connect to its address. If one of them is a voter,
-    /// this member cannot become one.
+    /// The IDs of the reachable members that cannot connect to this member's peer address. This
+    /// member cannot become a voter while the list contains a voter.
     pub unreached_from: Vec<u64>,
-    /// The newest log entry that is durable on the member and matches the leader's log.
+    /// The index up to which the member's replication log is stored on disk and matches the
+    /// leader's log.
     pub settled_index: u64,
     /// The member's replication lag in log entries; null if the responding member is not the
     /// leader.
     pub lag_entries: Option<u64>,
-    /// The clock skew between this member and the responding member, in seconds.
+    /// The clock skew between the listed member and the responding member, in seconds.
     pub clock_skew_seconds: Option<f64>,
     /// The round-trip time to the member, in seconds.
     pub round_trip_seconds: Option<f64>,
-    /// The transfer rate of the member's last large message to the responding member; null unless a
-    /// slow transfer was detected within the last hour.
+    /// The rate at which the last large message from the listed member was received, in bits per
+    /// second; null if no slow transfer was detected in the last hour.
     pub slow_link_bits_per_second: Option<u64>,
     /// The number of free addresses that the server can assign.
     pub free_addresses: u64,
-    /// The member's mode: quorum, isolated, silent or sole; null if it is unreachable.
+    /// The member's operating mode: `quorum` (normal operation), `isolated` (serving clients
+    /// without a quorum), `silent` (not serving clients) or `sole` (the only voter after a
+    /// partner-down declaration). Null if the member is unreachable.
     pub mode: Option<MemberMode>,
-    /// Why the member is not serving (mode `silent`); null otherwise.
+    /// The reason why the member is not serving clients; null unless `mode` is `silent`.
     pub reason: Option<String>,
     /// The number of load-balancing buckets assigned to the server, out of 256.
     pub buckets: u64,
-    /// The newest data format that the member can read; null if it is unreachable.
+    /// The newest data format version that the member can read; null if the member is unreachable.
     pub reads_version: Option<u8>,
-    /// The member's software release, such as 0.2.0; null if it is unreachable.
+    /// The member's software version, such as 0.2.0; null if the member is unreachable.
     pub release: Option<String>,
-    /// The progress of the member's drain; null if it is not drained.
+    /// The member's drain progress; null if no drain is in effect.
     pub drain: Option<Drain>,
-    /// True if the drain ends when the member has restarted; absent otherwise.
+    /// True if the member will be undrained automatically after it restarts; omitted otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drained_until_restart: bool,
-    /// The server that must restart before this member's drain resumes; absent unless the drain is
-    /// suspended.
+    /// The ID of the server that must restart before draining of this member resumes. Present only
+    /// while the drain is suspended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drain_suspended_by: Option<u64>,
 }
@@ -222,7 +234,7 @@ impl From<Role> for MemberRole {
     }
 }
 
-/// The progress of a drain.
+/// The progress made in draining a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Drain {
     /// True if the member can be stopped without affecting clients.
@@ -231,112 +243,119 @@ pub struct Drain {
     pub leads: bool,
     /// The number of load-balancing buckets still assigned to the member.
     pub buckets: u64,
-    /// Number of free addresses that the member still owns.
+    /// The number of free addresses that the member still owns.
     pub owned_addresses: u64,
-    /// The number of addresses that the member has released and that have no new owner yet.
+    /// The number of free addresses that the draining member has given up and that no other server
+    /// has taken over yet.
     pub moving_addresses: u64,
-    /// The number of other servers that have not confirmed the transfer.
+    /// The number of other servers that have not yet confirmed the transfer of addresses from the
+    /// draining member.
     pub unsettled_members: u64,
-    /// True if the other reachable members have no quorum without this member's vote.
+    /// True if the other reachable members need this member's vote to form a quorum.
     pub vote_needed: bool,
 }
 
-/// Body of `POST /v1/cluster/join`.
+/// The request body for `POST /v1/cluster/join`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Join {
-    /// The peer address of a member.
+    /// The peer address of an existing cluster member.
     pub peer: String,
-    /// A token from `cluster token`.
+    /// A join token created with `leasehold cluster token`.
     pub token: String,
 }
 
-/// Response of `POST /v1/cluster/join`.
+/// The response to `POST /v1/cluster/join`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Joined {
-    /// The cluster as the member sees it now.
+    /// The current cluster status, as seen by the responding member.
     pub cluster: Cluster,
-    /// Set if a newer epoch has replaced the member. In that case it has not joined, but has
-    /// transferred its leases.
+    /// The result of transferring the member's leases to the cluster. Set only if the cluster
+    /// continued without this member after a partner-down declaration or a restore; in that case
+    /// the member transfers its leases instead of joining.
     pub handed_over: Option<HandedOver>,
 }
 
-/// The result of transferring the leases of a replaced member.
+/// The result of transferring a former member's leases to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HandedOver {
-    /// The number of records that the newer epoch has accepted.
+    /// The number of lease records that the cluster accepted.
     pub records: u64,
-    /// The number of records whose address the newer epoch has assigned to another client.
+    /// The number of transferred leases whose addresses the cluster had already assigned to other
+    /// clients.
     pub conflicts: u64,
 }
 
-/// Body of `POST /v1/cluster/drain`.
+/// The request body for `POST /v1/cluster/drain`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DrainRequest {
-    /// The id of the server; null for the responding member.
+    /// The ID of the server to drain; null to drain the member that receives the request.
     pub member: Option<u64>,
-    /// Ends the drain when the server has restarted and caught up.
+    /// If true, the server is undrained automatically once it has restarted and caught up with the
+    /// leader.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub until_restart: bool,
-    /// Drains the server even if a relay agent or an address family has no other server.
+    /// If true, the server is drained even if it is the only server that a relay agent reaches, or
+    /// the only DHCPv4 or DHCPv6 server.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub force: bool,
 }
 
-/// Body of `POST /v1/cluster/transfer`, `undrain` (member may be null there) and `remove`.
+/// The request body for `POST /v1/cluster/transfer`, `POST /v1/cluster/undrain` and
+/// `POST /v1/cluster/remove`. In an undrain request, `member` may be null.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TargetMember {
-    /// The id of the member.
+    /// The ID of the member to act on.
     pub member: Option<u64>,
 }
 
-/// Body of `POST /v1/cluster/address`.
+/// The request body for `POST /v1/cluster/address`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAddress {
-    /// The id of the member.
+    /// The ID of the member whose peer address has changed.
     pub member: u64,
-    /// The member's peer address, as host and port.
+    /// The member's new peer address, in the form `host:port`.
     pub address: String,
 }
 
-/// Body of `POST /v1/cluster/legacy-output`.
+/// The request body for `POST /v1/cluster/legacy-output`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LegacyOutput {
-    /// The new value of `legacy_output` of the cluster.
+    /// True to enable the legacy output format for the whole cluster; false to disable it.
     pub enabled: bool,
 }
 
-/// Response of `POST /v1/cluster/token`.
+/// The response to `POST /v1/cluster/token`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JoinToken {
-    /// The one-time token.
+    /// A single-use token that allows a new member to join the cluster.
     pub token: String,
 }
 
-/// Response of `POST /v1/cluster/transfer`.
+/// The response to `POST /v1/cluster/transfer`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Transferred {
-    /// The id of the new leader.
+    /// The ID of the new leader.
     pub leader: u64,
 }
 
-/// Body of `POST /v1/cluster/backup/report`.
+/// The request body for `POST /v1/cluster/backup/report`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackupReport {
-    /// Whether further backups are expected.
+    /// Whether the backup was manual or scheduled.
     pub kind: BackupKind,
 }
 
-/// The reason for a backup.
+/// Whether the backup was manual or scheduled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum BackupKind {
-    /// A single backup.
+    /// A one-time backup.
     Manual,
     /// A scheduled backup. An alert fires if scheduled backups stop.
     Scheduled,

@@ -11,104 +11,107 @@ pub const CONFIG_HISTORY_PATH: &str = "/v1/config/history";
 /// Restores an earlier revision of network.toml.
 pub const CONFIG_ROLLBACK_PATH: &str = "/v1/config/rollback";
 
-/// A revision of the configuration, with its text.
+/// A configuration revision, including the contents of network.toml.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Config {
-    /// The revision's number and origin.
+    /// The revision's number, time, author and description.
     #[serde(flatten)]
     pub entry: ConfigRevisionEntry,
-    /// The unique tag of this revision. It is also the `ETag` of the response.
+    /// A tag that uniquely identifies this revision. The tag is also returned in the `ETag` header.
     pub tag: String,
-    /// network.toml as the operator wrote it.
+    /// The contents of network.toml, as the operator wrote them.
     pub source: String,
 }
 
-/// Body of `PUT /v1/config` in JSON, for programs that cannot send `text/toml`.
+/// The JSON request body for `PUT /v1/config`, for programs that cannot send `text/toml`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfigSource {
-    /// The text of network.toml.
+    /// The contents of network.toml.
     pub source: String,
 }
 
-/// A revision of the configuration in a listing.
+/// An entry in the configuration history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigRevisionEntry {
     /// The revision number, which increases with each change.
     pub revision: u64,
     /// The time of the change, as a Unix timestamp.
     pub changed: u64,
-    /// The name of the token and the address of the caller that made the change.
+    /// The token name and address of the API client that made the change.
     pub caller: String,
-    /// The caller's description of the change; empty if there is none.
+    /// The description supplied with the change; empty if none was supplied.
     pub message: String,
 }
 
-/// One page of revisions, newest first.
+/// One page of configuration revisions, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigHistory {
-    /// The revisions.
+    /// The configuration revisions on this page.
     pub items: Vec<ConfigRevisionEntry>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
 }
 
-/// Response of `PUT /v1/config` and of `POST /v1/config/rollback`.
+/// The response to `PUT /v1/config` and `POST /v1/config/rollback`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigOutcome {
-    /// The active revision after the call.
+    /// The configuration revision that is active after the request.
     pub revision: u64,
-    /// False for a dry run.
+    /// True if the change was applied; false for a dry run.
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
 }
 
-/// The effect of a configuration on clients with active leases.
+/// The effect of a configuration change on clients with active leases.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConfigEffect {
-    /// The number of leases that are lost, because their addresses are no longer in the pools, or
-    /// no longer reserved for their clients.
+    /// The number of leases that the change revokes because the address is no longer in a pool or
+    /// no longer reserved for the client.
     pub leases_ended: u64,
-    /// The number of leases that are not renewed, because their addresses are reserved for other
-    /// clients now.
+    /// The number of leases that will not be renewed because their addresses are now reserved for
+    /// other clients.
     pub leases_not_renewed: u64,
-    /// The number of IPv4 addresses that become available to new clients.
+    /// The number of IPv4 addresses that the change makes available to new clients.
     pub addresses_freed: u64,
-    /// The effect on each pool that has affected leases.
+    /// The effect of the change on each IPv4 pool that contains affected leases.
     pub pools: Vec<PoolEffect>,
-    /// The effect on each IPv6 pool. IPv6 leases are included in the totals. For a prefix pool,
-    /// `pool` is its name and `subnet` its prefix.
+    /// The effect of the change on each IPv6 pool. IPv6 leases are also counted in `leases_ended`
+    /// and `leases_not_renewed`. For a prefix pool, the `pool` field contains the pool's name and
+    /// the `subnet` field contains the pool's prefix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pools6: Vec<PoolEffect>,
-    /// Seconds until the last overlapping lease of a different prefix length expires, for new IPv6
-    /// pools and reservations. Absent if there is none.
+    /// If new IPv6 pools or reservations overlap existing leases that have a different prefix
+    /// length, this is the number of seconds until the last of those leases expires. Omitted if
+    /// there is no overlap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefixes_wait_seconds: Option<u32>,
 }
 
-/// The effect of a configuration on the clients of one pool.
+/// The effect of a configuration change on the leases in one pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolEffect {
-    /// The VPN; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The prefix of the subnet.
+    /// The subnet prefix, in CIDR notation.
     pub subnet: String,
-    /// First and last address; null for reserved addresses outside pools.
+    /// The pool's address range; null if the entry covers reserved addresses outside any pool.
     pub pool: Option<String>,
-    /// The number of leases that are lost.
+    /// The number of leases in the pool that the configuration change revokes.
     pub leases_ended: u64,
-    /// The number of leases that are not renewed.
+    /// The number of leases in the pool that will not be renewed after the configuration change.
     pub leases_not_renewed: u64,
 }
 
-/// Body of `POST /v1/config/rollback`.
+/// The request body for `POST /v1/config/rollback`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConfigRollback {
     /// The revision to roll back to.
     pub revision: u64,
-    /// The message of the new revision. The default refers to the restored revision.
+    /// A description of the rollback for the configuration history. The default description states
+    /// which revision was restored.
     #[serde(default)]
     pub message: String,
 }

@@ -11,60 +11,64 @@ use utoipa::ToSchema;
 /// The newest conflicts.
 pub const CONFLICTS_PATH: &str = "/v1/conflicts";
 
-/// Response of `GET /v1/conflicts`.
+/// The response to `GET /v1/conflicts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflicts {
-    /// The newest conflicts, latest first.
+    /// The most recent address conflicts, newest first.
     pub items: Vec<Conflict>,
-    /// Always null: older entries are not kept.
+    /// Always null, because only the most recent conflicts are kept and they are returned on a
+    /// single page.
     pub next: Option<String>,
-    /// The total number of IPv4 and IPv6 conflicts since the cluster was created.
+    /// The total number of IPv4 and IPv6 address conflicts since the cluster was created.
     pub total: u64,
 }
 
-/// An address that was assigned to two clients. The committed lease is valid, and the other one is
-/// void.
+/// An address that was assigned to two clients. The lease committed to the database remains valid,
+/// and the duplicate lease is rejected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflict {
-    /// The address.
+    /// The IPv4 address that was assigned to two clients.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// The VPN, as in a lease; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
     /// The time at which the conflict was detected, as a Unix timestamp.
     pub found: u64,
-    /// The log entry in which the conflict was detected.
+    /// The index of the replication log entry at which the conflict was detected.
     pub log_index: u64,
-    /// The member that granted the void lease.
+    /// The ID of the member that granted the duplicate lease.
     pub member: u64,
-    /// The session in which that member granted the lease.
+    /// The member's replication session number at the time it granted the duplicate lease.
     pub session: u64,
-    /// The number of the record in that member's journal.
+    /// The sequence number of the duplicate lease in the journal of the member that granted it.
     pub sequence: u64,
-    /// The client identifier of the void lease in hexadecimal; null if the client sent none.
+    /// The client identifier in the duplicate lease, in hexadecimal; null if the client did not
+    /// send one.
     pub client_id: Option<String>,
-    /// The MAC address of that client.
+    /// The MAC address of the client that received the duplicate lease.
     pub mac: String,
-    /// The expiry time of that lease, as a Unix timestamp; null if it never expires.
+    /// When the duplicate lease expires, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// The client-last-transaction-time of that lease, as a Unix timestamp.
+    /// The time of the last transaction with the client that received the duplicate lease, as a
+    /// Unix timestamp.
     pub cltt: u64,
-    /// The committed binding; null if there was none.
+    /// The lease that the database held for the address when the conflict was detected; null if
+    /// there was none.
     pub standing: Option<CommittedBinding>,
 }
 
-/// The committed binding of an address in conflict.
+/// The lease that the database held for an address when a conflict was detected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CommittedBinding {
-    /// The client identifier in hexadecimal; null if the client sent none.
+    /// The client identifier in hexadecimal; null if the client did not send one.
     pub client_id: Option<String>,
-    /// The MAC address.
+    /// The client's MAC address.
     pub mac: String,
-    /// The lease state: active, expired, released, declined, reset or free.
+    /// The lease state: `active`, `expired`, `released`, `declined`, `reset` (revoked) or `free`.
     pub state: LeaseState,
-    /// The expiry time of the lease, as a Unix timestamp; null if it never expires.
+    /// When the lease expires, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// The member that granted the lease.
+    /// The ID of the member that granted the lease.
     pub member: u64,
 }
 

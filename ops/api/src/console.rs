@@ -17,124 +17,130 @@ pub const POOLS_PATH: &str = "/v1/pools";
 /// The replies of the last day.
 pub const SERIES_PATH: &str = "/v1/series";
 
-/// Response of `GET /v1/series`.
+/// The response to `GET /v1/series`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReplySeriesPage {
-    /// One entry for each server.
+    /// The reply statistics for each server.
     pub items: Vec<ReplySeries>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// The replies of one server.
+/// DHCP reply statistics for one server.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReplySeries {
-    /// The server.
+    /// The server's member ID.
     pub member: u64,
-    /// The last day in intervals of five minutes, oldest first; null if the server did not answer.
+    /// The reply statistics for the last 24 hours in five-minute intervals, oldest first; null if
+    /// the server did not respond.
     pub intervals: Option<Vec<ReplyInterval>>,
 }
 
-/// The replies of one server in five minutes.
+/// DHCP reply statistics for one server over a five-minute interval.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ReplyInterval {
-    /// The start, as a Unix timestamp.
+    /// The start of the interval, as a Unix timestamp.
     pub at: u64,
-    /// The length in seconds. The last interval is incomplete.
+    /// The length of the interval, in seconds. The most recent interval is still in progress and
+    /// may be shorter than the others.
     pub seconds: u64,
-    /// Clients that got an address or renewed it.
+    /// The number of leases granted or renewed during the interval.
     pub served: u64,
-    /// The number of DHCPOFFERs.
+    /// The number of DHCPOFFER messages sent during the interval.
     pub offered: u64,
-    /// The number of DHCPNAKs.
+    /// The number of DHCPNAK messages sent during the interval.
     pub refused: u64,
-    /// Messages without a reply, because there is no address for the client.
+    /// The number of requests that went unanswered because no address was available for the client.
     pub unserved: u64,
-    /// The 99th percentile of the reply latency, rounded up; null if there were no replies.
+    /// The 99th percentile of the reply latency in seconds, as an upper bound; null if no replies
+    /// were sent.
     pub reply_seconds: Option<f64>,
 }
 
-/// Response of `GET /v1/pools`.
+/// The response to `GET /v1/pools`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolTrendPage {
     /// The pools, ordered by time to exhaustion.
     pub items: Vec<PoolTrend>,
-    /// Always null: `limit` sets the number of pools.
+    /// Always null, because the results are not paginated. Use the `limit` parameter to control how
+    /// many pools are returned.
     pub next: Option<String>,
-    /// The total number of pools that match `search`.
+    /// The total number of pools that match the `search` parameter.
     pub total: u64,
 }
 
-/// The free addresses of a pool, and how they change.
+/// A pool's free address count and utilization trend.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolTrend {
-    /// The VPN in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The prefix of the subnet.
+    /// The subnet prefix, in CIDR notation.
     pub subnet: String,
-    /// The name of the subnet; null if it has none.
+    /// The subnet's name; null if no name is set.
     pub name: Option<String>,
-    /// The shared network of the subnet; null if it is alone on its link.
+    /// The shared network that the subnet belongs to; null if the subnet is not part of a shared
+    /// network.
     pub network: Option<String>,
-    /// First and last address.
+    /// The first and last addresses in the pool.
     pub range: String,
     /// The number of addresses in the pool.
     pub size: u64,
-    /// The number of addresses that new clients can get.
+    /// The number of addresses available to new clients.
     pub free: u64,
-    /// The growth in used addresses over the last day; null if the member has not been running for
-    /// a day.
+    /// The increase in the number of addresses in use over the last 24 hours; null if the member
+    /// has been running for less than 24 hours.
     pub growth: Option<i64>,
-    /// The projected time of exhaustion, as a Unix timestamp; null if that is too far in the
-    /// future.
+    /// When the pool is projected to run out of addresses, as a Unix timestamp; null if it is not
+    /// expected to run out in the foreseeable future.
     pub full_at: Option<u64>,
-    /// The free addresses for each hour of a day, oldest first.
+    /// Hourly counts of free addresses over the last 24 hours, oldest first.
     pub day: Vec<u32>,
 }
 
-/// Response of `GET /v1/cluster/events`.
+/// The response to `GET /v1/cluster/events`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterEventPage {
     /// The events, newest first.
     pub items: Vec<ClusterEvent>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// Response of `GET /v1/cluster/consoles`.
+/// The response to `GET /v1/cluster/consoles`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ConsolePage {
-    /// One entry for each server.
+    /// The web console URL for each server.
     pub items: Vec<Console>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// The console of one server.
+/// The location of a server's web console.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Console {
-    /// The server.
+    /// The server's member ID.
     pub member: u64,
     /// The URL of the server's admin port, such as `https://192.0.2.2:6780`; null if the server did
-    /// not respond. A loopback address is reachable only from its own machine.
+    /// not respond. A URL with a loopback address works only on the server itself.
     pub url: Option<String>,
 }
 
-/// An event that is not about a single lease.
+/// A cluster-level event, such as a configuration change or a member outage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterEvent {
-    /// The event.
+    /// The details of the event.
     #[serde(flatten)]
     pub event: EventEntry,
-    /// For `member_lost`: the time of its return, as a Unix timestamp; null if it has not returned.
+    /// For `member_lost` events, the time at which the member became reachable again, as a Unix
+    /// timestamp; null if it is still unreachable.
     pub until: Option<u64>,
-    /// For `member_lost`: the number of new leases that it granted while it was lost, and that were
-    /// merged.
+    /// For `member_lost` events, the number of new leases that the member granted while it was
+    /// unreachable and that were later merged into the lease database.
     pub merged: u64,
-    /// For `member_lost`: the number of addresses that were assigned to two clients while it was
-    /// lost.
+    /// For `member_lost` events, the number of addresses that were assigned to two clients while
+    /// the member was unreachable.
     pub conflicts: u64,
-    /// For `host_changed` and `host_removed`: the number of hosts in this change. `host` names the
-    /// first one.
+    /// For `host_changed` and `host_removed` events, the number of host reservations affected. The
+    /// `host` field contains the name of the first affected reservation.
     pub hosts: u64,
 }

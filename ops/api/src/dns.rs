@@ -15,56 +15,58 @@ pub const DNS6_PATH: &str = "/v1/dns6";
 /// Writes all names of IPv6 addresses again.
 pub const DNS6_SYNC_PATH: &str = "/v1/dns6/sync";
 
-/// Response of `POST /v1/dns/sync`.
+/// The response to `POST /v1/dns/sync`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NameSync {
-    /// The number of addresses whose updates are pending now.
+    /// The number of addresses for which DNS updates are now pending.
     pub addresses: u64,
-    /// The value of `after` for the next call; null after the last address.
+    /// The cursor to pass as the `after` parameter to continue the synchronization; null once all
+    /// addresses have been processed.
     pub next: Option<String>,
 }
 
 /// Declares the shapes of one family. They differ only in the type of `ip`.
 macro_rules! shapes {
     ($page:ident, $name:ident, $address:ident, $format:ident) => {
-        /// One page of names in DNS.
+        /// One page of dynamic DNS (DDNS) entries.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
         pub struct $page {
-            /// The names.
+            /// The DDNS entries on this page.
             pub items: Vec<$name>,
-            /// The value of `after` for the next page; null on the last page.
+            /// The cursor to pass as the `after` parameter to fetch the next page; null on the last
+            /// page.
             pub next: Option<String>,
-            /// The number of addresses whose names this cluster manages in DNS.
+            /// The number of addresses whose DNS records this cluster manages.
             pub total: u64,
             /// The number of addresses with pending DNS updates.
             pub waiting: u64,
         }
 
-        /// The DDNS names of one address.
+        /// The dynamic DNS (DDNS) status of one address.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
         pub struct $name {
-            /// The address.
+            /// The IP address that the DNS records refer to.
             #[schema(value_type = String, format = $format)]
             pub ip: $address,
-            /// The VPN, as in a lease; null for the global address space.
+            /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
             pub vpn: Option<String>,
-            /// The requested name; null if the address gets none.
+            /// The DNS name to register for the address; null if no name is to be registered.
             pub name: Option<String>,
-            /// True if the name gets an address record.
+            /// True if a forward (A or AAAA) record is to be registered for the name.
             pub forward: bool,
-            /// True if the address gets a PTR record.
+            /// True if a reverse (PTR) record is to be registered for the address.
             pub reverse: bool,
-            /// Time to live of the records, in seconds; null without a name.
+            /// The TTL of the DNS records, in seconds; null if no name is to be registered.
             pub ttl: Option<u32>,
-            /// Names that must still be deleted.
+            /// The names that are waiting to be deleted from DNS.
             pub removing: Vec<String>,
             /// True if DNS updates are pending.
             pub waiting: bool,
-            /// The result of the last attempt: done, conflict, no_zone or denied; null
-            /// before the first.
+            /// The result of the last DNS update attempt: `done`, `conflict`, `no_zone` or
+            /// `denied`; null if no update has been attempted yet.
             pub result: Option<String>,
-            /// The time of the next attempt, in seconds since 1970; null if it is due now, or if
-            /// there is none.
+            /// When the next DNS update will be attempted, as a Unix timestamp; null if the update
+            /// is already due or no update is pending.
             pub retry: Option<u64>,
         }
 

@@ -9,46 +9,47 @@ use utoipa::ToSchema;
 /// The stream of events.
 pub const EVENTS_PATH: &str = "/v1/events";
 
-/// An event of the cluster. Only the fields of its kind are present.
+/// An event in the cluster's event stream. Only the fields relevant to the event type are present.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct EventEntry {
-    /// The id, from which a client can resume later, on any member.
+    /// The event ID. An API client can use this ID to resume the event stream on any member.
     pub id: String,
-    /// The kind: lease_began, lease_ended, conflict, host_changed, host_removed, config_changed,
-    /// member_lost, member_back, partner_down or gap. A gap means that events before the next one
-    /// are missing, so read all leases once. The following kinds are sent only if requested
-    /// explicitly: lease6_began, lease6_ended, conflict6, address_registered, member_started,
-    /// member_stopped, member_joined, member_removed, drain_started, drain_ended, drain_suspended,
-    /// leader_elected, quorum_restored.
+    /// The event type: `lease_began`, `lease_ended`, `conflict`, `host_changed`, `host_removed`,
+    /// `config_changed`, `member_lost`, `member_back`, `partner_down` or `gap`. A `gap` event means
+    /// that some events were missed; fetch all leases again to resynchronize. The following types
+    /// are sent only if explicitly requested: `lease6_began`, `lease6_ended`, `conflict6`,
+    /// `address_registered`, `member_started`, `member_stopped`, `member_joined`, `member_removed`,
+    /// `drain_started`, `drain_ended`, `drain_suspended`, `leader_elected` and `quorum_restored`.
     pub kind: String,
-    /// The time, as a Unix timestamp.
+    /// When the event occurred, as a Unix timestamp.
     pub at: u64,
-    /// The lease. Its end time is that of the initial grant, or the actual one if the lease has
-    /// ended.
+    /// The IPv4 lease that the event refers to. If the event reports the end of the lease, the
+    /// `end` field contains the actual end time; otherwise it contains the expiry time that was
+    /// originally granted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<HeldLease>,
-    /// The lease of an IPv6 address or prefix.
+    /// The IPv6 address lease or prefix lease that the event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease6: Option<HeldLease6>,
-    /// The reason why the lease ended: released, expired, declined, reset (by an operator, a new
-    /// configuration or a partner-down), moved (to another line, or to another client of the same
-    /// host).
+    /// The reason why the lease ended: `released`, `expired`, `declined`, `reset` (revoked by an
+    /// operator, a configuration change or a partner-down declaration) or `moved` (transferred to
+    /// another subscriber line, or to another client that matches the same host reservation).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The name of the host.
+    /// The name of the host reservation that was changed or removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
-    /// The revision of the configuration.
+    /// The revision number of the new configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<u64>,
     /// The author of the configuration change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller: Option<String>,
-    /// The id of the member.
+    /// The ID of the member that the event refers to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<u64>,
-    /// For how many seconds the member had no quorum.
+    /// How long the member was without a quorum, in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seconds: Option<u32>,
 }

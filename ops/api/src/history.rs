@@ -15,42 +15,45 @@ pub const HISTORY_PATH: &str = "/v1/history";
 pub struct History {
     /// The leases, ordered by end time, with active leases last.
     pub items: Vec<HeldLease>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// Leases that ended before this time may be missing. A Unix timestamp.
+    /// The time from which the lease history is complete, as a Unix timestamp. Leases that ended
+    /// earlier may be missing.
     pub complete_since: u64,
 }
 
-/// A period during which one client had one address.
+/// A period during which an IPv4 address was leased to one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HeldLease {
-    /// The address.
+    /// The leased IPv4 address.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// The name of the VPN (VRF) in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client could use the address, as a Unix timestamp; null if the
-    /// lease is still active.
+    /// The time until which the client was entitled to use the address, as a Unix timestamp; null
+    /// if the lease is still active.
     pub end: Option<u64>,
-    /// The MAC address.
+    /// The client's MAC address.
     pub mac: String,
-    /// The client identifier in hexadecimal; null if the client sent none.
+    /// The client identifier in hexadecimal; null if the client did not send one.
     pub client_id: Option<String>,
-    /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
+    /// The hostname sent by the client; null if the client did not send one. Bytes other than
+    /// printable ASCII characters are escaped.
     pub hostname: Option<String>,
-    /// The host name for display: unchanged if it is valid UTF-8, except for control characters.
+    /// The client's hostname, formatted for display. If the name is valid UTF-8, only control
+    /// characters are escaped.
     #[serde(default)]
     pub hostname_text: Option<String>,
-    /// The relay agent; null if the client was directly attached.
+    /// The relay agent's address (giaddr); null if the client was directly attached.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The member that last granted or renewed the lease.
+    /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
 }
 

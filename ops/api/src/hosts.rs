@@ -20,107 +20,114 @@ pub const HOST_FILE_PATH: &str = "/v1/host-file";
 /// meanwhile.
 pub const CHANGES_LEN_MAX: usize = 2_000;
 
-/// One page of hosts in order of their names.
+/// One page of host reservations, sorted by name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostPage {
-    /// The hosts.
+    /// The host reservations on this page.
     pub items: Vec<HostEntry>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// The total number of hosts.
+    /// The total number of host reservations.
     pub total: u64,
 }
 
-/// The hosts of a file.
+/// The host reservations read from a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostFile {
-    /// The hosts in the order of the file.
+    /// The host reservations, in the order in which they appear in the file.
     pub items: Vec<HostEntry>,
-    /// Ambiguous cells of an imported file, with their line numbers; absent if there are none.
+    /// Warnings about ambiguous values in the imported file, with line numbers; omitted if there
+    /// are no warnings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
 
-/// The result of a change to hosts.
+/// The result of changing host reservations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostOutcome {
-    /// The number of hosts that were changed. Those that already matched are not counted.
+    /// The number of host reservations that were changed. Reservations that were already up to date
+    /// are not counted.
     pub changed: u64,
-    /// Reserved addresses that their hosts cannot get yet; absent if there are none.
+    /// The reserved IPv4 addresses that cannot be assigned yet because other clients may still be
+    /// using them; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied: Vec<OccupiedAddress>,
-    /// Reserved IPv6 addresses and prefixes that cannot be assigned to their hosts yet.
+    /// The reserved IPv6 addresses and prefixes that cannot be assigned yet because they overlap
+    /// existing leases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub occupied6: Vec<OccupiedLease6>,
-    /// Ambiguous cells of an imported file, with their line numbers; absent if there are none.
+    /// Warnings about ambiguous values in the imported file, with line numbers; omitted if there
+    /// are no warnings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
 
-/// A reserved IPv6 address or prefix that overlaps a lease which a client may still use.
+/// A reserved IPv6 address or prefix that overlaps a lease that may still be in use.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OccupiedLease6 {
-    /// The name of the host whose reservation is blocked.
+    /// The name of the host reservation that is blocked by an overlapping lease.
     pub host: String,
-    /// The address or prefix of the overlapping lease. If there are several, this is the last to
-    /// expire.
+    /// The leased address or prefix that overlaps the reservation. If several leases overlap the
+    /// reservation, the lease that expires last is shown.
     pub prefix: String,
-    /// The DUID of the client.
+    /// The DUID of the client that holds the overlapping lease.
     pub duid: String,
-    /// The end of the lease, as a Unix timestamp.
+    /// When the overlapping lease expires, as a Unix timestamp.
     pub until: u64,
-    /// The consequence and the next step, as text.
+    /// A human-readable explanation of the impact and the recommended action.
     pub detail: String,
 }
 
-/// A reserved address that another client has, or may still use.
+/// A reserved address that is leased to, or may still be in use by, a different client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OccupiedAddress {
     /// The name of the host for which the address is reserved.
     pub host: String,
-    /// The address.
+    /// The reserved IPv4 address.
     #[schema(value_type = String, format = Ipv4)]
     pub address: Ipv4Addr,
-    /// The MAC address of the other client.
+    /// The MAC address of the client that may still be using the reserved address.
     pub mac: String,
-    /// The expiry time of the other client's lease, as a Unix timestamp; null if it never expires.
+    /// When the existing lease on the reserved address expires, as a Unix timestamp; null if it
+    /// never expires.
     pub until: Option<u64>,
-    /// The consequence and the next step, as text.
+    /// A human-readable explanation of the impact and the recommended action.
     pub detail: String,
 }
 
-/// One page of changes to a host, newest first.
+/// One page of changes to a host reservation, newest first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostHistory {
-    /// The changes.
+    /// The changes to the host reservation, newest first.
     pub items: Vec<HostRevisionEntry>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
 }
 
-/// A change to a host.
+/// A change to a host reservation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostRevisionEntry {
-    /// The revision that the change created. A host's revision numbers increase, with gaps.
+    /// The revision that the change created. A host reservation's revision numbers always increase
+    /// but are not necessarily consecutive.
     pub revision: u64,
-    /// The revision before the change; null if there was no host with this name.
+    /// The host reservation's previous revision number; null if the change created the reservation.
     pub replaced: Option<u64>,
     /// The time of the change, as a Unix timestamp.
     pub changed: u64,
-    /// The name of the token and the address of the caller that made the change.
+    /// The token name and address of the API client that made the change.
     pub caller: String,
-    /// The reason for the change; empty if there is none.
+    /// The reason given for the change; empty if no reason was given.
     pub message: String,
-    /// The host before the change; null if there was none.
+    /// The host reservation before the change; null if the change created it.
     pub before: Option<HostEntry>,
-    /// The host after the change; null if it was removed.
+    /// The host reservation after the change; null if the change removed it.
     pub after: Option<HostEntry>,
 }
 
-/// Body of `POST /v1/hosts/{name}/rollback`.
+/// The request body for `POST /v1/hosts/{name}/rollback`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HostRollback {
-    /// The revision that is restored.
+    /// The revision of the host reservation to restore.
     pub revision: u64,
 }

@@ -9,43 +9,44 @@ use utoipa::ToSchema;
 /// The length of a DUID with its type, in octets (RFC 9915 section 11.1).
 const DUID_LEN: RangeInclusive<usize> = 3..=130;
 
-/// An IPv6 lease in a file: an object on each line, or a line of CSV.
+/// An IPv6 lease in an import or export file. Each lease is either a single-line JSON object or a
+/// CSV row.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LeaseRecord6 {
-    /// An address, or a delegated prefix with its length.
+    /// An IPv6 address, or a delegated prefix in CIDR notation.
     #[serde(alias = "ip", alias = "address")]
     #[schema(example = "2001:db8:100::/56")]
     pub prefix: String,
-    /// The name of the VPN (VRF) in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     #[serde(default)]
     pub vpn: Option<String>,
-    /// The client's DUID in hexadecimal. It may be null if the address is declined.
+    /// The client's DUID in hexadecimal. May be null if `state` is `declined`.
     #[serde(default)]
     pub duid: Option<String>,
-    /// The IAID of the client's IA_NA or IA_PD. It may be null if the address is declined.
+    /// The IAID of the client's IA_NA or IA_PD. May be null if `state` is `declined`.
     #[serde(default)]
     pub iaid: Option<u32>,
-    /// The MAC address; null if it is unknown.
+    /// The client's MAC address; null if it is unknown.
     #[serde(default)]
     pub mac: Option<String>,
-    /// The name that the client sent.
+    /// The hostname sent by the client.
     #[serde(default)]
     pub hostname: Option<String>,
-    /// The end of the valid lifetime, as a Unix timestamp; null if it never expires.
+    /// When the valid lifetime expires, as a Unix timestamp; null if the lease never expires.
     #[serde(default)]
     pub expires: Option<u64>,
-    /// The end of the preferred lifetime, as a Unix timestamp. The default is `expires`.
+    /// The end of the preferred lifetime, as a Unix timestamp. Defaults to the value of `expires`.
     #[serde(default)]
     pub preferred_until: Option<u64>,
-    /// The client's last transaction, as a Unix timestamp.
+    /// The time of the client's last transaction, as a Unix timestamp.
     #[serde(default)]
     pub cltt: Option<u64>,
-    /// In hexadecimal: the address and port of the sender, then its Relay-forward message without
-    /// the client's message.
+    /// The relay path in hexadecimal: the relay agent's source address and port, followed by its
+    /// Relay-forward message with the encapsulated client message removed.
     #[serde(default)]
     pub relay_path: Option<String>,
-    /// `active` or `declined`. The default is `active`.
+    /// The lease state: `active` or `declined`. The default is `active`.
     #[serde(default)]
     pub state: Option<String>,
 }
@@ -74,15 +75,18 @@ impl LeaseRecord6 {
         let is_declined = match given(&self.state) {
             None | Some("active") => Ok(false),
             Some("declined") if prefix.as_ref().is_ok_and(|prefix| !prefix.is_address()) => {
-                Err("only addresses can be declined; add the prefix to `exclude` instead"
+                Err("only addresses can be declined; to keep a prefix from being delegated, add \
+                    it to the pool's `exclude` setting"
                     .to_owned())
             }
             Some("declined") => Ok(true),
-            Some(other) => Err(format!("`{other}` is not `active` or `declined`")),
+            Some(other) => {
+                Err(format!("`{other}` is not a valid state; use `active` or `declined`"))
+            }
         };
         // Kea forgets the client that declined an address.
         let absent = || match is_declined {
-            Ok(false) => Err("is required for an active lease".to_owned()),
+            Ok(false) => Err("a value is required for an active lease".to_owned()),
             _ => Ok(()),
         };
         let duid = given(&self.duid).map_or_else(|| absent().map(|()| Vec::new()), duid);
@@ -113,7 +117,7 @@ impl LeaseRecord6 {
 /// Parses an address or a prefix.
 fn leased(text: &str) -> Result<Prefix6, String> {
     text.parse().map_err(|_| {
-        format!("`{text}` is not an IPv6 address or a prefix such as 2001:db8:100::/56")
+        format!("`{text}` is not an IPv6 address or prefix; use a form such as 2001:db8:100::/56")
     })
 }
 
@@ -122,23 +126,23 @@ fn duid(text: &str) -> Result<Vec<u8>, String> {
     match DUID_LEN.contains(&octets.len()) {
         true => Ok(octets.to_vec()),
         false => {
-            Err(format!("`{text}` must have {} to {} octets", DUID_LEN.start(), DUID_LEN.end()))
+            Err(format!("`{text}` must be {} to {} bytes long", DUID_LEN.start(), DUID_LEN.end()))
         }
     }
 }
 
 fn relay_path(text: &str) -> Result<RelayPath, String> {
     RelayPath::from_octets(&value::hex(text)?).ok_or_else(|| {
-        "expected an address and port followed by a Relay-forward message; leave it empty if \
-         unknown"
+        "expected an address and port followed by a Relay-forward message; leave this field empty \
+         if the relay path is unknown"
             .to_owned()
     })
 }
 
-/// The result of an import of IPv6 leases.
+/// The result of importing IPv6 leases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaseImport6 {
-    /// The number of leases that are in the database now.
+    /// The number of submitted leases that are now in the lease database.
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut6>,
@@ -149,8 +153,8 @@ pub struct LeaseImport6 {
 pub struct LeftOut6 {
     /// The address or prefix, as specified in the request.
     pub prefix: String,
-    /// The VPN.
+    /// The VPN (VRF) of the lease that was not imported.
     pub vpn: Option<String>,
-    /// The reason.
+    /// The reason why the lease was not imported.
     pub reason: String,
 }

@@ -15,52 +15,57 @@ pub const LEASES_PATH: &str = "/v1/leases";
 /// The lease of one address.
 pub const LEASE_PATH: &str = "/v1/leases/{ip}";
 
-/// One binding.
+/// An IPv4 lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Lease {
-    /// The address.
+    /// The leased IPv4 address.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// The name of the VPN (VRF) in network.toml; null for the global address space. If the name is
-    /// unknown, `%` and the number of the VPN.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space. If the
+    /// name is unknown, the value is `%` followed by the VPN's number.
     pub vpn: Option<String>,
-    /// The lease state: active, expired, released, declined, reset or free.
+    /// The lease state: `active`, `expired`, `released`, `declined`, `reset` (revoked) or `free`.
     pub state: LeaseState,
-    /// The client identifier in hexadecimal; null if the client sent none.
+    /// The client identifier in hexadecimal; null if the client did not send one.
     pub client_id: Option<String>,
-    /// The MAC address.
+    /// The client's MAC address.
     pub mac: String,
-    /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
+    /// The hostname sent by the client; null if the client did not send one. Bytes other than
+    /// printable ASCII characters are escaped.
     pub hostname: Option<String>,
-    /// The host name for display: unchanged if it is valid UTF-8, except for control characters.
+    /// The client's hostname, formatted for display. If the name is valid UTF-8, only control
+    /// characters are escaped.
     #[serde(default)]
     pub hostname_text: Option<String>,
-    /// When the lease ends, as a Unix timestamp; null if it never expires.
+    /// When the lease expires, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
     /// When the lease entered its current state, as a Unix timestamp.
     pub starts: u64,
-    /// client-last-transaction-time (RFC 4388), as a Unix timestamp.
+    /// The time of the client's last transaction (client-last-transaction-time in RFC 4388), as a
+    /// Unix timestamp.
     pub cltt: u64,
-    /// Seconds until the lease ends, 0 if it has ended; null if it never expires.
+    /// The remaining lease time, in seconds. The value is 0 if the lease has ended and null if it
+    /// never expires.
     pub remaining: Option<u64>,
-    /// The relay agent; null if the client was directly attached.
+    /// The relay agent's address (giaddr); null if the client was directly attached.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
-    /// Option 82 in hexadecimal; null if there was none.
+    /// The relay agent information (option 82) in hexadecimal; null if the request did not include
+    /// this option.
     pub relay_agent_information: Option<String>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The subscriber-id: text, or hexadecimal after `0x`.
+    /// The subscriber-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub subscriber_id: Option<String>,
-    /// The relay-id: text, or hexadecimal after `0x`.
+    /// The relay-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub relay_id: Option<String>,
-    /// The member that last granted or renewed the lease.
+    /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
     /// The subnet that contains the address; null if there is none.
     pub subnet: Option<String>,
-    /// The hold-down of the address; absent if there is none.
+    /// The hold-down that prevents the address from being reassigned; omitted if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -142,59 +147,61 @@ impl Lease {
     }
 }
 
-/// One page of bindings in order of address.
+/// One page of IPv4 leases, sorted by address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeasePage {
-    /// The bindings.
+    /// The leases on this page.
     pub items: Vec<Lease>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
 }
 
-/// A lease in a file: an object on each line, or a line of CSV.
+/// An IPv4 lease in an import or export file. Each lease is either a single-line JSON object or a
+/// CSV row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LeaseRecord {
-    /// The address.
+    /// The leased IPv4 address.
     #[schema(value_type = String, format = Ipv4)]
     #[serde(alias = "address")]
     pub ip: Ipv4Addr,
-    /// The name of the VPN (VRF) in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     #[serde(default)]
     pub vpn: Option<String>,
-    /// The MAC address. It may be null if the address is declined, or if there is a client
-    /// identifier.
+    /// The client's MAC address. May be null if `state` is `declined` or `client_id` is set.
     #[serde(default)]
     pub mac: Option<String>,
-    /// The client identifier in hexadecimal; null if the client sent none.
+    /// The client identifier in hexadecimal; null if the client did not send one.
     #[serde(default)]
     #[serde(alias = "client-id")]
     pub client_id: Option<String>,
-    /// The name that the client sent.
+    /// The hostname sent by the client.
     #[serde(default)]
     pub hostname: Option<String>,
-    /// The end of the lease, as a Unix timestamp; null if it never expires.
+    /// When the lease expires, as a Unix timestamp; null if it never expires.
     #[serde(default)]
     pub expires: Option<u64>,
-    /// client-last-transaction-time, as a Unix timestamp.
+    /// The time of the client's last transaction (client-last-transaction-time in RFC 4388), as a
+    /// Unix timestamp.
     #[serde(default)]
     pub cltt: Option<u64>,
-    /// The relay agent; null if the client was directly attached.
+    /// The relay agent's address (giaddr); null if the client was directly attached.
     #[serde(default)]
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub giaddr: Option<Ipv4Addr>,
-    /// Option 82 in hexadecimal, without code and length.
+    /// The value of the relay agent information option (option 82) in hexadecimal, excluding the
+    /// option code and length bytes.
     #[serde(default)]
     pub relay_agent_information: Option<String>,
-    /// `active` or `declined`. The default is `active`.
+    /// The lease state: `active` or `declined`. The default is `active`.
     #[serde(default)]
     pub state: Option<String>,
 }
 
-/// The result of an import.
+/// The result of importing IPv4 leases.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeaseImport {
-    /// The number of leases that are now in the database.
+    /// The number of submitted leases that are now in the lease database.
     pub imported: u64,
     /// The leases that were not imported.
     pub left_out: Vec<LeftOut>,
@@ -203,11 +210,11 @@ pub struct LeaseImport {
 /// A lease that was not imported.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeftOut {
-    /// The address.
+    /// The IPv4 address of the lease that was not imported.
     #[schema(value_type = String, format = Ipv4)]
     pub ip: Ipv4Addr,
-    /// The VPN.
+    /// The VPN (VRF) of the lease that was not imported.
     pub vpn: Option<String>,
-    /// The reason.
+    /// The reason why the lease was not imported.
     pub reason: String,
 }

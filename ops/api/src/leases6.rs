@@ -37,35 +37,39 @@ open_enum! {
     }
 }
 
-/// An IPv6 address or a delegated prefix, with its client and the client's line.
+/// An IPv6 address or delegated prefix, together with details of the client and its subscriber
+/// line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Assignment6 {
-    /// The delegated prefix with its length, or the address without one.
+    /// The delegated prefix in CIDR notation, or the IPv6 address without a prefix length.
     pub prefix: String,
-    /// The kind of lease: address or prefix.
+    /// The lease type: `address` (IA_NA) or `prefix` (IA_PD).
     pub kind: Lease6Kind,
-    /// The name of the VPN (VRF) in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The DUID in hexadecimal.
+    /// The client's DUID in hexadecimal.
     pub duid: String,
-    /// The IAID.
+    /// The identity association identifier (IAID) chosen by the client.
     pub iaid: u32,
-    /// The MAC address; null if it is unknown.
+    /// The client's MAC address; null if it is unknown.
     pub mac: Option<String>,
-    /// The name that the client sent, with escapes for all but printable ASCII; null if it sent none.
+    /// The hostname sent by the client; null if the client did not send one. Bytes other than
+    /// printable ASCII characters are escaped.
     pub hostname: Option<String>,
-    /// The host name for display: unchanged if it is valid UTF-8, except for control characters.
+    /// The client's hostname, formatted for display. If the name is valid UTF-8, only control
+    /// characters are escaped.
     pub hostname_text: Option<String>,
-    /// The link-address of the relay agent; null if there was none.
+    /// The link-address supplied by the relay agent; null if none was supplied.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub link_address: Option<Ipv6Addr>,
-    /// The Interface-Id: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Interface-Id option, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Remote-ID option (excluding the enterprise number), as text or as
+    /// hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The Subscriber-ID: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Subscriber-ID option, as text or as hexadecimal with a `0x` prefix.
     pub subscriber_id: Option<String>,
-    /// The Relay-ID: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Relay-ID option, as text or as hexadecimal with a `0x` prefix.
     pub relay_id: Option<String>,
 }
 
@@ -120,37 +124,39 @@ pub fn subnet_of_lease<'g>(details: &Details6, globals: &'g Globals) -> Option<&
     globals.settings.ipv6.subnet_of(details.vpn(), inside)
 }
 
-/// The binding of one IPv6 address or delegated prefix.
+/// A lease on an IPv6 address or delegated prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Lease6 {
-    /// The address or prefix, and its client.
+    /// The leased address or prefix, with details of the client.
     #[serde(flatten)]
     pub assignment: Assignment6,
-    /// The lease state: active, expired, released, declined, reset or free.
+    /// The lease state: `active`, `expired`, `released`, `declined`, `reset` (revoked) or `free`.
     pub state: LeaseState,
-    /// The end of the valid lifetime, as a Unix timestamp. For a lease that has ended, the time
-    /// until which it is held.
+    /// When the valid lifetime expires, as a Unix timestamp. If the lease has already ended, this
+    /// is the time until which the address or prefix is withheld from other clients.
     pub expires: u64,
     /// The end of the preferred lifetime, as a Unix timestamp.
     pub preferred_until: u64,
     /// When the lease entered its current state, as a Unix timestamp.
     pub starts: u64,
-    /// The client's last transaction, as a Unix timestamp.
+    /// The time of the client's last transaction, as a Unix timestamp.
     pub cltt: u64,
-    /// Seconds until the lease ends, 0 if it has ended.
+    /// The remaining lease time, in seconds; 0 if the lease has ended.
     pub remaining: u64,
-    /// In hexadecimal: address and port of the sender of the last message, then its Relay-forward
-    /// layers. Null if they are unknown.
+    /// The relay path of the client's last message, in hexadecimal: the source address and port,
+    /// followed by the Relay-forward encapsulation. Null if the path is unknown.
     pub relay_path: Option<String>,
     /// True if the client accepts Reconfigure messages.
     pub accepts_reconfigure: bool,
-    /// The member that last granted or renewed the lease.
+    /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
-    /// The client's subnet; null if it is unknown, or if there is none any more.
+    /// The client's subnet; null if the subnet is unknown or no longer configured.
     pub subnet: Option<String>,
-    /// The name of the pool of a delegated prefix; null if it is in none.
+    /// The name of the pool that contains the delegated prefix; null if the lease is not in a
+    /// prefix pool.
     pub prefix_pool: Option<String>,
-    /// The hold-down; absent if there is none.
+    /// The hold-down that prevents the address or prefix from being reassigned; omitted if there is
+    /// none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
@@ -194,23 +200,24 @@ impl Lease6 {
     }
 }
 
-/// One page of IPv6 bindings. The order is stable, but not sorted by address.
+/// One page of IPv6 leases. The leases are returned in a stable order but are not sorted by
+/// address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Lease6Page {
-    /// The bindings.
+    /// The leases on this page.
     pub items: Vec<Lease6>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
 }
 
-/// Body of `POST /v1/leases6/{ip}/vacate`: the lease as it was shown. The call is refused if it has
-/// changed since.
+/// The request body for `POST /v1/leases6/{ip}/vacate`. Read the lease first and copy its values
+/// into this body. The request is rejected if the lease has changed in the meantime.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Vacate6 {
-    /// `duid` of the lease.
+    /// The current value of the lease's `duid` field.
     pub duid: String,
-    /// `cltt` of the lease.
+    /// The current value of the lease's `cltt` field.
     pub cltt: u64,
 }
 
@@ -219,27 +226,28 @@ pub struct Vacate6 {
 pub struct History6 {
     /// The leases, ordered by end time, with active leases last.
     pub items: Vec<HeldLease6>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// Leases that ended before this time may be missing. A Unix timestamp.
+    /// The time from which the lease history is complete, as a Unix timestamp. Leases that ended
+    /// earlier may be missing.
     pub complete_since: u64,
 }
 
-/// A period during which one client had one IPv6 address or prefix.
+/// A period during which an IPv6 address or prefix was leased to one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HeldLease6 {
-    /// The address or prefix, and its client.
+    /// The leased address or prefix, with details of the client.
     #[serde(flatten)]
     pub assignment: Assignment6,
     /// When the lease was first granted, as a Unix timestamp.
     pub begin: u64,
-    /// The time until which the client could use the address, as a Unix timestamp; null if the
-    /// lease is still active.
+    /// The time until which the client was entitled to use the address, as a Unix timestamp; null
+    /// if the lease is still active.
     pub end: Option<u64>,
-    /// The member that last granted or renewed the lease.
+    /// The ID of the member that last granted or renewed the lease.
     pub member: u64,
-    /// True if this is not a lease: the client generated the address itself and registered it (RFC
-    /// 9686).
+    /// True if the client generated the address itself and registered it (RFC 9686) instead of
+    /// leasing it.
     pub registered: bool,
 }
 
@@ -256,47 +264,50 @@ impl HeldLease6 {
     }
 }
 
-/// Response of `GET /v1/conflicts6`.
+/// The response to `GET /v1/conflicts6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflicts6 {
-    /// The newest conflicts, latest first.
+    /// The most recent address conflicts, newest first.
     pub items: Vec<Conflict6>,
-    /// Always null: older entries are not kept.
+    /// Always null, because only the most recent conflicts are kept and they are returned on a
+    /// single page.
     pub next: Option<String>,
-    /// The total number of IPv4 and IPv6 conflicts since the cluster was created.
+    /// The total number of IPv4 and IPv6 address conflicts since the cluster was created.
     pub total: u64,
 }
 
-/// An IPv6 lease that is void, because another client has the same or an overlapping lease.
+/// An IPv6 lease that was rejected as a duplicate because another client holds the same address or
+/// an overlapping prefix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Conflict6 {
-    /// The address or prefix of the void lease, and its client.
+    /// The address or prefix in the duplicate lease, with details of the client.
     #[serde(flatten)]
     pub assignment: Assignment6,
     /// The time at which the conflict was detected, as a Unix timestamp.
     pub found: u64,
-    /// The log entry in which the conflict was detected.
+    /// The index of the replication log entry at which the conflict was detected.
     pub log_index: u64,
-    /// The member that granted the void lease.
+    /// The ID of the member that granted the duplicate lease.
     pub member: u64,
-    /// The expiry time of that lease, as a Unix timestamp.
+    /// When the duplicate lease expires, as a Unix timestamp.
     pub expires: u64,
-    /// The client's last transaction, as a Unix timestamp.
+    /// The time of the client's last transaction, as a Unix timestamp.
     pub cltt: u64,
-    /// The committed binding; null if there was none. `/v1/history6` has its DUID and line.
+    /// The lease that was already in the database when the conflict was detected; null if there was
+    /// none. Use `GET /v1/history6` to look up that lease's DUID and subscriber line.
     pub standing: Option<CommittedBinding6>,
 }
 
-/// The committed lease with which a void IPv6 lease conflicts.
+/// The IPv6 lease that was already in the database when a conflict was detected.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct CommittedBinding6 {
-    /// The MAC address; null if it is unknown.
+    /// The client's MAC address; null if it is unknown.
     pub mac: Option<String>,
-    /// The lease state: active, expired, released, declined, reset or free.
+    /// The lease state: `active`, `expired`, `released`, `declined`, `reset` (revoked) or `free`.
     pub state: LeaseState,
-    /// The expiry time of the lease, as a Unix timestamp.
+    /// When the lease expires, as a Unix timestamp.
     pub expires: u64,
-    /// The member that granted the lease.
+    /// The ID of the member that granted the lease.
     pub member: u64,
 }
 

@@ -28,73 +28,75 @@ pub const LABELLED_HOSTS_PATH: &str = "/v1/labels/{label}/hosts";
 /// The result of a change to subnets, pools, classes or options.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NetworkOutcome {
-    /// The active revision after the call. It is unchanged if nothing differs.
+    /// The configuration revision that is active after the request. No new revision is created if
+    /// the request changes nothing.
     pub revision: u64,
-    /// False for a dry run.
+    /// True if the change was applied; false for a dry run.
     pub applied: bool,
     /// The effect of the change on clients.
     pub effect: ConfigEffect,
-    /// The prefixes or names of the new objects.
+    /// The prefixes or names of the configuration objects that were added.
     pub added: Vec<String>,
-    /// The prefixes or names of the changed objects.
+    /// The prefixes or names of the configuration objects that were changed.
     pub changed: Vec<String>,
-    /// The prefixes or names of the removed objects.
+    /// The prefixes or names of the configuration objects that were removed.
     pub removed: Vec<String>,
-    /// Warnings about settings that are valid, but may be mistakes.
+    /// Warnings about settings that are valid but may be unintended.
     pub warnings: Vec<String>,
 }
 
-/// The result of a synchronization of hosts.
+/// The result of synchronizing host reservations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HostSyncOutcome {
-    /// False for a dry run.
+    /// True if the change was applied; false for a dry run.
     pub applied: bool,
-    /// The number of leases that are lost or not renewed.
+    /// The number of leases that will be revoked or will not be renewed as a result of the change.
     pub leases_ended: u64,
-    /// The names of the new hosts.
+    /// The names of the host reservations that were added.
     pub added: Vec<String>,
-    /// The names of the changed hosts.
+    /// The names of the host reservations that were changed.
     pub changed: Vec<String>,
-    /// The names of the removed hosts.
+    /// The names of the host reservations that were removed.
     pub removed: Vec<String>,
-    /// For a dry run, why the call would be refused.
+    /// In a dry run, the reasons why the actual request would be rejected.
     pub warnings: Vec<String>,
 }
 
-/// The pools of a subnet, by their first addresses.
+/// The pools in a subnet, sorted by start address.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PoolPage {
-    /// The pools.
+    /// The address pools in the subnet.
     pub items: Vec<PoolEntry>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// The classes, in order of precedence.
+/// The client classes, in order of precedence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClassPage {
-    /// The classes.
+    /// The configured client classes.
     pub items: Vec<ClassEntry>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// The options of `[options]`.
+/// The global DHCP options, as set in the `[options]` section of network.toml.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OptionPage {
-    /// The options.
+    /// The global DHCP options.
     pub items: Vec<GlobalOption>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// A global option.
+/// A DHCP option that applies to all subnets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GlobalOption {
-    /// The option name. It is optional in a request, because it is part of the URL.
+    /// The option name. May be omitted from the request body, because the URL already contains the
+    /// name.
     #[serde(default)]
     pub name: String,
-    /// The value as in network.toml, such as `["10.0.0.53"]`.
+    /// The option value, in the same format as in network.toml, for example `["10.0.0.53"]`.
     pub value: Value,
 }

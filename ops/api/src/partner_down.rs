@@ -6,25 +6,29 @@ use utoipa::ToSchema;
 /// Shows the consequences of a partner-down, or asserts it.
 pub const PARTNER_DOWN_PATH: &str = "/v1/cluster/partner-down";
 
-/// Response of `GET` and `POST /v1/cluster/partner-down`: the consequences of a partner-down.
+/// The consequences of declaring partner-down, as returned by `GET` and `POST` requests to
+/// `/v1/cluster/partner-down`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PartnerDownCase {
-    /// The number of the epoch that begins.
+    /// The cluster's epoch after partner-down is declared. The epoch is a counter that increases
+    /// with each partner-down declaration or restore from a backup.
     pub epoch: u64,
-    /// The members that are declared down.
+    /// The members that the partner-down declaration marks as down.
     pub others: Vec<UnreachableMember>,
-    /// True if the member may be missing leases that the others granted, because the cluster has
-    /// more than two members.
+    /// True if this member may be missing leases. In a cluster with more than two members, the
+    /// other members can form a quorum and grant leases without this member.
     pub lossy: bool,
     /// True if the member has exceeded its time limit for serving without a quorum.
     pub authority_over: bool,
-    /// The number of log entries that the others have and the member lacks, as far as it knows.
+    /// The number of replication log entries by which this member is known to lag behind the other
+    /// members.
     pub entries_behind: u64,
-    /// For how many seconds the addresses of the other members, and the leases that they may have
-    /// renewed, are held.
+    /// The length of the hold-down that follows the partner-down declaration, in seconds. The
+    /// hold-down covers the other members' free addresses and any leases that those members may
+    /// have renewed.
     pub wait_seconds: u64,
-    /// The hold-down for IPv6 addresses and prefixes, in seconds; absent unless it is longer than
-    /// for IPv4.
+    /// The length of the hold-down for IPv6 addresses and prefixes, in seconds. Present only if it
+    /// is longer than the IPv4 hold-down.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ipv6_wait_seconds: Option<u64>,
 }
@@ -32,9 +36,10 @@ pub struct PartnerDownCase {
 /// An unreachable member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnreachableMember {
-    /// The member id.
+    /// The member ID.
     pub id: u64,
-    /// Seconds since the member's last message; null if none has arrived since startup.
+    /// The number of seconds since a message was last received from the member; null if no message
+    /// has been received since startup.
     pub heard_seconds_ago: Option<u64>,
 }
 
@@ -57,18 +62,19 @@ impl PartnerDownCase {
     }
 }
 
-/// Body of `POST /v1/cluster/partner-down`: the consequences that the operator has confirmed.
+/// The request body for `POST /v1/cluster/partner-down`. To confirm that you accept the
+/// consequences, copy the values returned by a `GET` request to the same path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PartnerDown {
-    /// The number of the epoch that begins.
+    /// The `epoch` value returned by `GET /v1/cluster/partner-down`.
     pub epoch: u64,
-    /// The value from `GET /v1/cluster/partner-down`.
+    /// The `lossy` value returned by `GET /v1/cluster/partner-down`.
     pub lossy: bool,
-    /// The value from `GET /v1/cluster/partner-down`.
+    /// The `entries_behind` value returned by `GET /v1/cluster/partner-down`.
     pub entries_behind: u64,
-    /// True to renew known leases even though the member has exceeded its time limit. The default
-    /// is false.
+    /// If true, the member renews the leases in its database even if it has exceeded the time limit
+    /// for serving clients without a quorum. The default is false.
     #[serde(default)]
     pub renew_known_leases: bool,
 }

@@ -3,36 +3,37 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// A problem document (RFC 9457).
+/// An error response in the Problem Details format (RFC 9457).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemDocument {
-    /// The type as a URN. Scripts can compare it, because it never changes.
+    /// A URN that identifies the error type. These URNs never change, so scripts can rely on them.
     #[serde(rename = "type")]
     pub kind: String,
-    /// The type as text.
+    /// A short, human-readable summary of the error type.
     pub title: String,
-    /// The HTTP status.
+    /// The HTTP status code.
     pub status: u16,
-    /// The problem and the next step, as text.
+    /// A human-readable explanation of the error and how to resolve it.
     pub detail: String,
-    /// The id of the leader, if only the leader can do this.
+    /// The leader's member ID. Present if the request must be sent to the leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<u64>,
-    /// The problems of a refused configuration.
+    /// The errors that caused the configuration to be rejected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<ProblemLine>,
 }
 
-/// One problem of a configuration.
+/// A configuration error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemLine {
-    /// The name of the file, if there are several.
+    /// The name of the file that contains the error, if the configuration consists of several
+    /// files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
-    /// The line number, starting at 1.
+    /// The number of the line that contains the error, starting at 1.
     pub line: usize,
-    /// The key as a path.
+    /// The full path of the configuration key that caused the error.
     pub key: String,
-    /// The problem and how to correct it.
+    /// A description of the error and how to correct it.
     pub reason: String,
 }

@@ -13,41 +13,41 @@ pub const RELAYS_PATH: &str = "/v1/cluster/relays";
 /// Whether clients would still be served if any one member stopped.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Redundancy {
-    /// True if each member can be stopped.
+    /// True if any one member can be stopped without interrupting service.
     pub redundant: bool,
-    /// A one-sentence summary.
+    /// A one-sentence summary of the cluster's redundancy.
     pub headline: String,
     /// True if the configuration has IPv4 subnets.
     pub ipv4: bool,
     /// True if the configuration has IPv6 subnets.
     pub ipv6: bool,
-    /// The result for each member.
+    /// The result of the redundancy check for each member.
     pub members: Vec<StopCheck>,
 }
 
-/// What stopping one member would break.
+/// The impact that stopping a given member would have.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StopCheck {
-    /// The member id.
+    /// The member ID.
     pub member: u64,
-    /// The name.
+    /// The member's name.
     pub name: String,
-    /// True if there are no obstacles.
+    /// True if the member can be stopped safely.
     pub can_stop: bool,
     /// The reasons not to stop the member.
     pub obstacles: Vec<Obstacle>,
-    /// Consequences that do not keep clients from being served.
+    /// Side effects of stopping the member that would not interrupt service to clients.
     pub notes: Vec<String>,
 }
 
 /// A reason not to stop a member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Obstacle {
-    /// The kind of obstacle.
+    /// The type of problem that makes it unsafe to stop the member.
     pub kind: ObstacleKind,
-    /// The reason in one line.
+    /// A one-line explanation of why the member should not be stopped.
     pub title: String,
-    /// What to do.
+    /// The recommended action.
     pub advice: String,
 }
 
@@ -73,32 +73,36 @@ open_enum! {
     }
 }
 
-/// The relay agents and direct links from which client requests arrived within the last week.
+/// The relay agents and directly attached links from which client requests have arrived in the last
+/// seven days.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayAgents {
-    /// The relay agents and links, ordered by VPN and address.
+    /// The relay agents and directly attached links, sorted by VPN and address.
     pub items: Vec<RelayAgent>,
-    /// Always null.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// A relay agent or a direct link.
+/// A relay agent or a directly attached link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RelayAgent {
-    /// The giaddr or link-address. Without one, the subnet address of the link.
+    /// The relay agent's giaddr (DHCPv4) or link-address (DHCPv6). If the requests contain neither,
+    /// this is the subnet address of the clients' link.
     #[schema(value_type = String)]
     pub address: IpAddr,
-    /// The VPN of the clients; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// True for a link to which servers are attached.
+    /// True if the entry describes a directly attached link rather than a relay agent.
     pub direct: bool,
     /// Whether failover is available to the clients of this relay agent or link.
     pub coverage: RelayCoverage,
-    /// The names of the servers that the relay agent or link reaches.
+    /// The names of the servers that receive requests from this relay agent or link.
     pub reaches: Vec<String>,
-    /// The servers that were running, but did not receive the most recent client requests.
+    /// The servers that were running but did not receive the most recent requests from this relay
+    /// agent or link.
     pub misses: Vec<String>,
-    /// The servers that receive the requests, but whose offers no client accepts.
+    /// The servers that receive requests from this relay agent or link but whose offers are not
+    /// being accepted by any client.
     pub replies_lost: Vec<String>,
     /// The time of the last client request, as a Unix timestamp.
     pub last_client: u64,

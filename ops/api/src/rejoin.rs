@@ -8,30 +8,33 @@ use utoipa::ToSchema;
 /// Takes the next step into a cluster under a new id.
 pub const REJOIN_PATH: &str = "/v1/cluster/rejoin";
 
-/// Body of `POST /v1/cluster/rejoin`.
+/// The request body for `POST /v1/cluster/rejoin`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Rejoin {
-    /// The peer address of a server.
+    /// The peer address of a server that is already in the cluster.
     pub peer: String,
-    /// A token from `cluster token` at that server.
+    /// A join token, created by running `leasehold cluster token` on the server specified in
+    /// `peer`.
     pub token: String,
-    /// The new id. By default the cluster chooses.
+    /// The new member ID. If omitted, the cluster assigns an ID.
     #[serde(default)]
     #[schema(value_type = Option<u32>, minimum = 1)]
     pub id: Option<NonZeroU32>,
 }
 
-/// Response of `POST /v1/cluster/rejoin`.
+/// The response to `POST /v1/cluster/rejoin`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RejoinStep {
-    /// True if the member has joined. Otherwise it is restarting: repeat the call when it responds
-    /// with its new id.
+    /// True if the member has joined the cluster. If false, the member is restarting; repeat the
+    /// request once the member is running with its new ID.
     pub joined: bool,
-    /// The id of the member from now on.
+    /// The ID that the member will use from now on.
     pub member: u64,
-    /// The directory with the data of the former id; null if this call changed no id.
+    /// The directory containing the data that the member stored under its previous ID; null if this
+    /// request did not change the ID.
     pub old_data: Option<String>,
-    /// Set if this call has transferred the leases of the former id.
+    /// The result of transferring the leases that the member granted under its previous ID. Set
+    /// only if this request performed the transfer.
     pub handed_over: Option<HandedOver>,
 }

@@ -17,121 +17,127 @@ pub const ADDRESS_MAP_PATH: &str = "/v1/address-map";
 /// The options that can be set by name.
 pub const OPTION_NAMES_PATH: &str = "/v1/option-names";
 
-/// Response of `GET /v1/search/leases`.
+/// The response to `GET /v1/search/leases`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundLeasePage {
-    /// The leases.
+    /// The matching leases on this page.
     pub items: Vec<FoundLease>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// The number of leases on all pages.
+    /// The total number of matching leases across all pages.
     pub total: u64,
 }
 
-/// A lease, with what is known of its device.
+/// A lease, with additional information about the client device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundLease {
-    /// The lease.
+    /// The lease that matched the search.
     #[serde(flatten)]
     pub lease: Lease,
-    /// The vendor (OUI) of the network card; null if it is unknown, or if `ieee-data` is not
-    /// installed.
+    /// The hardware vendor, derived from the MAC address (OUI); null if the vendor is unknown or
+    /// the `ieee-data` package is not installed.
     pub maker: Option<String>,
-    /// The vendor class (option 60); null if the client sent none.
+    /// The vendor class (option 60); null if the client did not send one.
     pub vendor_class: Option<String>,
-    /// True if the address is reserved, for a host or in network.toml.
+    /// True if the address is reserved, either by a host reservation or in network.toml.
     pub reserved: bool,
     /// The name of the host that the address is reserved for; null if there is none.
     pub host: Option<String>,
 }
 
-/// Response of `GET /v1/search/hosts`.
+/// The response to `GET /v1/search/hosts`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundHostPage {
-    /// The hosts.
+    /// The matching host reservations on this page.
     pub items: Vec<ops_config::HostEntry>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
-    /// The number of hosts on all pages.
+    /// The total number of matching host reservations across all pages.
     pub total: u64,
 }
 
-/// Response of `GET /v1/search/subnets`.
+/// The response to `GET /v1/search/subnets`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundSubnetPage {
-    /// The subnets, by VPN and address.
+    /// The matching subnets, sorted by VPN and address.
     pub items: Vec<FoundSubnet>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// A subnet with totals for its pools.
+/// A subnet, with address counts summed across its pools.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FoundSubnet {
-    /// The prefix.
+    /// The subnet prefix, in CIDR notation.
     pub prefix: String,
-    /// The VPN in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The name; null if it has none.
+    /// The subnet's name; null if no name is set.
     pub name: Option<String>,
-    /// A free-form note; null if it has none.
+    /// A free-form note about the subnet; null if no note is set.
     pub note: Option<String>,
-    /// The VLAN ID; null if it has none.
+    /// The subnet's VLAN ID; null if no VLAN ID is set.
     pub vlan: Option<u16>,
-    /// The labels.
+    /// The labels attached to the subnet.
     pub labels: Vec<String>,
-    /// The shared network; null if it is alone on its link.
+    /// The shared network that the subnet belongs to; null if the subnet is not part of a shared
+    /// network.
     pub network: Option<String>,
-    /// The active default lease time, such as `12h`.
+    /// The default lease time in effect for the subnet, such as `12h`.
     pub lease: String,
-    /// The number of addresses in its pools.
+    /// The total number of addresses in the subnet's pools.
     pub size: u64,
-    /// The number of addresses that new clients can get.
+    /// The number of addresses available to new clients.
     pub free: u64,
-    /// The growth in used addresses over the last day; null if that is not known yet.
+    /// The increase in the number of addresses in use over the last 24 hours; null if there is not
+    /// enough data yet.
     pub growth: Option<i64>,
-    /// The free addresses for each hour of a day, oldest first. Empty unless `prefix` was given.
+    /// Hourly counts of free addresses over the last 24 hours, oldest first. Populated only if the
+    /// request includes the `prefix` parameter.
     pub day: Vec<u64>,
 }
 
-/// Response of `GET /v1/address-map`.
+/// The response to `GET /v1/address-map`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCellPage {
-    /// The cells, by address.
+    /// The cells of the address map, sorted by address. Each cell is a block of consecutive
+    /// addresses.
     pub items: Vec<AddressCell>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
-    /// The number of addresses in each cell: 1 up to a /22, otherwise 256 or more.
+    /// The number of addresses in each cell of the address map: 1 if the map covers a /22 or a
+    /// smaller range, and at least 256 otherwise.
     pub cell_size: u64,
 }
 
-/// The number of addresses of a cell in each state. Each address is counted once.
+/// Address counts by state for one block of consecutive addresses in the address map. Each address
+/// is counted once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AddressCell {
-    /// The first address.
+    /// The first address in the block.
     #[schema(value_type = String, format = Ipv4)]
     pub first: Ipv4Addr,
-    /// Unreserved addresses with an active lease.
+    /// The number of unreserved addresses with an active lease.
     pub leased: u64,
-    /// Reserved addresses with an active lease.
+    /// The number of reserved addresses with an active lease.
     pub reserved_leased: u64,
-    /// Reserved addresses without an active lease.
+    /// The number of reserved addresses without an active lease.
     pub reserved: u64,
-    /// Quarantined addresses.
+    /// The number of quarantined (declined) addresses.
     pub declined: u64,
-    /// Addresses whose lease has ended, but that are not free yet.
+    /// The number of addresses that are no longer leased but cannot be reassigned yet.
     pub ended: u64,
-    /// All other addresses in a pool.
+    /// The number of unused, unreserved addresses that belong to a pool.
     pub unused: u64,
-    /// All other addresses outside the pools.
+    /// The number of unused, unreserved addresses that are outside all pools.
     pub outside: u64,
 }
 
-/// Response of `GET /v1/option-names`.
+/// The response to `GET /v1/option-names`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OptionNamePage {
-    /// The options, by name.
+    /// The DHCP options that can be configured by name, in alphabetical order.
     pub items: Vec<OptionName>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }

@@ -11,59 +11,64 @@ pub const SIGN_IN_LINK_PATH: &str = "/sign-in/link";
 /// A sign-in by OpenID Connect.
 pub const SIGN_IN_OIDC_PATH: &str = "/sign-in/oidc";
 
-/// The user that is signed in with a browser.
+/// The user who is signed in to the web console.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignedInUser {
     /// The name of the responding member.
     pub member: String,
     /// True if the member serves clients.
     pub serves: bool,
-    /// The name of the token or person; null if no user is signed in.
+    /// The name of the signed-in user, or of the token used to sign in; null if no one is signed
+    /// in.
     pub name: Option<String>,
-    /// The role of the token or person.
+    /// The signed-in user's role.
     pub role: Option<Permission>,
-    /// The label of the subnets to which the user's changes are limited; null if there is no limit.
+    /// If set, the user can make changes only in subnets that have this label. Null if there is no
+    /// such restriction.
     #[serde(default)]
     pub label: Option<String>,
-    /// The end of the session, as a Unix timestamp.
+    /// When the session expires, as a Unix timestamp.
     pub until: Option<u64>,
-    /// The URL of this console for single sign-on, if the member has a provider.
+    /// The console URL to use for single sign-on, if an OpenID Connect provider is configured on
+    /// this member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub single_sign_on: Option<String>,
 }
 
-/// A one-time sign-in link: `/#link?secret=…` on the same port.
+/// A single-use sign-in link. To use it, open `/#link?secret=…` on the member's admin port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SignInLink {
-    /// The secret: 64 hexadecimal digits.
+    /// The secret to include in the sign-in link (64 hexadecimal digits).
     pub secret: String,
-    /// The number of seconds for which the link is valid.
+    /// The number of seconds for which the sign-in link is valid.
     pub seconds: u64,
-    /// The URL of the console for other machines, if the port listens on all addresses.
+    /// The URL at which other machines can reach the console. Set only if the admin port is bound
+    /// to all local addresses.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
 }
 
-/// The link that a browser has opened.
+/// A request to sign in with a single-use link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OpenedLink {
-    /// The secret.
+    /// The secret from the sign-in link.
     pub secret: String,
 }
 
-/// A pending sign-in at the OpenID Connect provider.
+/// The location of the OpenID Connect provider's sign-in page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProviderPage {
     /// The URL to redirect the browser to.
     pub url: String,
 }
 
-/// The parameters with which the provider has sent the browser back.
+/// The parameters that the OpenID Connect provider supplied when it redirected the browser back to
+/// the console.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProviderReply {
-    /// The authorization code.
+    /// The OAuth authorization code.
     pub code: String,
     /// The OAuth `state` parameter.
     pub state: String,

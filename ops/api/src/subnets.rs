@@ -7,54 +7,56 @@ use utoipa::ToSchema;
 /// The subnets with the use of their pools.
 pub const SUBNETS_PATH: &str = "/v1/subnets";
 
-/// Response of `GET /v1/subnets` and `GET /v1/subnets6`.
+/// The response to `GET /v1/subnets` and `GET /v1/subnets6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubnetPage {
-    /// The subnets.
+    /// The configured subnets.
     pub items: Vec<Subnet>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// The utilization of all pools of a subnet.
+/// A subnet and the utilization of its pools.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subnet {
-    /// The VPN in network.toml; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The prefix.
+    /// The subnet prefix, in CIDR notation.
     pub prefix: String,
-    /// The name.
+    /// The subnet's name.
     pub name: Option<String>,
-    /// A free-form note.
+    /// A free-form note about the subnet.
     pub note: Option<String>,
-    /// The VLAN ID.
+    /// The subnet's VLAN ID.
     pub vlan: Option<u16>,
-    /// The labels.
+    /// The labels attached to the subnet.
     #[serde(default)]
     pub labels: Vec<String>,
-    /// The shared network; null if it is alone on its link.
+    /// The shared network that the subnet belongs to; null if the subnet is not part of a shared
+    /// network.
     pub network: Option<String>,
-    /// The number of addresses that are reserved for known clients.
+    /// The number of addresses that are reserved for specific clients.
     pub reservations: u64,
-    /// The pools.
+    /// The address pools in the subnet.
     pub pools: Vec<Pool>,
-    /// IPv6 only: the names of its prefix pools.
+    /// The names of the subnet's prefix delegation pools (IPv6 only).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prefix_pools: Vec<String>,
-    /// The corresponding table in network.toml, if the call asks for it.
+    /// The subnet's settings from network.toml. Included only if requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<SubnetEntry>,
 }
 
-/// One pool.
+/// A pool and its utilization.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Pool {
-    /// First and last address, or an IPv6 prefix.
+    /// The pool's range, expressed as the first and last addresses or as an IPv6 prefix.
     pub range: String,
-    /// The number of addresses in the pool. An IPv6 pool leases at most 2^32 of them at once.
+    /// The number of addresses in the pool. At most 2^32 addresses in an IPv6 pool can be leased at
+    /// the same time.
     pub size: u64,
-    /// The number of bindings in each state.
+    /// The number of leases in each state.
     pub states: std::collections::BTreeMap<String, u64>,
-    /// The addresses that each server can assign to new clients, by member id.
+    /// The number of addresses that each server can assign to new clients, keyed by member ID.
     pub free: std::collections::BTreeMap<String, u64>,
 }

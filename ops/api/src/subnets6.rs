@@ -24,24 +24,25 @@ pub const OPTIONS6_PATH: &str = "/v1/options6";
 /// One of them.
 pub const OPTION6_PATH: &str = "/v1/options6/{name}";
 
-/// Response of `GET /v1/pools6`.
+/// The response to `GET /v1/pools6`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PrefixPoolPage {
-    /// The prefix pools, in the order of network.toml.
+    /// The prefix pools, in the order in which they appear in network.toml.
     pub items: Vec<PrefixPool>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
 /// A prefix pool and its utilization.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PrefixPool {
-    /// The corresponding table in network.toml.
+    /// The prefix pool's settings from network.toml.
     pub settings: PrefixPoolEntry,
-    /// The prefixes of the subnets that delegate from this pool.
+    /// The subnets (in CIDR notation) whose clients receive delegated prefixes from this pool.
     pub subnets: Vec<String>,
-    /// The utilization, in delegated prefixes.
+    /// The pool's utilization, counted in delegated prefixes.
     pub usage: Pool,
-    /// The number of prefixes that are blocked by an overlapping lease of a different length.
+    /// The number of prefixes that cannot be delegated yet because they overlap a lease with a
+    /// different prefix length.
     pub waiting: u64,
 }

@@ -10,22 +10,25 @@ use utoipa::ToSchema;
 /// Both families of one device or line.
 pub const SUBSCRIBERS_PATH: &str = "/v1/subscribers";
 
-/// The hosts, leases and history of one device or line.
+/// The host reservations, leases and lease history for one device or subscriber line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Subscriber {
-    /// The hosts that match one of the subscriber's identifiers or addresses.
+    /// The host reservations that match any of the subscriber's identifiers or addresses.
     pub hosts: Vec<HostEntry>,
-    /// The subscriber's IPv4 leases that are not free, the active ones first.
+    /// The subscriber's IPv4 leases, with active leases first. Leases in the `free` state are
+    /// excluded.
     pub leases: Vec<Lease>,
-    /// The subscriber's IPv6 addresses and prefixes that are not free, the active ones first.
+    /// The subscriber's IPv6 address and prefix leases, with active leases first. Leases in the
+    /// `free` state are excluded.
     pub leases6: Vec<Lease6>,
     /// The subscriber's past IPv4 leases, newest first.
     pub history: Vec<HeldLease>,
     /// The subscriber's past IPv6 leases, newest first.
     pub history6: Vec<HeldLease6>,
-    /// Leases that ended before this time may be missing. A Unix timestamp.
+    /// The time from which the lease history is complete, as a Unix timestamp. Leases that ended
+    /// earlier may be missing.
     pub complete_since: u64,
-    /// True if records were left out, because there are more than 100 of a kind. Use the lease and
-    /// history endpoints for complete lists.
+    /// True if any list in the response was truncated to 100 records. Use the lease and history
+    /// endpoints to retrieve the complete lists.
     pub truncated: bool,
 }

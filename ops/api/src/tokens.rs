@@ -16,7 +16,8 @@ pub const ADOPT_TOKENS_PATH: &str = "/v1/cluster/adopt-tokens";
 /// separated by commas.
 pub const AWAY_HEADER: &str = "Leasehold-Away";
 
-/// The role of a token. Each role includes the permissions of the roles listed before it.
+/// A token's role. From least to most privileged, the roles are `read`, `operate`, `network` and
+/// `admin`. Each role includes the permissions of the less privileged roles.
 #[derive(
     Clone,
     Copy,
@@ -32,13 +33,15 @@ pub const AWAY_HEADER: &str = "Leasehold-Away";
 )]
 #[serde(rename_all = "lowercase")]
 pub enum Permission {
-    /// Read everything but secrets.
+    /// Can read everything except secrets.
     Read,
-    /// Also change hosts, release leases, drain servers and transfer the leadership.
+    /// Has all `read` permissions, and can change host reservations, release leases, drain servers
+    /// and transfer leadership.
     Operate,
-    /// Also change subnets, pools, classes and options.
+    /// Has all `operate` permissions, and can change subnets, pools, classes and options.
     Network,
-    /// Also change the members, the whole configuration and the tokens, and take backups.
+    /// Has all `network` permissions, and can manage members and tokens, change any configuration
+    /// setting and take backups.
     Admin,
 }
 
@@ -97,7 +100,7 @@ open_enum! {
     }
 }
 
-/// A new token.
+/// A request to create an API token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewToken {
@@ -105,73 +108,80 @@ pub struct NewToken {
     pub name: String,
     /// The token's role.
     pub role: Permission,
-    /// The token's lifetime in seconds. Without it, the token never expires.
+    /// The token's lifetime in seconds. If omitted, the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_seconds: Option<u32>,
-    /// Limits the token's changes to the subnets with this label, with their hosts and leases. Only
-    /// for the roles `operate` and `network`.
+    /// If set, the token can make changes only in subnets that have this label, including the host
+    /// reservations and leases in those subnets. Valid only for the `operate` and `network` roles.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
-    /// The token's secret, for example from a vault: at least 32 random printable characters.
-    /// Supplying a secret makes the call idempotent. Otherwise the member generates one.
+    /// The secret to use for the token, for example a value from a secrets manager. It must consist
+    /// of at least 32 random printable characters. Supplying a secret makes the request idempotent.
+    /// If omitted, a secret is generated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
 }
 
-/// The secret of a new token. It is not stored, so it cannot be read again.
+/// A newly created token's secret. The secret is not stored and cannot be retrieved later.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenSecret {
-    /// 64 hexadecimal digits, or the secret of the request.
+    /// The token's secret: either the value supplied in the request or a generated string of 64
+    /// hexadecimal digits.
     pub secret: String,
-    /// True if the token already existed with the secret of the request; absent otherwise.
+    /// True if a token with the same name and secret already existed; omitted otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub existed: bool,
-    /// `cluster`, or `member` if it could not be stored in the cluster.
+    /// Where the token is valid: `cluster` (on all members) or, if the token could not be stored in
+    /// the cluster database, `member` (on this member only).
     #[serde(default)]
     pub scope: TokenScope,
-    /// Additional information for the caller, as text.
+    /// A human-readable warning about the new token, if any.
     pub warning: Option<String>,
 }
 
-/// Response of `GET /v1/tokens`.
+/// The response to `GET /v1/tokens`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenPage {
-    /// The tokens.
+    /// The list of API tokens.
     pub items: Vec<TokenEntry>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// A token in a listing.
+/// An entry in the list of API tokens.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TokenEntry {
-    /// The name.
+    /// The token's name.
     pub name: String,
     /// The token's role.
     pub role: Permission,
-    /// Where the token is valid: cluster or member.
+    /// Where the token is valid: `cluster` (on all members) or `member` (on one member only).
     #[serde(default)]
     pub scope: TokenScope,
-    /// The token's state: valid, expired or removed.
+    /// The token's state: `valid`, `expired` or `removed`.
     #[serde(default)]
     pub state: TokenState,
-    /// The id of the member on which the token was created.
+    /// The ID of the member on which the token was created.
     pub member: Option<u64>,
     /// When the token expires, as a Unix timestamp; null if it never expires.
     pub expires: Option<u64>,
-    /// When the token was last used, as a Unix timestamp. A use at another member may show a minute
-    /// later. For a token in a file, only uses since the member's start count.
+    /// When the token was last used, as a Unix timestamp. Requests to other members can take a
+    /// minute to be reflected in this value. For a token stored in a file, the value is reset when
+    /// the member restarts.
     pub last_used: Option<u64>,
-    /// The label of the subnets to which its changes are limited; null if there is no limit.
+    /// If set, the token can make changes only in subnets that have this label. Null if there is no
+    /// such restriction.
     #[serde(default)]
     pub label: Option<String>,
 }
 
-/// The result of moving tokens from token files into the cluster.
+/// The result of moving tokens from the members' token files into the cluster database.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Adoption {
-    /// The tokens that were moved into the cluster, or would be in a dry run.
+    /// The tokens that were moved into the cluster database or, in a dry run, the tokens that would
+    /// be moved.
     pub adopted: Vec<TokenEntry>,
-    /// The tokens that remain in a file, and the members that did not respond, as text.
+    /// Human-readable messages about tokens that were left in a token file and about members that
+    /// did not respond.
     pub left: Vec<String>,
 }

@@ -7,54 +7,57 @@ use utoipa::ToSchema;
 /// The state of the service.
 pub const PROBLEMS_PATH: &str = "/v1/problems";
 
-/// Whether all clients are served, and the current problems.
+/// The health of the DHCP service, including a list of current problems.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Verdict {
-    /// True if a server is serving, and no problem prevents a client from getting an address.
+    /// True if at least one server is in service and nothing is preventing clients from obtaining
+    /// addresses.
     pub all_served: bool,
-    /// A one-sentence summary.
+    /// A one-sentence summary of the health of the DHCP service.
     pub headline: String,
-    /// True if all clients would still be served after any one member has stopped; absent before
-    /// 0.3.0.
+    /// True if any one member can be stopped without interrupting service. Versions earlier than
+    /// 0.3.0 omit this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundant: Option<bool>,
-    /// A one-sentence summary.
+    /// A one-sentence summary of the cluster's redundancy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redundancy: Option<String>,
-    /// The problems, the most urgent first.
+    /// The current problems, most urgent first.
     pub items: Vec<ServiceProblem>,
-    /// Always null.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
 }
 
-/// A problem that needs attention. In its texts, commands and keys are enclosed in backticks.
+/// A problem that needs attention. Commands and configuration keys that appear in the text fields
+/// are enclosed in backticks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ServiceProblem {
-    /// The kind of problem.
+    /// The problem type.
     pub kind: ProblemKind,
-    /// The severity.
+    /// The severity of the problem.
     pub severity: Severity,
-    /// The affected member, if there is one.
+    /// The ID of the affected member, if any.
     pub member: Option<u64>,
-    /// `ipv6` if the problem affects only DHCPv6; absent otherwise.
+    /// Set to `ipv6` if the problem affects only DHCPv6; omitted otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub family: Option<String>,
-    /// The prefix of the affected subnet; absent if there is none.
+    /// The affected subnet, in CIDR notation; omitted if the problem is not specific to a subnet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subnet: Option<String>,
-    /// The VPN of that subnet; absent for the global address space.
+    /// The VPN (VRF) that contains the affected subnet; omitted for the global address space.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub vpn: Option<String>,
-    /// The reason code of `leasehold why`, or the reason why the member is not serving, if there is
-    /// one.
+    /// The cause of the problem, if available: either a reason code as shown by `leasehold why`, or
+    /// the reason why the member is not serving clients.
     pub reason: Option<String>,
-    /// The problem in one line.
+    /// A one-line summary of the problem.
     pub title: String,
-    /// The impact.
+    /// A description of the problem's impact.
     pub detail: String,
-    /// What to do.
+    /// The recommended action.
     pub advice: String,
-    /// When the problem will get worse, as a Unix timestamp.
+    /// The time at which the problem will become more serious unless it is fixed, as a Unix
+    /// timestamp.
     pub deadline: Option<u64>,
     /// When the problem will clear automatically, as a Unix timestamp.
     pub until: Option<u64>,

@@ -23,28 +23,31 @@ pub const VACATE_PATH: &str = "/v1/leases/{ip}/vacate";
 /// The command that ends a wait for all pools.
 pub const RESUME_COMMAND: &str = "leasehold cluster resume";
 
-/// A hold-down: a period during which addresses are not assigned, to prevent duplicates.
+/// A hold-down, which is a period during which addresses are withheld from clients to prevent
+/// duplicate assignments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Wait {
-    /// The cause.
+    /// The cause of the hold-down.
     pub kind: WaitKind,
-    /// What is held, as text.
+    /// A human-readable description of the addresses that the hold-down covers.
     pub scope: String,
-    /// The address; null if the hold-down covers many addresses.
+    /// The IPv4 address in hold-down. Set only if the hold-down covers a single IPv4 address; null
+    /// otherwise.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub ip: Option<Ipv4Addr>,
-    /// The IPv6 address or prefix; absent unless the hold-down covers a single one.
+    /// The IPv6 address or prefix in hold-down. Present only if the hold-down covers a single IPv6
+    /// address or prefix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
-    /// The VPN of the address; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The affected server, if there is one.
+    /// The ID of the affected server, if any.
     pub member: Option<u64>,
     /// When the hold-down ends, as a Unix timestamp; null if it does not end automatically.
     pub until: Option<u64>,
     /// The command that ends the hold-down early.
     pub command: String,
-    /// What the operator confirms by running that command.
+    /// The condition that the operator must confirm before ending the hold-down early.
     pub statement: String,
 }
 
@@ -175,35 +178,36 @@ fn wall_seconds(moment: Timestamp, globals: &Globals) -> Option<u64> {
     (moment != Timestamp::NEVER).then(|| globals.log_time.to_wall(moment).seconds())
 }
 
-/// One page of hold-downs: first those that concern many addresses, then single addresses in order.
+/// One page of hold-downs. Hold-downs that cover multiple addresses are listed first, followed by
+/// hold-downs on individual addresses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WaitPage {
-    /// The hold-downs.
+    /// The hold-downs on this page.
     pub items: Vec<Wait>,
-    /// The value of `after` for the next page; null on the last page.
+    /// The cursor to pass as the `after` parameter to fetch the next page; null on the last page.
     pub next: Option<String>,
 }
 
-/// Body of `POST /v1/cluster/resume`.
+/// The request body for `POST /v1/cluster/resume`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Resume {
-    /// `applied_index` of the `GET /v1/cluster` response that showed the hold-downs. Later
-    /// hold-downs are not ended.
+    /// The `applied_index` value from the `GET /v1/cluster` response that listed the hold-downs you
+    /// want to end. Hold-downs that began after that response remain in effect.
     pub applied_index: u64,
 }
 
-/// Body of `POST /v1/leases/{ip}/vacate`: the lease as it was shown. The call is refused if it has
-/// changed since.
+/// The request body for `POST /v1/leases/{ip}/vacate`. Read the lease first and copy its values
+/// into this body. The request is rejected if the lease has changed in the meantime.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Vacate {
-    /// `mac` of the lease.
+    /// The current value of the lease's `mac` field.
     pub mac: String,
-    /// `client_id` of the lease.
+    /// The current value of the lease's `client_id` field.
     #[serde(default)]
     #[serde(alias = "client-id")]
     pub client_id: Option<String>,
-    /// `cltt` of the lease.
+    /// The current value of the lease's `cltt` field.
     pub cltt: u64,
 }

@@ -8,72 +8,79 @@ use utoipa::ToSchema;
 /// The recent messages of a client.
 pub const WHY_PATH: &str = "/v1/why";
 
-/// The recent messages of a client, and the replies of the servers.
+/// Recent messages from a DHCPv4 client and the servers' replies.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Why {
-    /// The exchanges, newest first.
+    /// The client's message exchanges, newest first.
     pub items: Vec<ClientExchange>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
-    /// The servers that were asked.
+    /// The servers that were queried for the client's recent messages.
     pub servers: Vec<AskedServer>,
 }
 
-/// A group of messages from one client through one relay agent, which one server handled in the
-/// same way.
+/// A group of DHCPv4 messages that came from the same client through the same relay agent and had
+/// the same outcome on one server.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange {
-    /// Seconds since the newest of the messages.
+    /// The number of seconds since the most recent message in this group was received.
     pub seconds_ago: f64,
-    /// The number of messages.
+    /// The number of messages in this group.
     pub count: u32,
-    /// The server that received the messages.
+    /// The ID of the server that received the messages.
     pub member: u64,
-    /// The MAC address; null if the messages could not be decoded.
+    /// The client's MAC address; null if the messages could not be decoded.
     pub mac: Option<String>,
-    /// The client identifier in hexadecimal; null if the client sent none. If it was too long to be
-    /// stored, it ends with `…`. The same applies to the circuit-id, remote-id and subscriber-id.
+    /// The client identifier in hexadecimal; null if the client did not send one. Values in this
+    /// field and in `circuit_id`, `remote_id` and `subscriber_id` end with `…` if they were
+    /// truncated.
     pub client_id: Option<String>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The subscriber-id: text, or hexadecimal after `0x`.
+    /// The subscriber-id from option 82, as text or as hexadecimal with a `0x` prefix.
     pub subscriber_id: Option<String>,
-    /// The VPN; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The subnet of the client's link; null if there is none, or if the server did not look it up.
+    /// The subnet that the client is attached to; null if no subnet matched or the server did not
+    /// look up the subnet.
     pub subnet: Option<String>,
-    /// The classes of the client; null if the configuration has changed since its last message.
+    /// The classes that the client belongs to; null if the configuration has changed since the
+    /// client's last message.
     pub classes: Option<Vec<String>>,
-    /// The type of the messages, such as `discover`, `bootp` or `unreadable`.
+    /// The DHCP message type, such as `discover` or `bootp`; `unreadable` if the messages could not
+    /// be decoded.
     pub message: String,
-    /// The relay agent; null if there was none.
+    /// The relay agent's address; null if the messages were not relayed.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub relay: Option<Ipv4Addr>,
-    /// The address that the client got, or else the one in its messages.
+    /// The address that was offered or assigned to the client. If there was none, this is the
+    /// address that the client specified in its messages.
     #[schema(value_type = Option<String>, format = Ipv4)]
     pub address: Option<Ipv4Addr>,
-    /// The type of the reply; null if none was sent.
+    /// The message type of the server's reply; null if no reply was sent.
     pub reply: Option<String>,
-    /// The reason for no reply, for a DHCPNAK, or for an offer without an address.
+    /// The reason why the server did not reply, sent a DHCPNAK or sent an offer without an address.
     pub reason: Option<String>,
-    /// The meaning of the reason, and the next step.
+    /// An explanation of the code in the `reason` field, with the recommended action.
     pub advice: Option<String>,
-    /// The hold-down that currently withholds an address from this client; absent if there is none.
+    /// The hold-down that is preventing this client from obtaining an address; omitted if there is
+    /// none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }
 
-/// A server that was asked about the client.
+/// A server that was queried for the client's recent messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AskedServer {
-    /// The member id.
+    /// The member ID.
     pub member: u64,
-    /// The name.
+    /// The server's name.
     pub name: String,
-    /// The server's uptime in seconds; it has no earlier data. Null if it did not respond.
+    /// The server's uptime in seconds; null if the server did not respond. A server has no record
+    /// of messages that it received before its last restart.
     pub started_seconds_ago: Option<u64>,
-    /// Why the server did not respond; null if it did.
+    /// The reason why the server could not be queried; null if the query succeeded.
     pub problem: Option<String>,
 }

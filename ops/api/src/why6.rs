@@ -9,61 +9,68 @@ use utoipa::ToSchema;
 /// The recent messages of a DHCPv6 client.
 pub const WHY6_PATH: &str = "/v1/why6";
 
-/// The recent messages of a DHCPv6 client, and the replies of the servers.
+/// Recent messages from a DHCPv6 client and the servers' replies.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Why6 {
-    /// The exchanges, newest first.
+    /// The client's message exchanges, newest first.
     pub items: Vec<ClientExchange6>,
-    /// Always null: there is one page.
+    /// Always null, because the results are not paginated.
     pub next: Option<String>,
-    /// The servers that were asked.
+    /// The servers that were queried for the client's recent messages.
     pub servers: Vec<AskedServer>,
 }
 
-/// A group of DHCPv6 messages from one client through one relay agent, which one server handled in
-/// the same way.
+/// A group of DHCPv6 messages that came from the same client through the same relay agent and had
+/// the same outcome on one server.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct ClientExchange6 {
-    /// Seconds since the newest of the messages.
+    /// The number of seconds since the most recent message in this group was received.
     pub seconds_ago: f64,
-    /// The number of messages.
+    /// The number of messages in this group.
     pub count: u32,
-    /// The server that received the messages.
+    /// The ID of the server that received the messages.
     pub member: u64,
-    /// The MAC address; null if it is unknown.
+    /// The client's MAC address; null if it is unknown.
     pub mac: Option<String>,
-    /// The DUID in hexadecimal; null if the client sent none. If it was too long to be stored, it
-    /// ends with `…`. The same applies to the circuit-id, remote-id and subscriber-id.
+    /// The client's DUID in hexadecimal; null if the client did not send one. Values in this field
+    /// and in `circuit_id`, `remote_id` and `subscriber_id` end with `…` if they were truncated.
     pub duid: Option<String>,
-    /// The Interface-Id: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Interface-Id option, as text or as hexadecimal with a `0x` prefix.
     pub circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Remote-ID option (excluding the enterprise number), as text or as
+    /// hexadecimal with a `0x` prefix.
     pub remote_id: Option<String>,
-    /// The Subscriber-ID: text, or hexadecimal after `0x`.
+    /// The value of the DHCPv6 Subscriber-ID option, as text or as hexadecimal with a `0x` prefix.
     pub subscriber_id: Option<String>,
-    /// The VPN; null for the global address space.
+    /// The VPN (VRF) name, as defined in network.toml; null for the global address space.
     pub vpn: Option<String>,
-    /// The subnet of the client's link; null if there is none, or if the server did not look it up.
+    /// The subnet that the client is attached to; null if no subnet matched or the server did not
+    /// look up the subnet.
     pub subnet: Option<String>,
-    /// The classes of the client; null if the configuration has changed since its last message.
+    /// The classes that the client belongs to; null if the configuration has changed since the
+    /// client's last message.
     pub classes: Option<Vec<String>>,
-    /// The type of the messages, such as `solicit`, `renew` or `unreadable`.
+    /// The DHCPv6 message type, such as `solicit` or `renew`; `unreadable` if the messages could
+    /// not be decoded.
     pub message: String,
-    /// The relay agent; null if there was none.
+    /// The relay agent's address; null if the messages were not relayed.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub relay: Option<Ipv6Addr>,
-    /// The first address that the client got, or else the one in its messages.
+    /// The first address that was offered or assigned to the client. If there was none, this is the
+    /// address that the client specified in its messages.
     #[schema(value_type = Option<String>, format = Ipv6)]
     pub address: Option<Ipv6Addr>,
-    /// The same for delegated prefixes.
+    /// The first prefix that was offered or delegated to the client. If there was none, this is the
+    /// prefix that the client specified in its messages.
     pub prefix: Option<String>,
-    /// The type of the reply; null if none was sent.
+    /// The message type of the server's reply; null if no reply was sent.
     pub reply: Option<String>,
-    /// The reason for no reply, or for an IA without a lease.
+    /// The reason why the server did not reply, or returned an IA_NA or IA_PD without a lease.
     pub reason: Option<String>,
-    /// The meaning of the reason, and the next step.
+    /// An explanation of the code in the `reason` field, with the recommended action.
     pub advice: Option<String>,
-    /// The hold-down that currently withholds a lease from this client; absent if there is none.
+    /// The hold-down that is preventing this client from obtaining a lease; omitted if there is
+    /// none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wait: Option<Wait>,
 }

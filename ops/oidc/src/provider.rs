@@ -37,22 +37,22 @@ pub enum SignInError {
     #[error("the identity provider cannot be used: {0}")]
     Unusable(String),
     /// The provider does not accept the code or this client.
-    #[error("the provider has refused the sign-in: {0}")]
+    #[error("the identity provider refused the sign-in: {0}")]
     Refused(String),
     /// The ID token is not for this sign-in.
-    #[error("the provider's ID token is not valid: {0}")]
+    #[error("the identity provider's ID token is not valid: {0}")]
     Invalid(String),
     /// The email address selects the role, but may belong to someone else.
     #[error(
-        "the provider has not verified the email address of {0}, so it grants no role. Verify the \
-         address at the provider, then sign in again"
+        "the identity provider has not verified the email address of {0}, so the address cannot \
+         be used to assign a role. Verify the address with the provider, then sign in again"
     )]
     UnverifiedEmail(String),
     /// The provider has sent a reference in place of the groups.
     #[error(
-        "the provider has left out the groups of {0}, because there are too many (group overage). \
-         At the provider, send only the groups that are assigned to this application, or use app \
-         roles with `groups_claim = \"roles\"`"
+        "the identity provider omitted the group list because {0} belongs to too many groups \
+         (group overage). Configure the provider to send only the groups that are assigned to \
+         this application, or use app roles with `groups_claim = \"roles\"`"
     )]
     GroupOverage(String),
 }
@@ -161,7 +161,7 @@ impl Provider {
             .url();
         match is_protected_url(url.as_str()) {
             true => Ok(url.into()),
-            false => Err(SignInError::Unusable("its sign-in page does not use TLS".to_owned())),
+            false => Err(SignInError::Unusable("the sign-in page does not use TLS".to_owned())),
         }
     }
 
@@ -250,7 +250,9 @@ impl Provider {
         };
         match is_ours {
             true => Ok(claims),
-            false => Err(SignInError::Invalid("it was issued to another client".to_owned())),
+            false => Err(SignInError::Invalid(
+                "the token was issued to another client application".to_owned(),
+            )),
         }
     }
 

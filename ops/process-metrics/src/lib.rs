@@ -9,12 +9,23 @@ pub fn render() -> String {
     let now = metrics_process::collector::collect();
     let gauge = |name, value: Option<u64>, help| (name, "gauge", value.map(|it| it as f64), help);
     let all = [
-        ("cpu_seconds_total", "counter", now.cpu_seconds_total, "User and system CPU time."),
-        gauge("resident_memory_bytes", now.resident_memory_bytes, "Resident memory."),
-        gauge("virtual_memory_bytes", now.virtual_memory_bytes, "Virtual memory."),
-        gauge("open_fds", now.open_fds, "Open file descriptors."),
+        (
+            "cpu_seconds_total",
+            "counter",
+            now.cpu_seconds_total,
+            "Total user and system CPU time, \
+            in seconds.",
+        ),
+        gauge(
+            "resident_memory_bytes",
+            now.resident_memory_bytes,
+            "Resident memory size, in \
+            bytes.",
+        ),
+        gauge("virtual_memory_bytes", now.virtual_memory_bytes, "Virtual memory size, in bytes."),
+        gauge("open_fds", now.open_fds, "Number of open file descriptors."),
         gauge("max_fds", now.max_fds, "Maximum number of open file descriptors."),
-        gauge("threads", now.threads, "Threads."),
+        gauge("threads", now.threads, "Number of threads in the process."),
         gauge(
             "start_time_seconds",
             now.start_time_seconds,

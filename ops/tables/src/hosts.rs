@@ -139,8 +139,8 @@ impl Record for HostEntry {
     fn mistakes(&self) -> Vec<String> {
         let keys = match host_keys(self) {
             Ok(keys) if keys.is_empty() => Some(
-                "the host has no identifier; set a mac, client-id, circuit-id, remote-id, \
-                 subscriber-id, relay-id or duid"
+                "the host has no identifier; set at least one of `mac`, `client-id`, \
+                 `circuit-id`, `remote-id`, `subscriber-id`, `relay-id` or `duid`"
                     .to_owned(),
             ),
             keys => keys.err(),

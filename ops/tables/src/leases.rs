@@ -46,7 +46,7 @@ impl Record for LeaseRecord {
 
     fn from_row(row: &mut RowReader<'_>) -> Option<LeaseRecord> {
         if row.one("ip").is_none() {
-            row.fail("ip", "is missing");
+            row.fail("ip", "a value is required");
         }
         check_length(row);
         let ip = address(row, "ip");
@@ -86,10 +86,10 @@ impl Record for LeaseRecord {
         let is_anonymous = given(&self.mac).or(given(&self.client_id)).is_none();
         let state = match state {
             "active" if is_anonymous => {
-                Some("an active lease needs `mac` or `client_id`".to_owned())
+                Some("an active lease needs `mac` or `client_id` to be set".to_owned())
             }
             "active" | "declined" => None,
-            other => Some(format!("`{other}` is not `active` or `declined`")),
+            other => Some(format!("`{other}` is not a valid state; use `active` or `declined`")),
         };
         let causes = [
             ("mac", given(&self.mac).and_then(|text| value::mac(text).err())),
@@ -106,8 +106,8 @@ impl Record for LeaseRecord {
     }
 
     fn warning(columns: &[&str]) -> Option<&'static str> {
-        let text = "there is no column `expires`, so these leases never expire; add the column, \
-            and enter `never` for permanent leases";
+        let text = "the file has no `expires` column, so the imported leases will never expire; \
+            add the column, using `never` for permanent leases";
         (!columns.contains(&"expires")).then_some(text)
     }
 }
@@ -126,7 +126,10 @@ pub(crate) fn wrong_unit(seconds: Option<u64>) -> Option<String> {
 /// Reports a row that is cut off before `expires`. Its lease would never end.
 pub(crate) fn check_length(row: &mut RowReader<'_>) {
     if row.lacks("expires") {
-        row.fail("expires", "the row ends before this column; enter `never` for a permanent lease");
+        row.fail(
+            "expires",
+            "the row ends before this column; add an expiry time, or `never` for a permanent lease",
+        );
     }
 }
 
@@ -141,8 +144,12 @@ pub(crate) fn moment(row: &mut RowReader<'_>, column: &'static str) -> Option<u6
         return None;
     }
     if text.parse().is_ok_and(|number: u64| SPREADSHEET_DATES.contains(&number)) {
-        let advice = "if it is a spreadsheet date, format the column as a date and save it again";
-        row.advise(column, &format!("`{text}` is read as a time in 1970; {advice}"));
+        let advice = "if the value is a spreadsheet date, format the column as a date and save \
+            the file again";
+        row.advise(
+            column,
+            &format!("`{text}` is interpreted as a Unix timestamp in 1970; {advice}"),
+        );
     }
     let read = row.times.seconds(text);
     if let Err(error) = read {

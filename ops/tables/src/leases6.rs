@@ -51,7 +51,7 @@ impl Record for LeaseRecord6 {
     fn from_row(row: &mut RowReader<'_>) -> Option<LeaseRecord6> {
         check_length(row);
         let Some(prefix) = row.text("prefix") else {
-            row.fail("prefix", "is missing");
+            row.fail("prefix", "a value is required");
             return None;
         };
         Some(LeaseRecord6 {
@@ -99,7 +99,7 @@ fn iaid(row: &mut RowReader<'_>) -> Option<u32> {
         false => text.parse().ok(),
     };
     if read.is_none() {
-        row.fail("iaid", &format!("`{text}` is not an IAID; for example, 7 or 00:00:00:07"));
+        row.fail("iaid", &format!("`{text}` is not an IAID; use a value such as 7 or 00:00:00:07"));
     }
     // The value is wrong, and must not be reported as missing, too.
     read.or(Some(0))
@@ -159,9 +159,9 @@ mod tests {
         };
         check("10.0.0.1,000307,1,never,", "prefix: `10.0.0.1` is not an IPv6 address");
         check("2001:db8::1/56,000307,1,never,", "prefix: `2001:db8::1/56`");
-        check("2001:db8::1,,1,never,", "duid: is required");
-        check("2001:db8::1,0003,1,never,", "duid: `0003` must have 3 to 130");
-        check("2001:db8::1,000307,,never,", "iaid: is required");
+        check("2001:db8::1,,1,never,", "duid: a value is required");
+        check("2001:db8::1,0003,1,never,", "duid: `0003` must be 3 to 130");
+        check("2001:db8::1,000307,,never,", "iaid: a value is required");
         check("2001:db8::1,000307,1.7E+08,never,", "iaid: `1.7E+08` is not an IAID");
         check("2001:db8::/56,,,never,declined", "state: only addresses");
         check("2001:db8::1,000307,1", "expires: the row ends");

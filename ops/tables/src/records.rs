@@ -68,7 +68,8 @@ impl<'r> RowReader<'r> {
             self.fail(
                 column,
                 &format!(
-                    "two columns have the conflicting values `{first}` and `{other}`; remove one"
+                    "two columns set this field to different values (`{first}` and `{other}`); \
+                     remove one of the values"
                 ),
             );
         }
@@ -227,8 +228,8 @@ impl<'f, T: Record> Reader<'f, T> {
         let (mut warnings, advisories) = (Problems::default(), Problems::default());
         let form = match first {
             _ if is_list => {
-                let cause =
-                    "this is a JSON array; put one object on each line, as `jq -c '.[]'` does";
+                let cause = "the file contains a JSON array; convert it to one object per line, \
+                    for example with `jq -c '.[]'`";
                 return Err(Problem::new(1, cause).into());
             }
             None | Some(b'{') => Form::Json(Box::new(BufReader::new(file)), 0, ending),
@@ -277,7 +278,7 @@ impl<'f, T: Record> Reader<'f, T> {
                 let cause =
                     match file.by_ref().take(ROW_LEN_MAX as u64).read_until(*ending, &mut octets) {
                         Ok(0) => return None,
-                        Ok(ROW_LEN_MAX) => format!("this line has more than {ROW_LEN_MAX} octets"),
+                        Ok(ROW_LEN_MAX) => format!("this line is longer than {ROW_LEN_MAX} bytes"),
                         Ok(_) if octets.trim_ascii().is_empty() => continue,
                         Ok(_) => match serde_json::from_str(&text_of(octets.trim_ascii_end())) {
                             Ok(record) => return Some((*line, Some(record), Vec::new())),
@@ -329,10 +330,10 @@ fn columns<T: Record>(
     if !unknown.is_empty() {
         let (names, known) = (unknown.join(", "), T::COLUMNS.join(", "));
         if !is_powershell {
-            let cause = format!("unknown column {names}; the columns are {known}");
+            let cause = format!("unknown column {names}; the valid columns are {known}");
             return Err(Problem::new(table.line, cause).into());
         }
-        warnings.add(Problem::new(table.line, format!("the column {names} is ignored")));
+        warnings.add(Problem::new(table.line, format!("ignoring unknown column {names}")));
     }
     if let Some(cause) = T::warning(&columns) {
         warnings.add(Problem::new(table.line, cause));

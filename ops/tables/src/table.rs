@@ -45,7 +45,8 @@ struct Bounded<R> {
 impl<R: Read> Read for Bounded<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if self.read_len > self.until {
-            let text = format!("this row has more than {ROW_LEN_MAX} octets; is a `\"` missing?");
+            let text =
+                format!("this row is longer than {ROW_LEN_MAX} bytes; check for an unclosed quote");
             return Err(io::Error::other(text));
         }
         let len = self.file.read(buffer)?;
@@ -105,7 +106,7 @@ impl<'f> Table<'f> {
             let cause = match read {
                 Err(error) => error.to_string(),
                 Ok(has_row) if !has_row || octets == &END[1..] => break,
-                Ok(_) if octets.ends_with(END) => "a `\"` is never closed".to_owned(),
+                Ok(_) if octets.ends_with(END) => "a closing quote is missing".to_owned(),
                 Ok(_) => {
                     let cells: Vec<String> = self.record.iter().map(cell).collect();
                     if cells.iter().all(String::is_empty) {
@@ -135,7 +136,8 @@ impl Iterator for Table<'_> {
                 Some(position) => Err(Problem::new(
                     row.line,
                     format!(
-                        "column {}: `{}` has no heading; quote cells that contain the separator",
+                        "column {}: `{}` is in a column that has no header; if a value contains \
+                         the field separator, enclose the value in double quotes",
                         position + 1,
                         row.cells[position]
                     ),

@@ -122,28 +122,31 @@ fn all_wrong_lines_are_named_with_column_and_cause() {
             "line 9: the host",
         ],
     );
-    hosts("name,color\n", &["line 1: unknown column `color`; the columns are name, vpn"]);
-    hosts("mac,note\nMAC,\"open\nMAC,b\n", &["line 2: a `\"` is never closed"]);
-    hosts("mac,note,note\nMAC,a,b", &["line 2: note: two columns have `a` and `b`"]);
+    hosts("name,color\n", &["line 1: unknown column `color`; the valid columns are name, vpn"]);
+    hosts("mac,note\nMAC,\"open\nMAC,b\n", &["line 2: a closing quote is missing"]);
+    hosts(
+        "mac,note,note\nMAC,a,b",
+        &["line 2: note: two columns set this field to different values (`a` and `b`)"],
+    );
     hosts("name,circuit-id\na,north hall", &["line 2: circuit-id: `north hall` is ambiguous"]);
     hosts("mac,options\nMAC,1", &["line 2: options: expected a JSON object"]);
     hosts("{\"mac\":\"MAC\"}\n\n{\"nam\":1}\n{", &["line 3: unknown field `nam`", "line 4: EOF"]);
-    hosts("[\n{}\n]", &["line 1: this is a JSON array"]);
+    hosts("[\n{}\n]", &["line 1: the file contains a JSON array"]);
     hosts("PK\x03\x04", &["line 1: this file is a spreadsheet workbook"]);
     let long = "x".repeat(2 * ROW_LEN_MAX);
-    hosts(&format!("mac,note\nMAC,{long}\n"), &["line 2: this row has more than 1048576 octets"]);
-    hosts(&format!("{{{long}"), &["line 1: this line has more than 1048576 octets"]);
+    hosts(&format!("mac,note\nMAC,{long}\n"), &["line 2: this row is longer than 1048576 bytes"]);
+    hosts(&format!("{{{long}"), &["line 1: this line is longer than 1048576 bytes"]);
     leases(
         "ip,mac,expires\n192.0.2.7,MAC,1798185600000\n192.0.2.8,MAC,3/4/2036\nx,MAC,soon\n192.0.2.9,MAC",
         &[
-            "line 2: expires: `1798185600000` looks like milliseconds",
-            "line 3: expires: `3/4/2036` could begin",
+            "line 2: expires: `1798185600000` appears to be in milliseconds",
+            "line 3: expires: `3/4/2036` is ambiguous",
             "line 4: ip: `x`",
             "line 4: expires: `soon`",
             "line 5: expires: the row ends",
         ],
     );
-    leases("ip,mac\n192.0.2.7,MAC", &["line 1: there is no column `expires`"]);
+    leases("ip,mac\n192.0.2.7,MAC", &["line 1: the file has no `expires` column"]);
 }
 
 #[test]
@@ -151,7 +154,10 @@ fn a_spreadsheet_serial_date_is_reported() {
     let file = format!("ip,mac,expires\n192.0.2.7,{MAC},2958465");
     let read = read_all::<LeaseRecord>(file.as_bytes(), Times::new(TimeZone::UTC), 1);
     let message = read.expect("a valid file").1.to_string();
-    assert!(message.starts_with("line 2: expires: `2958465` is read as a time in 1970"));
+    assert!(
+        message
+            .starts_with("line 2: expires: `2958465` is interpreted as a Unix timestamp in 1970")
+    );
 }
 
 proptest! {

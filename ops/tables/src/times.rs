@@ -36,10 +36,10 @@ impl fmt::Display for TimeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             TimeError::Unknown => {
-                "is not a time; use a Unix timestamp, or a form such as 2036-12-25T08:00:00Z"
+                "is not a valid time; use a Unix timestamp or a format such as 2036-12-25T08:00:00Z"
             }
             TimeError::Milliseconds => {
-                "looks like milliseconds or a smaller unit; use a Unix timestamp in seconds"
+                "appears to be in milliseconds or a smaller unit; use a Unix timestamp in seconds"
             }
             TimeError::Ambiguous => {
                 "is ambiguous: it could begin with the day or the month; put the year first, as \
