@@ -236,7 +236,8 @@ mod tests {
         drop(again);
         assert_eq!(
             refused(&path, 2),
-            "DIR is the data directory of member 1, but `member.id` is 2; correct one of them. An id cannot be reused for another member"
+            "DIR is the data directory of member 1, but `member.id` is 2; correct `member.id` or \
+             `member.data_dir`. An ID cannot be reused for another member"
         );
     }
 
@@ -276,8 +277,8 @@ mod tests {
         check(
             IDENTITY,
             "leasehold data 2 member 1",
-            "DIR has format 2, but this program supports only formats up to 1; run the version \
-             that wrote it or a newer one",
+            "DIR has format 2, but this program supports only formats up to 1; run the release \
+             that wrote the data, or a later release",
         );
     }
 

@@ -24,7 +24,10 @@ pub enum ServeError {
         source: TransportError,
     },
     /// The member cannot issue the certificate of its admin port.
-    #[error("cannot issue a certificate for `admin.listen`: {reason}; set your own in `admin.tls`")]
+    #[error(
+        "cannot issue a certificate for `admin.listen`: {reason}; configure your own certificate \
+         in `admin.tls`"
+    )]
     AdminCertificate {
         /// The problem.
         reason: String,
@@ -64,8 +67,8 @@ pub enum ServeError {
     },
     /// Other users have rights to the data directory, and these cannot be removed.
     #[error(
-        "the data directory {} contains secrets, but is readable by other users; make the user \
-         that runs leasehold its owner, and set mode 700",
+        "the data directory {} contains secrets, but is readable by other users; change its owner \
+         to the user that runs leasehold, and set its mode to 700",
         path.display()
     )]
     OpenToOthers {
@@ -89,8 +92,8 @@ pub enum ServeError {
     },
     /// The data directory belongs to another member.
     #[error(
-        "{} is the data directory of member {found}, but `member.id` is {configured}; correct one \
-         of them. An id cannot be reused for another member",
+        "{} is the data directory of member {found}, but `member.id` is {configured}; correct \
+         `member.id` or `member.data_dir`. An ID cannot be reused for another member",
         path.display()
     )]
     OtherMember {
@@ -104,7 +107,7 @@ pub enum ServeError {
     /// The data directory has a newer format.
     #[error(
         "{} has format {found}, but this program supports only formats up to {known}; run the \
-         version that wrote it or a newer one",
+         release that wrote the data, or a later release",
         path.display()
     )]
     NewerFormat {
@@ -118,8 +121,8 @@ pub enum ServeError {
     /// The data directory has format 5.
     #[error(
         "{path} has data format 5, which must be migrated; nothing was changed. Stop all members, \
-         and run `leasehold cluster restore {path} OTHER_DATA_DIR... --config FILE` with the data \
-         directories of all of them. FILE is a member.toml with a new `member.id` and a new \
+         and run `leasehold cluster restore {path} OTHER_DATA_DIR... --config FILE` with every \
+         member's data directory. FILE is a member.toml with a new `member.id` and a new \
          `member.data_dir`",
         path = path.display()
     )]
@@ -149,7 +152,7 @@ pub enum ServeError {
         path: PathBuf,
     },
     /// The member cannot listen on an address.
-    #[error("cannot listen on {address} (`{key}`); free the port or change this setting")]
+    #[error("cannot listen on {address} (`{key}`); free the port or change the setting")]
     Listen {
         /// The key of member.toml.
         key: &'static str,
@@ -193,7 +196,7 @@ pub enum ServeError {
         reason: String,
     },
     /// The file with the secret of the local administrator cannot be used.
-    #[error("cannot use {}; delete it, and the member will create a new one", path.display())]
+    #[error("cannot use {}; delete the file, and the member will create a new one", path.display())]
     Authorization {
         /// The file.
         path: PathBuf,

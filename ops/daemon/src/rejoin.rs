@@ -43,24 +43,26 @@ pub(crate) enum Step {
 pub(crate) enum RejoinError {
     /// The member still has its place in a cluster.
     #[error(
-        "this member is serving clients, is recovering automatically, or has a disk problem; only \
-         a member that is not serving and has a working disk can rejoin"
+        "this member is serving clients, is recovering automatically, or has a disk problem; a \
+         member can rejoin only if it is out of service and its disk is working"
     )]
     NotOut,
     /// An earlier call has taken a step.
-    #[error("this member is restarting with a new id; repeat the command in a moment")]
+    #[error("this member is restarting with a new ID; repeat the command in a moment")]
     Restarting,
     /// The other member cannot commit.
     #[error(
-        "{peer} has no quorum. If it needs this member for a quorum, as in a pair, run `leasehold \
-         cluster replace {member}` there, and repeat this command with the token that it prints"
+        "{peer} has no quorum. If that server needs this member for a quorum, as in a pair, run \
+         `leasehold cluster replace {member}` on that server, and then repeat this command with \
+         the printed token"
     )]
     NoQuorum { peer: String, member: MemberId },
     /// The operator's own authority has not certified the new id.
     #[error(
-        "this member's id is now {member}, but `peer.tls.certificate` is not for that id, or was \
-         not issued by the cluster's CA. Install one with the DNS names `member-{member}` and \
-         `leasehold-peer`, restart the service, and repeat this command with the same token"
+        "this member's ID is now {member}, but `peer.tls.certificate` was issued for a different \
+         ID or by a CA other than the cluster's. Install a certificate with the DNS names \
+         `member-{member}` and `leasehold-peer`, restart the service, and repeat this command with \
+         the same token"
     )]
     Certificate { member: MemberId },
     /// The data directory cannot be written.

@@ -38,9 +38,10 @@ pub(super) fn next_step<'c>(
                 Some(format!("{name} has a different `bootstrap.members` list"))
             }
             Ok(Answer::Refused(reason)) => Some(format!("{name} reports: {reason}")),
-            Ok(Answer::Witness) => {
-                Some(format!("{name} belongs to a cluster, but only a server can admit members"))
-            }
+            Ok(Answer::Witness) => Some(format!(
+                "{name} belongs to a cluster, but it is a witness, and only a server can admit \
+                 members"
+            )),
             Err(reason) => Some(format!("{name} at {address} {reason}")),
         });
     }
@@ -73,10 +74,10 @@ pub(super) fn admits(
         )
     };
     match cluster.members.iter().find(|member| member.name == *name) {
-        Some(known) if known.contact => Err(format!("a member named {name} is running")),
+        Some(known) if known.contact => Err(format!("a member named {name} is already running")),
         Some(_) if !has_quorum => Err(replace("there is no quorum")),
         Some(known) if known.address != caller.address.to_string() => {
-            Err(replace("the cluster has a different address on record for this name"))
+            Err(replace("the cluster has a different address on record for this member"))
         }
         Some(_) => Ok(true),
         None if is_barred => Err(format!(

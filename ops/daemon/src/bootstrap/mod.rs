@@ -51,7 +51,8 @@ pub fn read_secret(config: &BootstrapConfig, role: Role) -> Result<BootstrapSecr
     let secret = BootstrapSecret::parse(&pem::read(key, path)?);
     match secret.map_err(|reason| pem::unusable(key, path, reason))? {
         secret if secret.is_derived() && role == Role::Server => {
-            let reason = "this is the secret of a witness; a server needs that of the cluster";
+            let reason = "the file contains a witness secret, but a server needs the cluster \
+                          secret";
             Err(pem::unusable(key, path, reason.to_owned()))
         }
         secret => Ok(secret),
@@ -94,7 +95,8 @@ impl Bootstrap {
         if globals.settings.revision > 0 || missing.is_empty() {
             return Ok(());
         }
-        let reason = format!("these members of `[bootstrap]` have not joined yet: {missing}");
+        let reason =
+            format!("the following members listed in `[bootstrap]` have not joined yet: {missing}");
         Err(ApiError::NotNow { reason })
     }
 
@@ -149,7 +151,11 @@ impl Bootstrap {
                     .call(|_| async move { steps.step(&running, peer, token, None).await });
                 match step.await {
                     Ok(rejoin::Step::Joined | rejoin::Step::Restarts { .. }) => Ok(false),
-                    Err(error) => Err(format!("cannot join at {}: {}", server.name, chain(&error))),
+                    Err(error) => Err(format!(
+                        "cannot join the cluster through {}: {}",
+                        server.name,
+                        chain(&error)
+                    )),
                 }
             }
         }
@@ -166,7 +172,8 @@ impl Bootstrap {
         let (bytes, binding) =
             called.await.map_err(|error| format!("is not responding ({})", chain(&error)))?;
         let answer = protocol::open(&bytes, |_| key, Side::Called, binding);
-        let unproven = "has a different name or secret, or does not list this member";
+        let unproven = "has a different name or secret, or does not list this member in \
+                        `bootstrap.members`";
         answer.map(|(answer, _)| answer).ok_or_else(|| unproven.to_owned())
     }
 
@@ -210,8 +217,8 @@ impl Bootstrap {
             // Another server was faster.
             Ok(_) | Err(ApiError::NoBase { .. } | ApiError::OtherBase { .. }) => Ok(true),
             Err(error) => Err(format!(
-                "cannot apply {name} (`bootstrap.network`; test it with `leasehold config \
-                 check`): {}",
+                "cannot apply {name} (`bootstrap.network`; validate the file with `leasehold \
+                 config check`): {}",
                 chain(&error).replace('\n', "; ")
             )),
         }

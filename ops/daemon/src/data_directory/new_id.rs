@@ -46,7 +46,9 @@ pub(super) fn carry_out(path: &Path, present: MemberId) -> io::Result<MemberId> 
     let plan = plan.and_then(|(id, folder)| Some((MemberId(id.parse().ok()?), folder)));
     let Some((new, folder)) = plan.filter(|(_, folder)| folder.starts_with(SET_ASIDE_PREFIX))
     else {
-        let reason = format!("the file `{NEXT_ID}` is damaged; delete it, and repeat the rejoin");
+        let reason = format!(
+            "the file `{NEXT_ID}` is damaged; delete it, and run `leasehold cluster rejoin` again"
+        );
         return Err(io::Error::new(ErrorKind::InvalidData, reason));
     };
     if new != present {

@@ -100,7 +100,9 @@ async fn copy(member: &RunningMember) -> Result<(), String> {
 /// this member.
 async fn source(member: &RunningMember, gap: Gap) -> Result<Option<(Timestamp, MemberId)>, String> {
     if member.member.leader().is_none() {
-        return Err("without a leader, the member list may be incomplete".to_owned());
+        return Err(
+            "the member list may be incomplete because the cluster has no leader".to_owned()
+        );
     }
     let answers = member.ask_all(&ServerQuestion::History(HistoryQuestion::Since)).await;
     let (mut oldest, mut failure) = (None, None);
@@ -167,5 +169,5 @@ async fn ask(
 }
 
 fn decode<T: DeserializeOwned>(answer: &[u8]) -> Result<T, String> {
-    encoding::decode(answer, "the history of another member").map_err(|error| error.to_string())
+    encoding::decode(answer, "another member's lease history").map_err(|error| error.to_string())
 }

@@ -45,7 +45,7 @@ pub(crate) enum ApiError {
         needed: Permission,
     },
     /// The change reaches beyond the subnets to which the caller is limited.
-    #[error("you may change only subnets with the label `{label}`, and {reason}")]
+    #[error("you may change only subnets with the label `{label}`, but {reason}")]
     OutsideLabel {
         /// The label of the caller.
         label: String,
@@ -85,8 +85,8 @@ pub(crate) enum ApiError {
     /// Callers with valid tokens have all connections that the new one could get.
     #[error(
         "too many open connections to this member: the limit is {PLACES_PER_ADDRESS} per address \
-         and {network_places} for all remote hosts together; close event streams or idle \
-         connections, or use another member"
+         and {network_places} in total for remote hosts; close event streams or idle connections, \
+         or use another member"
     )]
     TooManyConnections {
         /// The most connections from other machines.
@@ -99,7 +99,7 @@ pub(crate) enum ApiError {
         what: String,
     },
     /// The path does not have this method.
-    #[error("there is no {what}; the `Allow` header lists the methods of this path")]
+    #[error("there is no {what}; the `Allow` header lists the methods that this path supports")]
     NoMethod {
         /// The method and the path.
         what: String,
@@ -126,8 +126,8 @@ pub(crate) enum ApiError {
     },
     /// A change would end more leases than its caller permits. Nothing was changed.
     #[error(
-        "refused: {count} leases would be lost, and the limit is {max}; review the change with a \
-         dry run, and raise max_leases_ended if it is intended"
+        "refused: {count} leases would be revoked or not renewed, but the limit is {max}; review \
+         the change with a dry run, and raise max_leases_ended if this is intended"
     )]
     TooManyLeases {
         /// The leases that would end or not be renewed.
@@ -138,7 +138,8 @@ pub(crate) enum ApiError {
     /// The caller does not name the revision of the configuration that it replaces.
     #[error(
         "the request must identify the revision that it replaces: send the ETag of GET /v1/config \
-         as If-Match, or * to replace any. The active revision is {in_force}"
+         in the If-Match header, or send * to replace any revision. The active revision is \
+         {in_force}"
     )]
     NoBase {
         /// The revision in force, and its origin.
@@ -207,8 +208,8 @@ pub(crate) enum ApiError {
     },
     /// This member's ledger lacks committed data. Nothing was changed.
     #[error(
-        "this member's data is incomplete: {}. Use another server, or try again when this one has \
-         caught up",
+        "this member's data is incomplete: {}. Use another server, or try again when this member \
+         has caught up",
         match .0 {
             Incomplete::Rebuilding => "it is rebuilding a damaged database from the other members",
             Incomplete::Joining => "it has just joined and is still copying the database",
@@ -308,8 +309,7 @@ impl ApiError {
             }
             ApiError::Propose(error) => {
                 format!(
-                    "{error}; the change may still take effect; check the result before you \
-                     repeat it"
+                    "{error}; the change may still take effect; check the result before you retry"
                 )
             }
             // The reason may quote any part of the body.

@@ -24,10 +24,11 @@ use utoipa::{IntoParams, PartialSchema, ToSchema};
 /// The name of the security scheme.
 const TOKEN: &str = "token";
 const JSON: &str = "application/json";
-const ABOUT: &str = "The admin API. Every member serves all calls. Errors are problem documents (RFC 9457), whose \
-     `detail` says what to do. Lists return their entries in `items`. Pass `next` as `after` to \
-     get the next page; it is null on the last page. Times are Unix timestamps in seconds unless \
-     stated otherwise.";
+const ABOUT: &str = "The admin API. Requests can be sent to any member. Errors are returned as \
+                     problem documents (RFC 9457), whose `detail` field explains what to do. Lists \
+                     return their entries in `items`. Pass `next` as `after` to get the next page; \
+                     `next` is null on the last page. Times are Unix timestamps in seconds unless \
+                     stated otherwise.";
 
 /// The status, the name and the meaning of each kind of refusal.
 const REFUSALS: &[(u16, &str, &str)] = &[
@@ -35,15 +36,23 @@ const REFUSALS: &[(u16, &str, &str)] = &[
     (401, "Unauthorized", "A valid token is required"),
     (403, "Forbidden", "The token's role does not permit this call"),
     (404, "NotFound", "Not found"),
-    (409, "Refused", "Not possible in the current state of the cluster or this member"),
+    (
+        409,
+        "Refused",
+        "The request is not allowed in the current state of the cluster or this member",
+    ),
     (
         412,
         "ChangedMeanwhile",
-        "Changed concurrently by another caller; read it again and repeat the change",
+        "Another caller has changed the object; read it again and repeat the change",
     ),
     (413, "BodyTooLong", "The request body exceeds the limit given in `detail`"),
-    (421, "NotLeader", "Only the leader serves this call; `leader` identifies it"),
-    (422, "InvalidConfiguration", "The configuration is invalid; the problems are listed"),
+    (
+        421,
+        "NotLeader",
+        "Only the leader can handle this request; the `leader` field identifies the leader",
+    ),
+    (422, "InvalidConfiguration", "The configuration is invalid; the response lists the problems"),
     (428, "NoBase", "The `If-Match` header is missing"),
     (429, "TooManyConnections", "Too many authenticated connections are open"),
     (
@@ -124,7 +133,9 @@ impl Operation {
             .name("If-Match")
             .parameter_in(ParameterIn::Header)
             .required(Required::False)
-            .description(Some("The `ETag` of the revision that this one replaces, or `*` for any"))
+            .description(Some(
+                "The `ETag` of the revision to replace, or `*` to replace any revision",
+            ))
             .schema(Some(ObjectBuilder::new().schema_type(Type::String)))
             .build();
         self.builder = self.builder.parameter(parameter);

@@ -20,7 +20,7 @@ pub(super) fn answer<B>(request: &Request<B>, local: SocketAddr) -> Response {
     if request.headers().contains_key(header::AUTHORIZATION) {
         let reason = format!(
             "this port uses TLS; call https://{host}. The token was sent unencrypted and was not \
-             checked; replace it if others can read this network"
+             checked; replace the token if others could have captured the traffic"
         );
         return ApiError::BadRequest { reason }.into_response();
     }

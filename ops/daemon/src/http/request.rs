@@ -101,7 +101,8 @@ impl<S: Send + Sync> FromRequest<S> for ConfigText {
                 Ok(ConfigText(source))
             }
             _ => Err(bad_request(
-                "send network.toml as the body with Content-Type: text/toml, or as `source` in JSON"
+                "send network.toml as the body with Content-Type: text/toml, or in the `source` \
+                 field of a JSON body"
                     .to_owned(),
             )),
         }

@@ -18,7 +18,7 @@ pub(super) async fn refuse(request: Request) -> Result<Request, ApiError> {
     });
     match safeguard {
         Some(name) => {
-            let reason = format!("{name}: not supported by this call; nothing was changed");
+            let reason = format!("this call does not support `{name}`; nothing was changed");
             Err(ApiError::BadRequest { reason })
         }
         None => Ok(request),

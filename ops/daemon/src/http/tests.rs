@@ -233,19 +233,21 @@ fn problems_say_what_to_do() {
         ("POST", "/v1/cluster/transfer", json, "{}"),
         400,
         "bad-request",
-        "this member is the only voter, and no other one can lead; add a member first",
+        "this member is the only voter, so no other member can become the leader; \
+         add a member first",
     );
     check(
         ("POST", "/v1/cluster/remove", json, "{}"),
         400,
         "bad-request",
-        "member: missing; specify the member to remove",
+        "the `member` field is missing; specify the member to remove",
     );
     check(
         ("POST", "/v1/cluster/address", json, r#"{"member":1,"address":"127.0.0.1:1"}"#),
         400,
         "bad-request",
-        "member 1 is the member that you called; to change its own address, edit `peer.advertise` in its member.toml. `cluster address` sets the address of another member",
+        "`cluster address` sets the address of another member, but this request was sent to \
+         member 1 itself; to change its address, edit `peer.advertise` in its member.toml",
     );
     check(
         ("GET", "/v1/cluster/authority", json, ""),
@@ -257,7 +259,8 @@ fn problems_say_what_to_do() {
         ("PUT", "/v1/config", "text/plain", NETWORK),
         400,
         "bad-request",
-        "send network.toml as the body with Content-Type: text/toml, or as `source` in JSON",
+        "send network.toml as the body with Content-Type: text/toml, or in the `source` field \
+         of a JSON body",
     );
 }
 
@@ -311,6 +314,6 @@ fn a_change_needs_a_quorum() {
 #[test]
 fn a_change_that_lost_its_quorum_may_still_happen() {
     let problem = ApiError::from(ProposeError::NoQuorum).document();
-    let advice = "the change may still take effect; check the result before you repeat it";
+    let advice = "the change may still take effect; check the result before you retry";
     assert_eq!((problem.status, problem.detail.ends_with(advice)), (503, true), "{problem:?}");
 }

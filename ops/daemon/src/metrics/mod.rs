@@ -80,58 +80,63 @@ fn start_counters_of_alerts() {
 
 fn describe() {
     let gauge = |name: &'static str, text: &'static str| describe_gauge!(name, Unit::Count, text);
-    gauge("leasehold_build_info", "Always 1; the label is the program version.");
-    gauge(
-        "leasehold_member_info",
-        "Always 1; the labels are the id, name and role of this member.",
-    );
+    gauge("leasehold_build_info", "Always 1; the label contains the program version.");
+    gauge("leasehold_member_info", "Always 1; the labels contain this member's ID, name and role.");
     gauge("leasehold_mode", "1 for the member's current mode, 0 for the other modes.");
     gauge("leasehold_leader", "1 if this member is the leader.");
     gauge("leasehold_raft_term", "The current Raft term known to this member.");
-    gauge("leasehold_raft_last_log_index", "Index of the last entry in this member's log.");
-    gauge("leasehold_raft_committed_index", "Index of the last entry known to be committed.");
-    gauge("leasehold_raft_applied_index", "Index of the last entry applied by this member.");
+    gauge("leasehold_raft_last_log_index", "Index of the last entry in this member's Raft log.");
+    gauge(
+        "leasehold_raft_committed_index",
+        "Index of the last Raft log entry known to be committed.",
+    );
+    gauge(
+        "leasehold_raft_applied_index",
+        "Index of the last Raft log entry applied by this member.",
+    );
     gauge(
         "leasehold_raft_settled_index",
-        "Index up to which this member's durable log matches the leader's.",
+        "Highest index at which the Raft log on this member's disk matches the leader's log.",
     );
-    gauge("leasehold_peer_contact", "1 if the member is reachable.");
+    gauge("leasehold_peer_contact", "1 if the peer is reachable from this member.");
     gauge(
         "leasehold_peer_one_way_contact",
-        "1 if only one of the two members can connect to the other.",
+        "1 if connections between this member and the peer can be opened in only one direction.",
     );
     gauge(
         "leasehold_peer_slow_link",
-        "1 if a slow link to the member was detected within the last hour.",
+        "1 if a slow link to the peer was detected within the last hour.",
     );
     gauge(
         "leasehold_peer_lag_entries",
-        "Replication lag of the member in log entries. Reported only by the leader.",
+        "Number of log entries by which the peer lags behind the leader. Reported only by the \
+         leader.",
     );
     describe_gauge!(
         "leasehold_peer_round_trip_seconds",
         Unit::Seconds,
-        "Round-trip time to the member."
+        "Round-trip time to the peer."
     );
     describe_gauge!(
         "leasehold_peer_clock_skew_seconds",
         Unit::Seconds,
-        "Clock skew: the member's clock minus this member's clock."
+        "Clock skew: the peer's clock minus this member's clock."
     );
     describe_counter!(
         "leasehold_lease_conflicts_total",
         Unit::Count,
-        "Total number of addresses found assigned to two clients, across the cluster."
+        "Total number of duplicate address assignments detected in the cluster."
     );
     describe_gauge!(
         "leasehold_certificate_end_seconds",
         Unit::Seconds,
-        "Expiry time of a port's certificate, as a Unix timestamp."
+        "Expiry time of the TLS certificate on each port, as a Unix timestamp."
     );
     describe_counter!(
         "leasehold_admin_refused_calls_total",
         Unit::Count,
-        "Admin API requests rejected for a missing or insufficient token."
+        "Admin API requests rejected because the token was missing, was invalid or lacked the \
+         required role."
     );
     describe_counter!(
         "leasehold_admin_connections_closed_total",
@@ -141,26 +146,31 @@ fn describe() {
     describe_gauge!(
         "leasehold_disk_free_bytes",
         Unit::Bytes,
-        "Free space on the disk of the data directory."
+        "Free space on the disk that holds the data directory."
     );
     describe_gauge!(
         "leasehold_backup_last_success_timestamp_seconds",
         Unit::Seconds,
-        "Time of the last verified backup from this member, as a Unix timestamp; 0 if none."
+        "Time of the last verified backup taken from this member, as a Unix timestamp; 0 if there \
+         has been no backup."
     );
     gauge(
         "leasehold_damaged_folders",
-        "Directories under `damaged` in the data directory. Each holds the files that one repair \
-         quarantined.",
+        "Number of subdirectories under `damaged` in the data directory. Each automatic repair \
+         moves the damaged files into a new subdirectory.",
     );
     gauge(
         "leasehold_hook_failed_requests",
-        "Consecutive failed webhook requests, by host; reset to 0 by a successful delivery.",
+        "Consecutive failed webhook requests, by destination host; reset to 0 by a successful \
+         delivery.",
     );
-    gauge("leasehold_all_served", "1 if all clients are served, as far as this member knows.");
+    gauge(
+        "leasehold_all_served",
+        "1 if all clients are being served, as far as this member knows.",
+    );
     gauge(
         "leasehold_problems",
-        "Problems that `leasehold status` reports on this member, by kind.",
+        "Number of problems that `leasehold status` reports on this member, by kind.",
     );
     gauge("leasehold_redundant", "1 if any one member can be stopped without affecting clients.");
     gauge(
@@ -168,7 +178,7 @@ fn describe() {
         "1 if `leasehold cluster can-stop` reports that the member is safe to stop.",
     );
     gauge("leasehold_member_drained", "1 if the member is drained.");
-    gauge("leasehold_cluster_info", "Always 1; the label is the cluster ID.");
+    gauge("leasehold_cluster_info", "Always 1; the label contains the cluster ID.");
     gauge(
         "leasehold_pool_size",
         "Number of addresses or delegated prefixes in a pool. `kind` is ipv4, ipv6 or prefix, and \
@@ -179,14 +189,14 @@ fn describe() {
         "leasehold_pool_available",
         "Addresses or prefixes in a pool that are available to new clients, across all servers.",
     );
-    gauge("leasehold_addresses", "Leases in a pool by state.");
+    gauge("leasehold_addresses", "Number of leases in a pool, by state.");
     gauge("leasehold_free_addresses", "Free addresses in a pool that a server can assign.");
-    gauge("leasehold_leases6", "IPv6 addresses or delegated prefixes in a pool by state.");
+    gauge("leasehold_leases6", "Number of IPv6 address or prefix leases in a pool, by state.");
     gauge("leasehold_free_addresses6", "Free addresses in an IPv6 pool that a server can assign.");
     gauge("leasehold_free_prefixes", "Free prefixes in a pool that a server can delegate.");
     gauge(
         "leasehold_waiting_prefixes",
-        "Prefixes in a pool that are blocked by overlapping leases of a different length.",
+        "Prefixes in a pool that are blocked by overlapping leases of a different prefix length.",
     );
     // The exporter keeps one text for each name, whatever the kind of the metric.
     for (name, text) in storage::metrics::METRICS.iter().chain(replication_raft::metrics::METRICS) {

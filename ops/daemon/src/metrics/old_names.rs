@@ -32,8 +32,8 @@ pub(crate) fn add_to(mut text: String) -> String {
     // The clocks are not read at the same instant. Adding zero turns a rounded -0.0 into 0.0.
     let stepped = ((boot_time() - *BOOT_TIME_AT_START) * 1e3).round() / 1e3 + 0.0;
     text + &format!(
-        "# HELP {CLOCK_STEPPED} By how much the wall clock was stepped since the start\n\
-         # TYPE {CLOCK_STEPPED} gauge\n{CLOCK_STEPPED} {stepped}\n"
+        "# HELP {CLOCK_STEPPED} Seconds by which the system clock has been stepped since \
+         startup\n# TYPE {CLOCK_STEPPED} gauge\n{CLOCK_STEPPED} {stepped}\n"
     )
 }
 

@@ -89,15 +89,20 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         STARTED,
         "Member started. It has opened its data directory and is listening on all its addresses. \
-         The event mode_changed shows whether it serves clients.",
+         The `mode_changed` event shows whether it is serving clients.",
     ),
-    (STOPPING, "Received a signal to stop. The member first transfers the leadership."),
+    (
+        STOPPING,
+        "Received a signal to stop. If this member is the leader, it transfers leadership before \
+         stopping.",
+    ),
     (STOPPED, "Member stopped cleanly. If this line is missing, the process was killed."),
     (FAILED, "Stopping because of a fatal error. Fix the error, then start the member again."),
     (
         MEMBER_ID_CHANGED,
-        "The member has a new id and will rejoin under it. The directory `old_data` holds the \
-         data of its previous id (`former`). Delete it when the member is serving again.",
+        "This member has a new ID and will rejoin the cluster under that ID. The `former` field is \
+         its previous ID, and the `old_data` field is the directory containing its previous data. \
+         Delete that directory once the member is serving clients again.",
     ),
     (
         LEADER_CHANGED,
@@ -105,91 +110,96 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         ADMIN_CHANGE,
-        "An administrator made a change through the admin API. `caller` is the token name and \
-         address, and `what` is the change.",
+        "An administrator made a change through the admin API. The `caller` field contains the \
+         token name and source address, and the `what` field identifies the change.",
     ),
     (
         ADMIN_REFUSED,
-        "Rejected an admin API request with a missing or insufficient token; see `reason`. \
-         `count` is the number of such requests from this address since the previous line. This \
-         event is logged at most once a minute per address.",
-    ),
-    (
-        SIGNED_IN,
-        "A user signed in to the console by single sign-on. `subject` is the provider's permanent \
-         ID for `name`, and `group` is the group that granted the `role`.",
-    ),
-    (
-        SIGN_IN_FAILED,
-        "Single sign-on failed; see `cause`. Tokens still work. `count` is the number of failures \
-         for this address since the previous line. This event is logged at most once a minute per \
+        "Rejected an admin API request because its token was missing, was invalid or lacked the \
+         required role; see `reason`. The `count` field is the number of such requests from this \
+         address since the event was last logged. This event is logged at most once a minute per \
          address.",
     ),
     (
+        SIGNED_IN,
+        "A user signed in to the console with single sign-on. The `subject` field is the identity \
+         provider's permanent ID for the user, and the `group` field is the group that determined \
+         the user's role.",
+    ),
+    (
+        SIGN_IN_FAILED,
+        "Single sign-on failed; see `cause`. Users can still sign in with a token. The `count` \
+         field is the number of failures from this address since the event was last logged. This \
+         event is logged at most once a minute per address.",
+    ),
+    (
         SIGN_IN_WITHOUT_ROLE,
-        "The provider authenticated `name`, but none of the user's `groups` is in \
-         `admin.oidc.group`. If the list is empty, check `groups_claim` and `scopes`.",
+        "The identity provider authenticated a user, but none of the user's groups is listed in \
+         `admin.oidc.group`. If the `groups` field is empty, check the `groups_claim` and `scopes` \
+         settings.",
     ),
     (
         EMAIL_VERIFICATION_UNKNOWN,
-        "`name` was granted a role by email address, but the provider sent no `email_verified` \
-         claim. Make sure that users cannot choose their own address, or set `groups_claim` to \
-         another claim.",
+        "A user was granted a role based on an email address, but the identity provider sent no \
+         `email_verified` claim. Make sure that users cannot choose their own email address, or \
+         set `groups_claim` to another claim.",
     ),
     (RELOADED, "Reloaded the tokens and all certificates specified in member.toml after SIGHUP."),
     (
         RESTART_REQUIRED,
-        "Changes to member.toml require a restart. Correct the file if `reason` reports a \
-         problem, and restart the service.",
+        "Changes to member.toml require a restart. If the `reason` field reports an error in the \
+         file, correct it before you restart the service.",
     ),
     (
         RELOAD_FAILED,
-        "Reload failed; `cause` identifies the file. The previous tokens and certificates remain \
-         in use. Correct the file and send SIGHUP again.",
+        "Reload failed; the `cause` field identifies the file. The previous tokens and \
+         certificates remain in use. Correct the file and send SIGHUP again.",
     ),
     (
         FEW_DESCRIPTORS,
-        "The open file limit is too low. The admin port accepts fewer connections, to leave \
+        "The open file limit is too low. The admin port will accept fewer connections, to leave \
          enough descriptors for storage. Raise the limit (`LimitNOFILE=` in the systemd unit) to \
-         `needed`.",
+         the value in the `needed` field.",
     ),
     (ADMIN_FAILED, "An admin API request failed with an internal error; see `cause`."),
     (
         INTERNAL_ERROR,
         "Internal error (panic). After a panic in replication or storage, the process aborts \
-         immediately; the data on disk remains intact. Please report it with the surrounding log \
-         lines.",
+         immediately; the data on disk remains intact. Please report this bug and include the \
+         surrounding log lines.",
     ),
     (
         CERTIFICATE_ENDS,
-        "A certificate has expired or expires within two weeks. The port is `peer`, `admin` or \
-         `leasequery`, and `end` is the expiry time. API clients and requestors reject an expired \
-         certificate; members do not. Replace `file` and run `systemctl reload leasehold`. This \
+        "A certificate has expired or will expire within two weeks. The event shows the affected \
+         port (`peer`, `admin` or `leasequery`) and the expiry time (`end`). API clients and \
+         leasequery requestors reject an expired certificate, but other members still accept it. \
+         Replace the file named in the `file` field, and run `systemctl reload leasehold`. This \
          event is logged once a day.",
     ),
     (
         CERTIFICATE_LACKS_NAMES,
-        "The admin certificate omits some `names` of this machine, because the name constraints \
-         of the cluster's CA exclude them. Add a DNS name with `leasehold cluster certificates \
-         --add-name NAME`, or use the address that `leasehold console` prints.",
+        "The admin certificate omits some of this machine's names, because the name constraints of \
+         the cluster's CA exclude them. The `names` field lists the omitted names. Add a DNS name \
+         with `leasehold cluster certificates --add-name NAME`, or use the address that `leasehold \
+         console` prints.",
     ),
     (
         CERTIFICATE_OF_OWN_CA,
-        "The name constraints of the cluster's CA exclude `address`, so this server has signed \
-         its admin certificate with its own key. API clients must also trust the certificate that \
-         `leasehold cluster certificates --authority` prints on this server.",
+        "The name constraints of the cluster's CA exclude the admin port's address, so this server \
+         has signed its admin certificate with its own key. API clients must also trust the \
+         certificate that `leasehold cluster certificates --authority` prints on this server.",
     ),
     (
         CERTIFICATE_NOT_RENEWED,
         "Cannot renew the admin certificate; see `cause`. The member retries every 5 seconds. The \
-         old certificate expires 90 days after it was issued.",
+         current certificate expires 90 days after it was issued.",
     ),
     (PEER_UNREACHABLE, "Another member is unreachable."),
     (PEER_BACK, "Another member is reachable again."),
     (
         COVERAGE_NOT_STORED,
         "Cannot save the record of which relay agents reach this server. After a restart, relay \
-         agents may show as unconfirmed.",
+         agents may be listed as unconfirmed until they forward another request.",
     ),
     (
         BOOTSTRAP_WAITS,
@@ -200,59 +210,70 @@ pub const EVENTS: &[(&str, &str)] = &[
         "A new or reinstalled member listed in `[bootstrap]` was not admitted; see `reason` for \
          the next step.",
     ),
-    (STOP_OVERDUE, "A component did not stop within its deadline and was abandoned."),
+    (
+        STOP_OVERDUE,
+        "A component did not stop in time, so the shutdown continued without waiting for it.",
+    ),
     (
         LEASE6_BEGAN,
-        "An IPv6 address or prefix was leased to a client. Logged only with `log.leases6 = true`.",
+        "An IPv6 address or prefix was leased to a client. Logged only when `log.leases6 = true`.",
     ),
-    (LEASE6_ENDED, "An IPv6 lease has ended; see `reason`. Logged only with `log.leases6 = true`."),
+    (LEASE6_ENDED, "An IPv6 lease has ended; see `reason`. Logged only when `log.leases6 = true`."),
     (
         LEASE_BEGAN,
-        "An address was leased to a client. Logged only with `log.leases = true`. `id` is the \
-         same on all members.",
+        "An address was leased to a client. Logged only when `log.leases = true`. All members log \
+         the same `id` for this event.",
     ),
-    (LEASE_ENDED, "A lease has ended; see `reason`. Logged only with `log.leases = true`."),
+    (LEASE_ENDED, "A lease has ended; see `reason`. Logged only when `log.leases = true`."),
     (
         DHCPD_LINE,
-        "`message` is a log line in ISC dhcpd format. Logged only with `log.dhcpd = true` and \
-         JSON output. With text output, the line is printed by itself.",
+        "The `message` field contains a log line in ISC dhcpd format. Logged only when `log.dhcpd \
+         = true` and the log format is JSON. In text format, the dhcpd-style line is printed \
+         without any other fields.",
     ),
     (
         LINES_DROPPED,
-        "Dropped `count` lines of `log.dhcpd`, because the log is being read too slowly.",
+        "Dropped dhcpd-style log lines (`log.dhcpd`), because the log output is being read too \
+         slowly. The `count` field is the number of dropped lines.",
     ),
     (
         HOOK_FAILED,
-        "Webhook delivery failed. Events are retried until the `[[hook]]` accepts them, for up to \
-         seven days. After HTTP status 410, delivery pauses until the hook or the leader changes.",
+        "Webhook delivery failed. Delivery is retried for up to seven days, until the endpoint \
+         accepts the events. After HTTP status 410, delivery pauses until the `[[hook]]` \
+         configuration changes or a new leader is elected.",
     ),
     (
         TEST_VERSION_SET,
-        "LEASEHOLD_PRETEND_VERSION is set, which is for tests only. The release that it imitates \
-         may be unable to read this member's data. Unset the variable.",
+        "LEASEHOLD_PRETEND_VERSION is set, but this variable is intended only for tests. The \
+         release that this member is imitating may be unable to read this member's data. Unset the \
+         variable.",
     ),
     (
         "mode_changed",
-        "The member's mode has changed. In the mode `silent`, it answers no DHCP clients until \
-         the given reason is resolved.",
+        "The member's operating mode has changed. In `silent` mode, the member does not answer \
+         DHCP clients until the cause shown in the event is resolved.",
     ),
     (
         "quorum_lost",
-        "A member is unreachable or has stopped serving. The other servers answer its clients. \
-         They take over its free addresses as soon as it can no longer assign them.",
+        "A member is unreachable or has stopped serving clients. The other servers answer its \
+         clients, and take over its free addresses once that member can no longer assign them.",
     ),
     (
         "contact_lost",
-        "This member has lost the quorum, or the others have marked it as lost. `in_contact` is \
-         false if it cannot reach a majority. The event mode_changed shows whether it serves \
-         clients.",
+        "This member has lost quorum, or the other members have marked it as down. The \
+         `in_contact` field is false if it cannot reach a majority of the members. The \
+         `mode_changed` event shows whether it is still serving clients.",
     ),
     (
         "journal_merged",
         "The leases that this member granted without a quorum have been replicated.",
     ),
-    ("cluster_founded", "Created a new cluster with this member as its only member."),
-    ("member_joined", "A member joined the cluster. It copies the log before it becomes a voter."),
+    ("cluster_founded", "Created a new single-member cluster on this server."),
+    (
+        "member_joined",
+        "A member joined the cluster. The new member copies the Raft log before it becomes a \
+         voter.",
+    ),
     (
         "member_removed",
         "A member was removed permanently. Its addresses are held while its clients may still be \
@@ -265,47 +286,49 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "sender_rate_exceeded",
-        "A client, circuit or relay agent exceeds its rate limit; `reason` says which. The limits \
-         are the `rates` of the subnet or the server. Excess messages are dropped and counted in \
-         leasehold_dhcp_drops_total. This event is logged once, when the limiting starts.",
+        "A client, circuit or relay agent has exceeded its rate limit; the `reason` field \
+         identifies the limit. Rate limits are configured in `rates`, per subnet or globally. \
+         Excess messages are dropped and counted in leasehold_dhcp_drops_total. This event is \
+         logged once, when rate limiting starts.",
     ),
     (
         "default_limit_reached",
         "A client was refused because its subscriber line or MAC address has reached the default \
-         address limit. If the line serves a whole network, or the machine needs more addresses, \
-         set `key` in `[clients]` of its subnet; 0 means no limit. This event is logged once an \
-         hour for each line or MAC address.",
+         address limit. If the line serves a whole network, or the device needs more addresses, \
+         raise the limit in the subnet's `[clients]` section (0 means no limit). The `key` field \
+         names the setting to change. This event is logged once an hour for each line or MAC \
+         address.",
     ),
     (
         "member_found",
-        "An operator set the address of another member with `leasehold cluster address`, and it \
-         is reachable there. This member uses the address until the cluster records a new one.",
+        "Another member is reachable at the address that an operator set with `leasehold cluster \
+         address`. This member will use that address until the cluster records a new one.",
     ),
     (
         "member_moved",
-        "A member has started with a new address. The others now connect to it there.",
+        "A member has started with a new address. The other members now connect to that address.",
     ),
     (
         "peer_report_of_another",
-        "Dropped a status report that one member sent on behalf of another. A healthy member \
-         never does this: check what is running on `member`.",
+        "Dropped a status report that one member sent on behalf of another. A healthy member never \
+         does this: check what is running on the sender (the `member` field).",
     ),
     ("join_refused", "A join request was refused; see `reason`. Nothing was changed."),
     (
         "leadership_handed_over",
-        "Leadership transferred to another member. This member is stopping, is drained, or cannot \
-         serve.",
+        "Leadership transferred to another member. This happens when the leader is stopping, is \
+         drained, or cannot serve clients.",
     ),
     (
         "clock_skewed",
-        "The clock of another member differs from this member's by more than 5 seconds. Leases \
+        "Another member's clock differs from this member's clock by more than 5 seconds. Leases \
          are not affected, but timestamps in logs and the console are. Check time synchronization \
-         on both.",
+         on both machines.",
     ),
     (
         "partner_down_automatic",
-        "Declared partner-down automatically, because the other server was unreachable for \
-         `auto_partner_down`. Make sure that it is not running.",
+        "Declared partner-down automatically, because the other server was unreachable for the \
+         time set in `auto_partner_down`. Make sure that the other server is not running.",
     ),
     (
         "version_raised",
@@ -313,27 +336,32 @@ pub const EVENTS: &[(&str, &str)] = &[
          no longer be rolled back to the previous release. This is expected once, at the end of a \
          rolling upgrade.",
     ),
-    ("clock_skew_ended", "The clock skew to another member is back within limits."),
+    (
+        "clock_skew_ended",
+        "The clock skew between this member and another member is back within limits.",
+    ),
     (
         "peer_link_slow",
-        "Slow link: a large message from `member` arrived at `bits_per_second`. A cluster needs \
-         at least 1 Mbit/s. Check the link's bandwidth and packet loss.",
+        "Slow link: a large message from another member arrived too slowly. The `bits_per_second` \
+         field shows the measured rate; a cluster needs at least 1 Mbit/s. Check the link's \
+         bandwidth and packet loss.",
     ),
     (
         "peer_far_away",
-        "High latency: the round-trip time to `member` is `millis`. A cluster supports at most \
-         200 ms. If the member is nearby, its link or CPU is overloaded.",
+        "High latency: the round-trip time to another member is too long. The `millis` field shows \
+         the measured time; a cluster supports at most 200 ms. If that member is nearby, its link \
+         or CPU is overloaded.",
     ),
     (
         "peer_refused",
-        "Refused a connection to the peer port; see `reason`. This is expected while a member of \
-         another cluster, or from before a restore, is running. Otherwise an address is \
-         misconfigured.",
+        "Refused a connection to the peer port; see `reason`. This is expected if the caller \
+         belongs to another cluster, or belonged to this cluster before it was restored from a \
+         backup. Otherwise an address is misconfigured.",
     ),
     (
         "peer_connection_failed",
-        "A TLS handshake on the peer port failed. The other side has a wrong certificate, or does \
-         not use TLS.",
+        "A TLS handshake on the peer port failed. The other side presented the wrong certificate \
+         or is not using TLS.",
     ),
     (
         "peer_accept_failed",
@@ -342,7 +370,8 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "peer_entries_malformed",
-        "Cannot decode log entries from another member. Compare the versions of both members.",
+        "Cannot decode log entries from another member. Check that both members run compatible \
+         releases.",
     ),
     ("peer_entries_failed", "A replication stream failed; the leader will open a new one."),
     (
@@ -352,35 +381,43 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "proposal_refused",
-        "Dropped a command from another member that is not permitted or cannot be decoded; see \
-         `reason`. A healthy member never sends one: check what is running on `member`.",
+        "Dropped a command from another member, because the command is not permitted or cannot be \
+         decoded; see `reason`. A healthy member never sends such a command: check what is running \
+         on the sender (the `member` field).",
     ),
     ("snapshot_refused", "Cannot install a snapshot; see `reason`. The leader will send it again."),
     (
         "partner_down_asserted",
-        "An operator declared partner-down on this member. It restarts and begins a new epoch as \
-         the only voter.",
+        "An operator declared partner-down on this member. The member will restart as the \
+         cluster's only voter.",
     ),
     (
         "address_in_use",
-        "The ping check found an address in use by a host without a lease. If `quarantined` is \
-         true, the address is withheld from clients for a while. Find the host that is using it.",
+        "The ping check found an address in use by a host without a lease. If the `quarantined` \
+         field is true, the address is temporarily withheld from clients. Find the host that is \
+         using it.",
     ),
     (
         "ping_check_impossible",
         "Cannot open an ICMP socket, so addresses are offered without `ping_check`. Grant \
-         CAP_NET_RAW, or add the service's group to net.ipv4.ping_group_range, and restart it.",
+         CAP_NET_RAW, or add the service's group to net.ipv4.ping_group_range, and restart the \
+         service.",
     ),
-    ("interface_serving", "Serving clients on this interface, from the subnet of its addresses."),
+    (
+        "interface_serving",
+        "Serving clients on this interface. The interface's addresses determine which subnet is \
+         used.",
+    ),
     (
         "interface_not_serving",
-        "Not serving clients on this interface; see `reason`. The reason is absent, down, \
-         no_carrier, not_ethernet, no_address, or an error from the system. Service resumes \
+        "Not serving clients on this interface; see `reason`. The reason is `absent`, `down`, \
+         `no_carrier`, `not_ethernet`, `no_address`, or an operating system error. Service resumes \
          automatically when the cause is fixed.",
     ),
     (
         "interface_addresses_changed",
-        "The addresses of this interface have changed, which may change the subnet of its clients.",
+        "This interface's addresses have changed, so its clients may now be served from a \
+         different subnet.",
     ),
     (
         "interfaces_unknown",
@@ -388,59 +425,61 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "ledger_pointer_repaired",
-        "The file `ledger-current` in the data directory was missing or damaged. The member \
-         opened the only lease database there, and rewrote the file. Check the disk.",
+        "The file `ledger-current` in the data directory was missing or damaged. The member opened \
+         the only lease database in that directory and recreated the file. Check the disk.",
     ),
     (
         "listen_address_absent",
-        "A configured listen address is not assigned to any interface. Clients get no reply on it \
-         until it is. If the address is wrong, correct the configuration file.",
+        "A configured listen address is not assigned to any interface. Requests sent to that \
+         address will not be answered until it is assigned. If the address is wrong, correct the \
+         configuration file.",
     ),
     (
         "dns_conflict",
         "DNS name conflict: the name belongs to another client, or was not added by this cluster. \
-         It is left unchanged (RFC 4703), and the client keeps its address. The update is retried \
-         after dns.conflict_retry.",
+         The DNS record is left unchanged (RFC 4703), and the client keeps its address. The update \
+         is retried after the `dns.conflict_retry` interval.",
     ),
     (
         "dns_refused",
-        "A DNS update was refused, or no zone is configured for it; see `reason`. The usual \
-         causes are a wrong key and a zone that does not allow updates. It is retried with a \
-         backoff of up to an hour.",
+        "A DNS update was refused, or no zone is configured for the name; see `reason`. The usual \
+         cause is an incorrect TSIG key or a zone that does not allow updates. The update is \
+         retried with a backoff of up to an hour.",
     ),
     (
         "dns_server_silent",
-        "A DNS server is not responding. The other servers of its zones are tried first, and it \
-         is retried once a minute.",
+        "A DNS server is not responding. Updates go to the other DNS servers for the same zones \
+         first, and the unresponsive server is retried once a minute.",
     ),
     ("dns_server_answers_again", "A DNS server is responding again."),
     (
         "dns_server_unreachable",
-        "No DNS server of the zone is responding. Updates are queued and retried at least once a \
-         minute.",
+        "None of the zone's DNS servers is responding. Updates are queued and retried at least \
+         once a minute.",
     ),
     (
         "dns_server_reachable",
-        "A DNS server of the zone is responding again, and the queued updates are being sent.",
+        "One of the zone's DNS servers is responding again, and the queued updates are being sent.",
     ),
     (
         "leasequery_thread_panicked",
         "Internal error in the TCP leasequery service; other services are not affected. Please \
-         report it with this line.",
+         report this bug and include this log line.",
     ),
     (
         "leasequery_accept_panicked",
         "Internal error in the TCP leasequery service; other services are not affected. Please \
-         report it with this line.",
+         report this bug and include this log line.",
     ),
     (
         "leasequery_connection_panicked",
         "Internal error in a leasequery connection, which was closed; other connections are not \
-         affected. Please report it with this line.",
+         affected. Please report this bug and include this log line.",
     ),
     (
         "leasequery_priority_failed",
-        "Cannot lower the priority of the leasequery thread, so a bulk query may delay DHCP.",
+        "Cannot lower the priority of the leasequery thread, so a bulk query may delay DHCP \
+         replies.",
     ),
     (
         "leasequery_accept_failed",
@@ -456,16 +495,19 @@ pub const EVENTS: &[(&str, &str)] = &[
         "Drain started: the member's clients, free addresses and leadership are moving to the \
          other servers.",
     ),
-    ("drain_ended", "Drain ended: the member gets its share of clients and free addresses again."),
+    (
+        "drain_ended",
+        "Drain ended: the member is taking back its share of the clients and free addresses.",
+    ),
     (
         "drain_given_up",
-        "The leader canceled the drain of this member, because no other server is available. \
-         Drain it again when another server is back.",
+        "The leader canceled the drain of this member, because no other server is available. Drain \
+         this member again when another server is back.",
     ),
     (
         "promotion_failed",
         "A member has caught up, but could not be promoted to voter. The leader retries. If this \
-         repeats, check the connectivity between the members in `cluster status`.",
+         repeats, check the connectivity between the members with `cluster status`.",
     ),
     (
         "voters_not_reduced",
@@ -475,42 +517,42 @@ pub const EVENTS: &[(&str, &str)] = &[
     ("voter_added", "A member was promoted to voter, after catching up or at the end of a drain."),
     (
         "drained_member_vote_removed",
-        "A drained member was demoted to non-voter, so that the others keep a quorum when it \
-         stops. It continues to replicate, and votes again when it is undrained.",
+        "A drained member was demoted to non-voter, so that the other members keep a quorum when \
+         it stops. It continues to replicate, and votes again when it is undrained.",
     ),
     (
         "quorum_stands_still",
-        "Replication stalled: the leader is reachable, but nothing was committed for two seconds, \
-         or commits are too slow for clients. A disk is hung or slow, most likely the leader's. \
-         This member continues to serve clients without a quorum. See \
+        "Replication stalled: the leader is reachable, but nothing has been committed for two \
+         seconds, or commits are too slow for clients. A disk is hung or slow, most likely the \
+         leader's. This member continues to serve clients without a quorum. See \
          leasehold_disk_oldest_write_seconds.",
     ),
     (
         "return_timed_out",
-        "This member timed out while returning to the quorum. It stays in its current mode and \
-         retries later.",
+        "This member timed out while trying to rejoin the quorum. It will stay in its current mode \
+         and retry later.",
     ),
     (
         "member_replaced",
-        "This member has been replaced, for the reason given, and no longer answers DHCP clients. \
-         Run `cluster rejoin` to add it again.",
+        "This member has been replaced and no longer answers DHCP clients; see `reason`. Run \
+         `cluster rejoin` to add it to the cluster again.",
     ),
     (
         "raft_left",
-        "This member has stopped voting and leading, because it cannot resume service without an \
-         operator. See `mode_changed` for the reason.",
+        "This member has stopped participating in Raft, because it cannot resume service without \
+         operator action. See the `mode_changed` event for the reason.",
     ),
     (
         "state_differs",
         "Another member's database differs from this member's at the same log index. The cause is \
-         a faulty disk, faulty memory or a bug. A member that differs from all others stops \
-         serving: recover it with `cluster rejoin`.",
+         a faulty disk, faulty memory or a bug. A member whose database differs from all the \
+         others stops serving clients; recover it with `cluster rejoin`.",
     ),
     (
         "disk_failed",
         "A disk write or sync failed. The member serves no clients until it restarts. Check the \
-         disk and its free space. It restarts automatically if it ran out of file descriptors, if \
-         a file is damaged, or when a full disk has free space again.",
+         disk and its free space. The member restarts automatically if it ran out of file \
+         descriptors, if a file is damaged, or once a full disk has free space again.",
     ),
     (
         DISK_HAS_ROOM,
@@ -518,88 +560,103 @@ pub const EVENTS: &[(&str, &str)] = &[
     ),
     (
         "paused_or_clock_stepped",
-        "The process was paused for `seconds`, or the clock was set forward by that much. The \
-         member treats this as a restart.",
+        "The process was paused, or the clock jumped forward. The `seconds` field shows the length \
+         of the gap. The member treats this as a restart.",
     ),
     (
         "serving_without_partner",
-        "Serving alone: this server has not reached its partner since it started or was paused, \
-         and sees no sign of it. It serves in isolated mode, and pings addresses before offering \
-         them. Restore the partner.",
+        "This server is serving clients without its partner. It has not reached the partner since \
+         starting or resuming from a pause, and has no evidence that the partner is running. It \
+         runs in isolated mode and pings addresses before offering them. Start or reconnect the \
+         partner.",
     ),
     (
         "partner_may_serve",
-        "The partner may be serving alone; `sign` is the evidence. If the evidence came from the \
-         partner itself, this server stops serving when it reaches its time limit without a \
-         quorum. Evidence from clients only restricts new leases. Run `leasehold status` for the \
-         next step.",
+        "The partner may be serving clients independently of this server; the `sign` field shows \
+         the evidence. If the evidence came from the partner itself, this server will stop serving \
+         clients when its time limit for running without a quorum expires. If the evidence came \
+         from client messages, only new leases are restricted. Run `leasehold status` for the next \
+         step.",
     ),
     (
         "store_damaged",
-        "Found a damaged database or file at startup. It was moved to the directory `set_aside`, \
-         and the member is rebuilding it. Check the disk, and delete that directory when you no \
-         longer need it.",
+        "Found a damaged database or file at startup. It was moved to the directory named in the \
+         `set_aside` field, and the member is rebuilding it. Check the disk, and delete that \
+         directory when you no longer need it.",
     ),
     (
         "history_not_copied",
-        "Part of the lease history is missing, and could not be copied for a minute. The member \
-         keeps retrying. Check that another server is running and reachable.",
+        "Part of the lease history is missing, and attempts to copy it from another server have \
+         been failing for a minute. The member keeps retrying. Check that another server is \
+         running and reachable.",
     ),
     (
         "history_damaged",
-        "The lease history is damaged. Its files were moved to the directory `set_aside`. The \
-         member continues to serve, and rebuilds the history from another server and from the \
-         intact parts of these files. Check the disk, and delete that directory after a day.",
+        "The lease history is damaged. Its files were moved to the directory named in the \
+         `set_aside` field. The member continues to serve, and rebuilds the history from another \
+         server and from the intact parts of these files. Check the disk, and delete that \
+         directory after a day.",
     ),
     (
         "history_end_lost",
-        "The lease history lost its most recent writes, although they were synced; see `writes`. \
-         The member replays them from its log. Under heavy load, events of the last minute may be \
-         missing. Check the disk.",
+        "The lease history lost its most recent writes, although they had been synced to disk; the \
+         `writes` field shows how many. The member replays them from its Raft log. Under heavy \
+         load, events from the last minute may be missing. Check the disk.",
     ),
     (
         "store_damage_kept",
-        "The lease database of this single server is damaged, and there is no other copy. The \
-         server starts if it can still read its leases. Take a backup immediately, and restore it.",
+        "The lease database is damaged, and there is no other server to copy it from. The server \
+         will start if it can still read its leases. Take a backup immediately, and then restore \
+         from that backup.",
     ),
     (
         "rebuild_waits",
-        "The member has replaced damaged files, and serves no clients until the listed members \
-         respond. Start them. If they are permanently lost, run `cluster rejoin`, or `cluster \
-         partner-down` if there is no quorum.",
+        "The member has replaced damaged files, and will not serve clients until the listed \
+         members respond. Start those members. If they are permanently lost, run `cluster rejoin`, \
+         or `cluster partner-down` if there is no quorum.",
     ),
     (
         "journal_lost",
         "The damaged log may have held leases that this server granted without a quorum, and that \
-         exist on no other disk. Their clients get no reply to a renewal, and then request a new \
-         address.",
+         exist on no other disk. The affected clients will get no reply when they renew, and will \
+         then request a new address.",
     ),
     (
         "addresses_kept_back",
-        "Allocation is suspended until the lost leases have expired. For the given number of \
-         seconds, this server assigns no addresses to new clients, and no server reuses an \
-         address.",
+        "Address allocation is suspended until any leases missing from the damaged log have \
+         expired. The `seconds` field shows how long this will take. Until then, this server will \
+         not assign addresses to new clients, and no server will reuse an address.",
     ),
     (
         "leases_lost",
-        "The log was damaged, and no other member could complete it. Leases and changes after \
-         `complete_until` (a Unix timestamp) may be lost. New clients are not served until the \
-         longest lease time has passed.",
+        "The Raft log was damaged, and no other member could supply the missing entries. Leases \
+         granted and changes made after the time in the `complete_until` field (a Unix timestamp) \
+         may be missing. New clients will not be served until the longest lease time has passed.",
     ),
     (
         "majority_damaged",
         "A majority of the members had damaged logs, so the most recent leases and changes may be \
-         lost. Known leases are renewed. New clients are not served until the longest lease time \
-         has passed, or you run `cluster resume`.",
+         missing. Known leases are still renewed. New clients will not be served until the longest \
+         lease time has passed, or until you run `cluster resume`.",
     ),
-    ("store_repaired", "The member has rebuilt its damaged files, and no addresses are held."),
-    ("new_epoch_prepared", "Starting a new epoch after `cluster partner-down`."),
+    (
+        "store_repaired",
+        "The member has rebuilt its damaged files, and no addresses remain in hold-down because of \
+         the damage.",
+    ),
+    (
+        "new_epoch_prepared",
+        "Preparing to run as the cluster's only server after `cluster partner-down`.",
+    ),
     (
         "partner_down_not_applied",
-        "Cannot start the new epoch; see `reason`. The member retries, and serves no clients \
-         until it succeeds.",
+        "Cannot complete the partner-down transition; see `reason`. The member keeps retrying, and \
+         will not serve clients until it succeeds.",
     ),
-    ("new_epoch_started", "The new epoch has started: this member is now the only server."),
+    (
+        "new_epoch_started",
+        "The partner-down transition is complete: this member is now the only server.",
+    ),
     (
         "leases_handed_over",
         "This member has transferred all its leases to the cluster. Its old data is no longer \
@@ -609,38 +666,45 @@ pub const EVENTS: &[(&str, &str)] = &[
     (
         "secret_unreadable",
         "A secret in the configuration cannot be decrypted and is ignored. The cluster was \
-         restored from a backup without its keys: apply network.toml again.",
+         restored from a backup that did not include the cluster's keys. Apply network.toml again.",
     ),
     (
         "former_member_replaced",
-        "A member from before the restore has come back, and has stopped serving. Run `cluster \
-         rejoin` on it.",
+        "A member from before the cluster was restored is reachable again and has stopped serving \
+         clients. Run `cluster rejoin` on that member.",
     ),
     (
         "former_member_runs",
-        "A member from before the restore is still running, and refuses to be replaced for the \
-         reason given. Stop it: it may assign duplicate addresses.",
+        "A member from before the cluster was restored is still running and has refused to stop \
+         serving clients; see `reason`. Shut that member down, because it may assign duplicate \
+         addresses.",
     ),
     (
         "second_cluster_runs",
-        "Split cluster: `member` (0 if unknown) is running separately after a restore, a \
-         partner-down or a second `cluster init`, and neither side has stopped. Shut one side \
-         down: both may assign the same addresses.",
+        "Split cluster: another member is running as a separate cluster after a restore, a \
+         partner-down or a second `cluster init`, and neither side has stopped. The `member` field \
+         is that member's ID, or 0 if the ID is unknown. Shut one side down: both may assign the \
+         same addresses.",
     ),
     (
         "peer_addresses_not_stored",
-        "The addresses of the other members could not be saved. After a restart, this member needs DNS to find them.",
+        "The addresses of the other members could not be saved. After a restart, this member will \
+         depend on DNS to find them.",
     ),
     (
         "predecessor_removed",
-        "A reinstalled machine has joined with the name and address of an unreachable `member`, which was removed. Its free addresses are held for `mclt`.",
+        "A reinstalled machine has joined with the name and address of an unreachable member, so \
+         the old member was removed. The old member's free addresses are held for the MCLT.",
     ),
     (
         "drain_suspended",
-        "Drain suspended, because the last active server is stopping. The drained `member` serves \
-         clients until that server is back.",
+        "Drain suspended, because the last active server is stopping. The drained member will \
+         serve clients until the stopped server is running again.",
     ),
-    ("drain_resumed", "This server is back, so the suspended drain of `member` has resumed."),
+    (
+        "drain_resumed",
+        "This server is running again, so the other member's suspended drain has resumed.",
+    ),
     (
         "peer_report_malformed",
         "Cannot decode a message from another member. Check that the members run the same or \

@@ -41,7 +41,7 @@ pub(crate) fn judge(cluster: &Cluster, evidence: &Evidence) -> Redundancy {
     let first = members.iter().find_map(|member| Some((&member.name, member.obstacles.first()?)));
     let servers = cluster.members.iter().filter(|it| it.role == MemberRole::Server).count();
     let headline = match first {
-        _ if servers == 0 => "Not redundant: there is no server".to_owned(),
+        _ if servers == 0 => "Not redundant: the cluster has no servers".to_owned(),
         _ if servers == 1 => "Not redundant: there is only one server".to_owned(),
         Some((name, obstacle)) => {
             format!("Not redundant: {name} cannot be stopped safely. {}", obstacle.title)
@@ -162,7 +162,7 @@ impl<'e> Stop<'e> {
             _ if !staying.is_empty() && staying.iter().all(has_majority) => Ok(None),
             [other] if voters().count() == 2 => Ok((other.role == MemberRole::Server).then(|| {
                 format!(
-                    "While the member is stopped, {} grants leases of at most `cluster.mclt`.",
+                    "While the member is stopped, {} will limit lease times to `cluster.mclt`.",
                     other.name
                 )
             })),
@@ -191,7 +191,10 @@ impl<'e> Stop<'e> {
             obstacle(
                 ObstacleKind::Family,
                 format!("No other server serves {protocol}"),
-                format!("Add `[{section}]` to member.toml of another server, and restart it."),
+                format!(
+                    "Add a `[{section}]` section to member.toml on another server, and restart \
+                     that server."
+                ),
             )
         })
     }
@@ -229,7 +232,8 @@ impl<'e> Stop<'e> {
             let mut heirs = self.heirs_of(pool.first.is_none()).peekable();
             free(self.member.id) >= 2 && heirs.peek().is_some() && heirs.all(|id| free(id) == 0)
         })?;
-        let pool = pool.first.map_or("an IPv6 pool".to_owned(), |it| format!("the pool at {it}"));
+        let pool =
+            pool.first.map_or("an IPv6 pool".to_owned(), |it| format!("the pool starting at {it}"));
         Some(obstacle(
             ObstacleKind::Addresses,
             format!("No other server has free addresses in {pool} yet"),

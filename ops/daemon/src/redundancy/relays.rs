@@ -108,12 +108,17 @@ impl Relay {
     pub(crate) fn advice(&self, cluster: &Cluster) -> String {
         let lost = self.names(Reach::RepliesLost, cluster).join(" and ");
         let step = match (lost.is_empty(), self.path.is_direct) {
-            (false, _) => format!("Check the route and the firewall for replies from {lost}"),
-            (true, true) => "Attach another server to the link, and add it to `interfaces`".into(),
-            (true, false) => "Configure the addresses of all servers at the relay agent".into(),
+            (false, _) => {
+                format!("Check that routes and firewalls allow replies from {lost} to get through")
+            }
+            (true, true) => "Attach another server to the link, and list its interface in the \
+                             `interfaces` setting"
+                .into(),
+            (true, false) => "Configure the relay agent to forward to all servers".into(),
         };
         format!(
-            "{step}. If one server is intended, add {} to `cluster.single_server_relays`.",
+            "{step}. If using a single server is intentional, add {} to \
+             `cluster.single_server_relays`.",
             self.path.address
         )
     }

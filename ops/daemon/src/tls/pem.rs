@@ -198,7 +198,8 @@ fn read_key(key: &'static str, path: &Path) -> Result<String, ServeError> {
     let text = read(key, path)?;
     if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
         let reason = format!(
-            "the key is protected by a passphrase; remove it with `openssl pkey -in {} -out FILE`",
+            "the key is protected by a passphrase; remove the passphrase with `openssl pkey -in {} \
+             -out FILE`",
             path.display()
         );
         return Err(unusable(key, path, reason));

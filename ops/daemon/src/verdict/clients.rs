@@ -56,7 +56,7 @@ fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceP
     let lacks =
         |id| evidence.findings.get(&id).is_some_and(|it| it.missing_sections.contains(section));
     let (severity, detail) = match evidence.allocating().all(|server| lacks(server.id)) {
-        true => (Critical, "No server answers the clients of these subnets."),
+        true => (Critical, "No server is answering clients in these subnets."),
         false => (
             Warning,
             "Clients that this server would normally answer must wait until another server takes \
@@ -65,7 +65,9 @@ fn missing_family(name: &str, section: &String, evidence: &Evidence) -> ServiceP
     };
     let family = if section == "dhcp" { "IPv4" } else { "IPv6" };
     let title = format!("{name} does not serve the {family} subnets");
-    let advice = format!("Add `[{section}]` to its member.toml, and restart the service.");
+    let advice = format!(
+        "Add a `[{section}]` section to that server's member.toml, and restart the service."
+    );
     let found = problem(ProblemKind::MissingFamily, severity, title, detail, advice);
     if section == "dhcp" { found } else { of_ipv6(found) }
 }
@@ -83,10 +85,10 @@ fn wait(wait: &Wait, lacks_addresses: bool) -> Option<ServiceProblem> {
             "IPv6 leases may be missing after a restore, a partner-down or log damage",
         ),
         WaitKind::LostServer => {
-            (ProblemKind::Wait, Warning, "Addresses are held after the loss of a server")
+            (ProblemKind::Wait, Warning, "Addresses are held after a server failure")
         }
         WaitKind::LostJournal => {
-            (ProblemKind::Wait, Warning, "Addresses are held because leases were lost")
+            (ProblemKind::Wait, Warning, "Addresses are held because lease records were lost")
         }
         // The problem of the member names the others.
         _ => return None,
@@ -112,11 +114,12 @@ fn pool(pool: &PoolTrend, evidence: &Evidence) -> Option<ServiceProblem> {
         vpn: pool.vpn.clone(),
         ..found
     };
-    let advice = "Enlarge the pool, or shorten the lease time if many of its clients have left. `leasehold \
-         wait list` shows addresses that are held.";
+    let advice = "Enlarge the pool, or shorten the lease time if many of its clients have left the \
+                  network. `leasehold wait list` shows the addresses that are in hold-down.";
     if *free == 0 {
         let title = format!("{name} has no free addresses in {range}");
-        let detail = "New clients get no address from this pool. Existing leases are not affected.";
+        let detail = "New clients cannot get an address from this pool. Existing leases are not \
+                      affected.";
         return Some(place(problem(ProblemKind::PoolFull, Critical, title, detail, advice)));
     }
     let deadline = pool.full_at.filter(|at| *at < evidence.now + SOON_SECONDS);
@@ -144,10 +147,12 @@ fn pool6(usage: &PoolUsage6) -> Option<ServiceProblem> {
     };
     let mut detail = format!("Available to new clients: {free} of {size}.");
     if *waiting > 0 {
-        detail +=
-            &format!(" {waiting} are blocked until leases of a different prefix length expire.");
+        detail += &format!(
+            " {waiting} prefixes are blocked until leases of a different prefix length expire."
+        );
     }
-    let advice = "Add a pool, or shorten the valid lifetime or `hold` if many clients have left.";
+    let advice = "Add a pool. If many clients have left the network, you can instead shorten the \
+                  valid lifetime or the `hold` time.";
     let found = problem(kind, severity, title, detail, advice);
     Some(ServiceProblem {
         subnet: subnet.map(ToString::to_string),
@@ -180,8 +185,10 @@ fn unserved<'e>(
         };
         let UnservedClient { name, place, .. } = newest;
         let title = format!("{clients} no {lease} (`{reason}`)");
-        let detail =
-            format!("The most recent was {name} {place}: see `leasehold why --{flag} {name}`.");
+        let detail = format!(
+            "The most recently affected client was {name} {place}; see `leasehold why --{flag} \
+             {name}`."
+        );
         let found = problem(kind, Critical, title, detail, server_rules::advice(reason));
         ServiceProblem { reason: Some(reason.to_owned()), ..found }
     })
@@ -207,7 +214,7 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
         problem(
             ProblemKind::Link,
             Warning,
-            format!("{name} does not have the address {address}"),
+            format!("The address {address} is not assigned to any interface on {name}"),
             "Relay agents and renewing clients get no reply from that address.",
             format!(
                 "Assign this address to an interface, or correct `{key}` and restart the service."
@@ -222,7 +229,9 @@ fn sockets(name: &str, findings: &Findings) -> Vec<ServiceProblem> {
             "The messages arrived faster than the server could read them.",
             match findings.is_buffer_small {
                 true => server_rules::advice("socket_full"),
-                false => "Clients retransmit. If this happens often, the machine needs more CPU.",
+                false => {
+                    "Clients will retransmit. If this happens often, the machine needs more CPU."
+                }
             },
         )
     });

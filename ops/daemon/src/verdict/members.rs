@@ -11,22 +11,22 @@ use replication_member::Sign;
 /// Clocks that differ by more are a problem, in seconds.
 const SKEW_SECONDS_MAX: f64 = 5.0;
 
-const PARTNER_DOWN: &str = "Start or reconnect another member. If all others are powered off, run `leasehold cluster \
-     partner-down`.";
-const REJOIN: &str = "Run `leasehold cluster rejoin` on its machine.";
+const PARTNER_DOWN: &str = "Start or reconnect another member. If all other members are powered \
+                            off, run `leasehold cluster partner-down`.";
+const REJOIN: &str = "Run `leasehold cluster rejoin` on the affected member.";
 
 /// For each reason of silence: what it says about the server, and what to do.
 const SILENT: [(&str, &str, &str); 8] = [
     ("starting", "has not reached the other members since it started", PARTNER_DOWN),
-    ("no_quorum", "has lost the quorum, and cannot grant leases on its own", PARTNER_DOWN),
+    ("no_quorum", "has lost quorum and cannot grant leases on its own", PARTNER_DOWN),
     (
         "returning",
         "is replicating the leases that it granted without a quorum",
-        "No action is needed. The member resumes service automatically.",
+        "No action is needed. The member will resume service automatically.",
     ),
     (
         "not_a_voter",
-        "is new or drained, so it cannot serve without the other members",
+        "is new or drained, so it cannot serve clients without the other members",
         "Start the other members. A new member then starts serving automatically. For a drained \
          member, run `leasehold cluster undrain`.",
     ),
@@ -34,12 +34,16 @@ const SILENT: [(&str, &str, &str); 8] = [
     (
         "disk_failed",
         "is not serving because of a disk error or a damaged file",
-        "See the `disk_failed` event in its log. It repairs a damaged file automatically within a \
-         minute, and resumes when a full disk has free space. Otherwise, repair the disk and \
-         restart the service.",
+        "See the `disk_failed` event in the member's log. The member repairs a damaged file \
+         automatically within a minute, and resumes service as soon as space is freed on a full \
+         disk. Otherwise, repair the disk and restart the service.",
     ),
     ("replaced", "was replaced: the cluster has continued without it", REJOIN),
-    ("state_differs", "is not serving because its database differs from all others", REJOIN),
+    (
+        "state_differs",
+        "is not serving because its database differs from those of all other members",
+        REJOIN,
+    ),
 ];
 
 pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
@@ -49,9 +53,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             ProblemKind::NoCluster,
             Critical,
             "This member is waiting to bootstrap".to_owned(),
-            format!("The member serves no clients: {reason}."),
-            "Fix the reported problem. All members of `[bootstrap]` must run with the same list \
-             and secret. The bootstrap then continues automatically.",
+            format!("The member is not serving clients: {reason}."),
+            "Fix the reported problem. All members listed in `[bootstrap]` must be running with \
+             the same member list and secret. The bootstrap will then continue automatically.",
         )];
     }
     if cluster.cluster.is_none() {
@@ -59,7 +63,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             ProblemKind::NoCluster,
             Critical,
             "This member does not belong to a cluster yet".to_owned(),
-            "The member serves no clients.",
+            "The member is not serving clients.",
             "Create a cluster with `leasehold cluster init`. To join an existing cluster, run \
              `leasehold cluster token` on one of its members, and `leasehold cluster join` here.",
         )];
@@ -69,9 +73,9 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
     if cluster.members.is_empty() || waits_for_voters {
         let advice = match cluster.rebuilding {
             true => {
-                "Start the members listed in the `rebuild_waits` event. If the others have a \
-                 quorum without them, run `leasehold cluster rejoin` here. If all others are \
-                 powered off, run `leasehold cluster partner-down`."
+                "Start the members listed in the `rebuild_waits` event. If the rest of the cluster \
+                 has a quorum without those members, run `leasehold cluster rejoin` here. If all \
+                 other members are powered off, run `leasehold cluster partner-down`."
             }
             false => {
                 "Make sure that all other members are running and reachable. Run `leasehold status` \
@@ -82,7 +86,7 @@ pub(super) fn problems(evidence: &Evidence) -> Vec<ServiceProblem> {
             ProblemKind::Silent,
             Critical,
             "This member is waiting for a copy of the database".to_owned(),
-            "The member serves no clients, and does not know the state of the other members.",
+            "The member is not serving clients, and does not know the state of the other members.",
             advice,
         )];
     }
@@ -102,14 +106,14 @@ fn second_cluster(evidence: &Evidence) -> Option<ServiceProblem> {
         ProblemKind::SecondCluster,
         Critical,
         match other {
-            0 => "Members of another cluster keep connecting to this one".to_owned(),
+            0 => "Members of another cluster keep connecting to this cluster".to_owned(),
             _ => format!("Member {other} is running as a separate copy of this cluster"),
         },
         "A restore, a partner-down or a second `cluster init` has split the cluster, and neither \
          side has stopped. Both may assign the same addresses.",
-        "Shut down the side that should not serve, such as the member of a restore drill. To keep \
-         a restored member that is still waiting, run `leasehold cluster resume` on it, which \
-         stops the old members.",
+        "Shut down the side that should not be serving clients, such as a member created to test a \
+         restore. If you want to keep a restored member that is still in hold-down, run `leasehold \
+         cluster resume` on it; this stops the old members from serving clients.",
     ))
 }
 
@@ -132,9 +136,9 @@ fn with_absent_address(
     let absent = evidence.findings.get(&member.id).map_or(&[][..], |it| &it.absent);
     let Some(address) = peer.filter(|address| absent.contains(address)) else { return found };
     let advice = format!(
-        "The member's machine does not have the address {address}. If its address has changed, \
-         correct `peer.listen`, `peer.advertise`, `dhcp.listen` and `dhcp.server_id` in \
-         member.toml, and restart the service."
+        "The address {address} is not assigned to any interface on the member's machine. If the \
+         machine's address has changed, correct `peer.listen`, `peer.advertise`, `dhcp.listen` and \
+         `dhcp.server_id` in member.toml, and restart the service."
     );
     ServiceProblem { advice, ..found }
 }
@@ -143,8 +147,8 @@ fn isolated(member: &Member, evidence: &Evidence) -> ServiceProblem {
     let cluster = &evidence.cluster;
     let advice = match cluster.members.iter().all(|other| other.contact) {
         true => {
-            "Check the load and the disks of the members. The server returns to normal service \
-             automatically."
+            "Check the members for high load and slow disks. The server will return to normal \
+             service automatically."
         }
         false => PARTNER_DOWN,
     };
@@ -176,18 +180,20 @@ fn silent(member: &Member, evidence: &Evidence) -> ServiceProblem {
 /// Adds why a server of a pair does not go on alone.
 fn with_sign(mut found: ServiceProblem, member: &Member, evidence: &Evidence) -> ServiceProblem {
     if let Some(sign) = evidence.findings.get(&member.id).and_then(|it| it.sign.as_ref()) {
-        found.detail +=
-            &format!(" There is evidence that its partner is serving without it (`{sign}`).");
+        found.detail += &format!(
+            " There is evidence that this server's partner is serving clients independently \
+             (`{sign}`)."
+        );
         if [Sign::OtherServerChosen, Sign::UnknownLease].iter().any(|it| it.as_str() == sign) {
-            found.detail += " The evidence came from a client, so leases are still renewed. Evidence from \
-                 three subscriber lines suspends new allocations until the partner is reachable \
-                 or this server restarts.";
+            found.detail += " The evidence came from a client, so leases are still renewed. If \
+                             such evidence arrives from three subscriber lines, this server will \
+                             stop assigning new addresses until the partner is reachable or this \
+                             server restarts.";
         }
-        found.advice =
-            "Repair the network to the partner, and run `leasehold cluster rejoin` here if the \
-             partner has continued alone. If the partner is powered off, run `leasehold cluster \
-             partner-down`."
-                .to_owned();
+        found.advice = "Restore connectivity to the partner. If the partner has taken over as the \
+                        only server, run `leasehold cluster rejoin` here. If the partner is \
+                        powered off, run `leasehold cluster partner-down`."
+            .to_owned();
     }
     found
 }
@@ -206,14 +212,14 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
         let since = member.heard_seconds_ago.map(|ago| format!(" for {}", display_duration(ago)));
         let detail = match member.role {
             MemberRole::Server => stand_ins(evidence),
-            _ => "The member serves no clients.".to_owned(),
+            _ => "The member is a witness, so it does not serve clients.".to_owned(),
         };
         return Some(problem(
             ProblemKind::NoContact,
             Warning,
             format!("{name} has been unreachable{}", since.unwrap_or_default()),
             detail + " If another member also fails, clients may lose service.",
-            "Start the member's machine or service. The member catches up automatically.",
+            "Start the member's machine or service. The member will catch up automatically.",
         ));
     }
     let (from, to) = if member.heard { (name, &me) } else { (&me, name) };
@@ -222,7 +228,8 @@ fn contact(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
             ProblemKind::OneWay,
             Notice,
             format!("{from} can connect to {to}, but not the reverse"),
-            "Clients are not affected, but the connection between them is less resilient.",
+            "Clients are not affected, but the connection between the two members is less \
+             resilient.",
             format!("Allow traffic from {to} to the peer port of {from} in firewalls and routes."),
         )
     })
@@ -256,7 +263,7 @@ fn drained(member: &Member, evidence: &Evidence) -> Option<ServiceProblem> {
     }
     member.drain.as_ref().filter(|drain| drain.done)?;
     let advice = match member.drained_until_restart {
-        true => "The server returns to service after its restart. To end the drain earlier",
+        true => "The server will return to service when it restarts. To end the drain earlier",
         false => "When the maintenance is done",
     };
     Some(problem(
@@ -284,13 +291,13 @@ fn certificate(certificate: &Certificate, evidence: &Evidence) -> Option<Service
         Some(file) => {
             format!("Install a new certificate in {file}, and run `systemctl reload leasehold`.")
         }
-        None => "The cluster renews the certificate automatically. If this persists, check the \
-             member's log."
+        None => "The cluster normally renews the certificate automatically. If this persists, \
+                 check the member's log."
             .to_owned(),
     };
     let (name, port) = (evidence.name_of(certificate.member), &certificate.port);
-    let title = format!("The certificate of {name} for its {port} port {state}");
-    let detail = "Clients of this port reject an expired certificate.";
+    let title = format!("The certificate for the {port} port on {name} {state}");
+    let detail = "Clients that connect to this port will reject an expired certificate.";
     Some(ServiceProblem {
         member: Some(certificate.member),
         deadline: (severity != Critical).then_some(end),

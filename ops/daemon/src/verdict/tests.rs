@@ -95,7 +95,7 @@ fn each_state_of_a_member_is_named() {
     let skewed = "notice: The clocks of m1 and m2 differ by 1m30s";
     check(usual(), [usual(), json!({ "clock_skew_seconds": -90 })], &[well, skewed]);
     let ended = json!([{ "member": 2, "port": "admin", "issuer": "", "end": NOW - 5 }]);
-    let title = "critical: The certificate of m2 for its admin port has expired";
+    let title = "critical: The certificate for the admin port on m2 has expired";
     check(json!({ "certificates": ended }), [usual(), usual()], &[well, title]);
 }
 

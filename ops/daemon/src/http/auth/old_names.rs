@@ -39,7 +39,7 @@ pub(super) fn tokens(text: &str) -> Option<Result<Vec<Token>, String>> {
             Ok(Token { plain_secret: Some(secret), ..token })
         }
         Entry::Old(OldToken { name, .. }) => Err(format!(
-            "token.secret: the secret of `{name}` has fewer than {SECRET_LEN_MIN} characters; \
+            "token.secret: the secret for `{name}` has fewer than {SECRET_LEN_MIN} characters; \
              generate one with `openssl rand -hex 32`"
         )),
     };

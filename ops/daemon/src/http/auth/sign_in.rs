@@ -38,21 +38,19 @@ pub(crate) fn routes() -> Vec<Route> {
             .public_route(show),
         Operation::post(
             SIGN_IN_PATH,
-            "Signs a browser in with a token, and sets a cookie for eight hours",
+            "Signs in to the console with a token, and sets a session cookie that is valid for \
+             eight hours",
         )
         .returns::<SignedInUser>()
         .route(Read, begin),
-        Operation::put(SIGN_IN_PATH, "Signs a browser in with a one-time link")
+        Operation::put(SIGN_IN_PATH, "Signs in to the console with a one-time link")
             .body::<OpenedLink>()
             .returns::<SignedInUser>()
             .refuses(&[401])
             .public_route(open_link),
-        Operation::delete(
-            SIGN_IN_PATH,
-            "Signs a browser out: ends the session and deletes the cookie",
-        )
-        .returns_nothing()
-        .public_route(end),
+        Operation::delete(SIGN_IN_PATH, "Signs out of the console and deletes the session cookie")
+            .returns_nothing()
+            .public_route(end),
         Operation::post(SIGN_IN_LINK_PATH, "Creates a one-time sign-in link")
             .returns::<SignInLink>()
             .route(Read, make_link),

@@ -43,12 +43,13 @@ impl Callers {
         let bad_request = |reason| ApiError::BadRequest { reason };
         tokens::check_name(&name).map_err(bad_request)?;
         if lifetime_seconds == Some(0) {
-            return Err(bad_request("the lifetime must be at least one second".to_owned()));
+            return Err(bad_request("the token lifetime must be at least one second".to_owned()));
         }
         if let Some(label) = &label {
             ops_config::labels::check(label).map_err(bad_request)?;
             if !matches!(role, Permission::Operate | Permission::Network) {
-                let reason = "a label limits only changes, of the roles operate and network";
+                let reason =
+                    "only tokens with the `operate` or `network` role can be restricted to a label";
                 return Err(bad_request(reason.to_owned()));
             }
         }
@@ -87,7 +88,9 @@ impl Callers {
                 // The token does not depend on the file.
                 let _ = blocking(move || files.create_file()).await;
                 let warning = (!namesakes.is_empty()).then(|| {
-                    format!("another token is named `{name}`; `token remove` removes both")
+                    format!(
+                        "another token is also named `{name}`; `token remove` would remove both"
+                    )
                 });
                 Ok(TokenSecret { secret, existed: false, scope: TokenScope::Cluster, warning })
             }
@@ -114,8 +117,8 @@ impl Callers {
         {
             let (min, max) = GIVEN_SECRET_LEN.into_inner();
             return refused(format!(
-                "a secret must have {min} to {max} printable characters without spaces; generate \
-                 one with `openssl rand -hex 32`"
+                "a secret must consist of {min} to {max} printable characters without spaces; \
+                 generate one with `openssl rand -hex 32`"
             ));
         }
         let hash = tokens::hash(secret);
@@ -123,7 +126,7 @@ impl Callers {
             let is_used = hash == self.files.in_force().local
                 || self.member.member.view().globals().tokens.knows(&hash);
             return match is_used {
-                true => refused("this secret was used before; generate a new one".to_owned()),
+                true => refused("this secret has been used before; generate a new one".to_owned()),
                 false => Ok(None),
             };
         };
@@ -131,8 +134,8 @@ impl Callers {
             == (&new.name, new.role, &new.label, new.lifetime_seconds.is_some());
         if !is_same || matches!(known.state, TokenState::Expired | TokenState::Removed) {
             return refused(format!(
-                "this secret belongs to the token `{}` ({}, {}), which differs from the request; \
-                 remove that token, or generate a new secret",
+                "this secret belongs to the token `{}` ({}, {}), which does not match the \
+                 requested token; remove that token, or generate a new secret",
                 known.name, known.role, known.state
             ));
         }
@@ -206,7 +209,8 @@ impl Callers {
                 Ok(file) => file,
                 Err(cause) => {
                     left.push(format!(
-                        "cannot read the tokens of {at}: {cause}; try again when it is reachable"
+                        "cannot read the token file on {at}: {cause}; try again when that member \
+                         is reachable"
                     ));
                     continue;
                 }
@@ -218,8 +222,9 @@ impl Callers {
                 if member.role == Role::Witness && token.role > Permission::Read {
                     let name = &token.name;
                     left.push(format!(
-                        "`{name}` of {at}: only read tokens are adopted from a witness; remove it \
-                         there, and create a new token on a server"
+                        "`{name}` on {at}: only tokens with the `read` role can be moved from a \
+                         witness into the cluster; remove the token from the witness, and create a \
+                         new one on a server"
                     ));
                 } else if found.get(&hash).is_none_or(|copy| token.role > copy.role.into()) {
                     found.insert(hash, token.adopted_from(member.id));
@@ -241,7 +246,9 @@ impl Callers {
         let answer = self.member.ask_one(member, &ServerQuestion::TokenFile).await?;
         match String::from_utf8(answer) {
             Ok(text) if !text.is_empty() => Tokens::parse(Path::new("tokens.toml"), &text),
-            _ => Err("that member's release does not support token adoption".to_owned()),
+            _ => Err("that member runs an older release that does not support `leasehold token \
+                      adopt`"
+                .to_owned()),
         }
     }
 
@@ -310,16 +317,18 @@ impl Callers {
 fn why_not_now(error: &ApiError) -> Option<String> {
     let reason = match error {
         ApiError::Propose(ProposeError::Witness) => {
-            return Some("it is a witness; create tokens on a server".to_owned());
+            return Some("this member is a witness; create tokens on a server".to_owned());
         }
         ApiError::Replication(ReplicationError::NotInitialized) => {
-            "it does not belong to a cluster yet".into()
+            "this member does not belong to a cluster yet".into()
         }
         ApiError::Propose(_) | ApiError::Replication(ReplicationError::NoQuorum { .. }) => {
-            "it has no quorum".into()
+            "this member has no quorum".into()
         }
         ApiError::NotInForce { waits_for, .. } => format!("the upgrade is waiting for {waits_for}"),
         _ => return None,
     };
-    Some(format!("{reason}. Run `leasehold token adopt` afterwards"))
+    Some(format!(
+        "{reason}. Run `leasehold token adopt` later to make the token valid on all members"
+    ))
 }

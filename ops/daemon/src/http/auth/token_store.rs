@@ -168,8 +168,8 @@ fn read_tokens(path: &Path) -> Result<Tokens, ServeError> {
 fn read_removed(path: &Path) -> Result<BTreeSet<SecretHash>, ServeError> {
     let damaged = |line: usize| ServeError::Tokens {
         reason: format!(
-            "{}:{line}: not the hash of a removed token; delete the line, restart, and check that \
-             `leasehold token list` shows no token that you had removed",
+            "{}:{line}: expected the hash of a removed token; delete the line, restart the \
+             service, and check that no removed token has reappeared in `leasehold token list`",
             path.display()
         ),
     };
@@ -222,7 +222,8 @@ pub fn read_secret(path: &Path) -> io::Result<String> {
         true => Ok(secret.to_owned()),
         false => Err(io::Error::new(
             ErrorKind::InvalidData,
-            "the file must contain exactly one secret on one line; delete it and create a new one",
+            "the file must contain exactly one secret on one line; delete the file and create a \
+             new one",
         )),
     }
 }

@@ -113,7 +113,9 @@ impl Tokens {
             return Err(name_taken(name));
         }
         if self.token.len() >= TOKENS_MAX {
-            return Err(format!("the limit of {TOKENS_MAX} tokens is reached; remove some"));
+            return Err(format!(
+                "the limit of {TOKENS_MAX} tokens has been reached; remove unused tokens first"
+            ));
         }
         self.token.push(token);
         Ok(())
@@ -138,12 +140,15 @@ pub(crate) fn check_name(name: &str) -> Result<(), String> {
     let is_good = |c: char| c.is_ascii_alphanumeric() || "-_.@".contains(c);
     if name.is_empty() || name.len() > NAME_LEN_MAX || !name.chars().all(is_good) {
         return Err(format!(
-            "`{}` is not a valid name; use 1 to {NAME_LEN_MAX} letters, digits or -_.@",
+            "`{}` is not a valid name; use 1 to {NAME_LEN_MAX} letters, digits or the characters \
+             -_.@",
             name.escape_debug()
         ));
     }
     match name {
-        LOCAL => Err(format!("`{LOCAL}` is reserved for the token in the file `authorization`")),
+        LOCAL => {
+            Err(format!("the name `{LOCAL}` is reserved for the token in the `authorization` file"))
+        }
         _ => Ok(()),
     }
 }
@@ -234,7 +239,8 @@ mod tests {
             "local",
             "read",
             &good,
-            "t.toml: token.name: `local` is reserved for the token in the file `authorization`",
+            "t.toml: token.name: the name `local` is reserved for the token in the \
+             `authorization` file",
         );
         check(
             "a b",

@@ -21,7 +21,7 @@ pub(super) fn routes() -> Vec<Route> {
         .route(Read, list),
         Operation::get(
             CONFLICTS6_PATH,
-            "Lists overlapping IPv6 leases of different clients, newest first",
+            "Lists overlapping IPv6 leases that were granted to different clients, newest first",
         )
         .returns::<Conflicts6>()
         .route(Read, list6),

@@ -31,7 +31,7 @@ const SYNC_LEN_MAX: usize = 2_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct SyncQuery {
-    /// The `next` value of the previous call.
+    /// To continue with the next batch, pass the `next` value from the previous response.
     after: Option<String>,
 }
 
@@ -39,33 +39,36 @@ struct SyncQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct NameQuery {
-    /// Lists only addresses with pending updates.
+    /// Return only addresses with pending DNS updates.
     #[serde(default)]
     waiting: bool,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(DNS_PATH, "Lists the DNS names of clients, by address")
+        Operation::get(DNS_PATH, "Lists the clients' DNS names, sorted by address")
             .query::<NameQuery>()
             .returns::<NamePage>()
             .route(Read, list),
-        Operation::post(DNS_SYNC_PATH, "Resends the DNS updates for the next 2,000 addresses")
-            .query::<SyncQuery>()
-            .returns::<NameSync>()
-            .refuses(CHANGE)
-            .route(Operate, sync::<false>),
+        Operation::post(
+            DNS_SYNC_PATH,
+            "Resends the DNS updates for a batch of up to 2,000 addresses",
+        )
+        .query::<SyncQuery>()
+        .returns::<NameSync>()
+        .refuses(CHANGE)
+        .route(Operate, sync::<false>),
         Operation::get(DNS6_PATH, "Lists the DNS names of IPv6 addresses")
             .query::<NameQuery>()
             .returns::<NamePage6>()
             .route(Read, list6),
         Operation::post(
             DNS6_SYNC_PATH,
-            "Resends the DNS updates for the next 2,000 IPv6 addresses",
+            "Resends the DNS updates for a batch of up to 2,000 IPv6 addresses",
         )
         .query::<SyncQuery>()
         .returns::<NameSync>()

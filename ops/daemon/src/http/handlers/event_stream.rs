@@ -33,10 +33,11 @@ const TOKEN_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct EventsQuery {
-    /// The id of the last event that the caller has received. The `Last-Event-ID` header takes
-    /// precedence.
+    /// Resume the stream after the event with this ID. The `Last-Event-ID` header takes precedence
+    /// over this parameter.
     after: Option<String>,
-    /// The selected kinds, separated by commas. The default is all except those of IPv6 leases.
+    /// A comma-separated list of the event types to stream. By default, all events except IPv6
+    /// lease events are streamed.
     kind: Option<String>,
 }
 
@@ -44,10 +45,14 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             EVENTS_PATH,
-            "Streams events as server-sent events, until the client disconnects",
+            "Opens a server-sent event stream, which stays open until the caller disconnects",
         )
         .query::<EventsQuery>()
-        .returns_text(200, "text/event-stream", "Each `data` is an event as a JSON object")
+        .returns_text(
+            200,
+            "text/event-stream",
+            "Each `data` field contains one event as a JSON object",
+        )
         .route(Read, show),
     ]
 }

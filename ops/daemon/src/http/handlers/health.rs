@@ -12,14 +12,25 @@ use ops_api::tokens::Permission::Read;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(LIVEZ_PATH, "Liveness probe: whether the process responds")
+        Operation::get(LIVEZ_PATH, "Liveness probe: reports whether the process is responding")
             .returns_text(200, "text/plain", "The process is responding")
             .public_route(livez),
-        Operation::get(READYZ_PATH, "Readiness probe: whether the member serves clients")
-            .returns_text(200, "text/plain", "The member is ready; the body is its mode")
-            .returns_text(503, "text/plain", "The member is not ready; the body is its mode")
-            .public_route(readyz),
-        Operation::get(METRICS_PATH, "Prometheus metrics")
+        Operation::get(
+            READYZ_PATH,
+            "Readiness probe: reports whether the member is serving clients",
+        )
+        .returns_text(
+            200,
+            "text/plain",
+            "The member is ready; the response body contains its operating mode",
+        )
+        .returns_text(
+            503,
+            "text/plain",
+            "The member is not ready; the response body contains its operating mode",
+        )
+        .public_route(readyz),
+        Operation::get(METRICS_PATH, "Returns the metrics in Prometheus format")
             .returns_text(200, "text/plain", "The metrics")
             .route(Read, metrics),
     ]

@@ -36,9 +36,9 @@ const SECONDS_PER_DAY: u64 = 86_400;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
-    /// The VPN of the address. The default is the global address space.
+    /// The VPN that the address belongs to. The default is the global address space.
     vpn: Option<String>,
-    /// The address.
+    /// The IPv4 address to look up.
     #[param(value_type = Option<String>, format = Ipv4)]
     #[serde(alias = "address")]
     ip: Option<Ipv4Addr>,
@@ -47,19 +47,19 @@ struct HistoryQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The name that the client sent.
+    /// The host name that the client sent.
     hostname: Option<String>,
-    /// Only the client that had the address at this time, as a Unix timestamp.
+    /// Return only the client that held the address at this time (a Unix timestamp).
     at: Option<u64>,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 1000 by default, at most 10 000.
+    /// The number of items per page. The default is 1,000, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
@@ -67,28 +67,28 @@ struct HistoryQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct History6Query {
-    /// The VPN of `ip`. The default is the global address space.
+    /// The VPN that the address belongs to. The default is the global address space.
     vpn: Option<String>,
-    /// An address or a prefix. Delegated prefixes that contain it also match.
+    /// The IPv6 address or prefix to look up. Delegated prefixes that contain it also match.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// The MAC address, in any common notation.
     mac: Option<String>,
-    /// The Interface-Id: text, or hexadecimal after `0x`.
+    /// The Interface-Id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
+    /// The Remote-ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The name that the client sent.
+    /// The host name that the client sent.
     hostname: Option<String>,
-    /// Only the client that had the address at this time, as a Unix timestamp.
+    /// Return only the client that held the address at this time (a Unix timestamp).
     at: Option<u64>,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 1000 by default, at most 10 000.
+    /// The number of items per page. The default is 1,000, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
@@ -121,7 +121,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             HISTORY_PATH,
-            "Lists the lease history of an address or a client, by end time",
+            "Lists the lease history of an address or a client, sorted by lease end time",
         )
         .query::<HistoryQuery>()
         .returns::<History>()
@@ -129,7 +129,7 @@ pub(super) fn routes() -> Vec<Route> {
         .route(Read, list),
         Operation::get(
             HISTORY6_PATH,
-            "Lists the lease history of an IPv6 address or prefix, by end time",
+            "Lists the lease history of an IPv6 address or prefix, sorted by lease end time",
         )
         .query::<History6Query>()
         .returns::<History6>()
@@ -234,7 +234,7 @@ pub(super) fn only_key<T>(
     let mut given = keys.into_iter().flatten();
     match (given.next(), given.next()) {
         (Some(key), None) => Ok(key),
-        _ => Err(ApiError::BadRequest { reason: format!("specify one of {names}") }),
+        _ => Err(ApiError::BadRequest { reason: format!("specify exactly one of {names}") }),
     }
 }
 

@@ -25,9 +25,9 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct SubnetQuery {
-    /// Only subnets with this label.
+    /// Return only subnets with this label.
     label: Option<String>,
-    /// Includes the table of each subnet in network.toml.
+    /// Include each subnet's settings from network.toml.
     settings: bool,
 }
 

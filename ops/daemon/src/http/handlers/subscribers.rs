@@ -44,20 +44,20 @@ const KEYS_MAX: usize = 16;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct SubscriberQuery {
-    /// Only this VPN; empty for the global address space. The default is the global address space
-    /// for `ip`, and otherwise all.
+    /// Search only this VPN. An empty value selects the global address space. By default, a search
+    /// by `ip` uses the global address space, and other searches cover all VPNs.
     vpn: Option<String>,
-    /// An IPv4 or IPv6 address, a delegated prefix, or any address inside one.
+    /// An IPv4 or IPv6 address, a delegated prefix, or any address within a delegated prefix.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The Circuit ID or Interface-Id: text, or hexadecimal after `0x`.
+    /// The Circuit ID or Interface-Id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote ID: text, or hexadecimal after `0x`.
+    /// The Remote ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
 }
@@ -66,7 +66,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             SUBSCRIBERS_PATH,
-            "Shows a device or a subscriber line in both address families",
+            "Shows the IPv4 and IPv6 details of a device or a subscriber line",
         )
         .query::<SubscriberQuery>()
         .returns::<Subscriber>()

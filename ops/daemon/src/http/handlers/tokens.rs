@@ -24,7 +24,7 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct AdoptQuery {
-    /// Only lists what would be adopted.
+    /// List the tokens that would be moved into the cluster, without moving them.
     dry_run: bool,
 }
 
@@ -32,25 +32,26 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             TOKENS_PATH,
-            "Lists the cluster's tokens, and those in this member's token file",
+            "Lists the cluster-wide API tokens and the tokens in this member's token file",
         )
         .returns::<TokenPage>()
         .route(Admin, list),
-        Operation::post(TOKENS_PATH, "Creates a token")
+        Operation::post(TOKENS_PATH, "Creates an API token")
             .body::<NewToken>()
             .returns::<TokenSecret>()
             .refuses(CHANGE)
             .route(Admin, make),
-        Operation::delete(TOKEN_PATH, "Removes all tokens with this name")
+        Operation::delete(TOKEN_PATH, "Removes all API tokens with the given name")
             .returns_header(
                 AWAY_HEADER,
-                "The ids of unreachable members, which accept the token until they reconnect",
+                "The IDs of unreachable members, which will continue to accept the removed token \
+                 until they reconnect",
             )
             .refuses(&[404, 409])
             .route(Admin, remove),
         Operation::post(
             ADOPT_TOKENS_PATH,
-            "Moves the tokens from all members' token files into the cluster",
+            "Converts the API tokens in each member's local token file into cluster-wide tokens",
         )
         .query::<AdoptQuery>()
         .returns::<Adoption>()

@@ -31,27 +31,30 @@ const PAGE_LEN_MAX: usize = 10_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct WaitQuery {
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(WAITS_PATH, "Lists the hold-downs of IPv4 addresses")
+        Operation::get(WAITS_PATH, "Lists the IPv4 addresses that are in hold-down")
             .query::<WaitQuery>()
             .returns::<WaitPage>()
             .route(Read, list::<false>),
-        Operation::get(WAITS6_PATH, "Lists the hold-downs of IPv6 addresses and prefixes")
+        Operation::get(WAITS6_PATH, "Lists the IPv6 addresses and prefixes that are in hold-down")
             .query::<WaitQuery>()
             .returns::<WaitPage>()
             .route(Read, list::<true>),
-        Operation::post(RESUME_PATH, "Ends the hold-downs that follow a lost server or a restore")
-            .body::<Resume>()
-            .returns::<WaitPage>()
-            .refuses(CHANGE)
-            .route(Admin, resume),
+        Operation::post(
+            RESUME_PATH,
+            "Ends the address hold-downs caused by a server failure or a restore",
+        )
+        .body::<Resume>()
+        .returns::<WaitPage>()
+        .refuses(CHANGE)
+        .route(Admin, resume),
     ]
 }
 

@@ -45,7 +45,7 @@ fn the_second_of_two_administrators_is_told_of_the_first() {
     check(Some("\"2-00000000\""), &three, 412, &["another administrator has changed"]);
     check(Some("\"0\", *"), &three, 200, &["\"revision\":3"]);
     let (status, body) = called.put_config("?message=a%0Ab", Some("*"), one);
-    assert_eq!((status, body.contains("one line")), (400, true), "{body}");
+    assert_eq!((status, body.contains("a single line")), (400, true), "{body}");
     assert_eq!(called.config("").source, three);
 }
 

@@ -118,7 +118,7 @@ fn a_client_has_a_host_or_a_reservation() {
         let expected = format!("{reason}; remove that reservation first: network.toml:{line}");
         assert_eq!((status, detail(&answer)), (409, format!("refused: host a: {expected}")));
     };
-    let mac = "network.toml reserves 10.0.0.5 for its mac 00:16:3e:00:00:01";
+    let mac = "network.toml reserves 10.0.0.5 for this host's mac 00:16:3e:00:00:01";
     check(r#"[{"name":"a","mac":"00:16:3e:00:00:01"}]"#, mac);
     let address = "network.toml reserves 10.0.0.5 for mac 00:16:3e:00:00:01";
     check(r#"[{"name":"a","mac":"00:16:3e:00:00:02","address":"10.0.0.5"}]"#, address);
@@ -156,12 +156,17 @@ fn a_refusal_says_what_is_in_the_way() {
         "/v1/hosts/a",
         &stale,
         412,
-        "host a: another administrator has changed or removed \
-                                              it",
+        "host a: another administrator has changed or removed this host",
     );
     check("POST", "/v1/hosts", first, 412, "host a: a host with this name already");
     let key = r#"[{"name":"c","mac":"00:16:3e:00:00:02"}]"#;
-    check("POST", "/v1/hosts", key, 409, "host c: host b has one of the same identifiers");
+    check(
+        "POST",
+        "/v1/hosts",
+        key,
+        409,
+        "host c: host b already uses one of this host's identifiers",
+    );
     check("POST", "/v1/hosts", r#"[{"name":"c"}]"#, 400, "host 1 `c`: has 0 identifiers");
     let wrong = |rest: &str| format!(r#"[{{"name":"c","mac":"00:16:3e:00:00:05",{rest}}}]"#);
     for (rest, reason) in [

@@ -56,7 +56,12 @@ fn an_empty_list_ends_no_lease_unless_that_is_permitted() {
     called.member.bind(3);
     let hosts = "PUT /v1/labels/ipam/hosts";
     called.done(hosts, json!([host(0, "10.0.0.10"), host(1, "10.0.0.11")]));
-    called.refused(hosts, json!([]), 409, "2 leases would be lost, and the limit is 0");
+    called.refused(
+        hosts,
+        json!([]),
+        409,
+        "2 leases would be revoked or not renewed, but the limit is 0",
+    );
     let mut blocked = host(2, "10.0.0.200");
     blocked["blocked"] = true.into();
     for third in [host(9, "10.0.0.12"), blocked] {
@@ -67,7 +72,7 @@ fn an_empty_list_ends_no_lease_unless_that_is_permitted() {
     renamed["name"] = "other".into();
     called.done(hosts, json!([host(0, "10.0.0.10"), renamed]));
     assert_eq!(called.addresses("/v1/leases?state=active").0.len(), 3);
-    called.refused("PUT /v1/labels/ipam/subnets", json!([]), 409, "3 leases would be lost");
+    called.refused("PUT /v1/labels/ipam/subnets", json!([]), 409, "3 leases would be revoked");
     called.done("PUT /v1/labels/ipam/subnets?max_leases_ended=3", json!([]));
 }
 
@@ -260,7 +265,7 @@ fn no_change_is_made_in_spite_of_a_dry_run() {
         called.refused(&format!("{method} {path}?dryRun=true"), json!([]), 400, "dry");
         if !route.operation.has_query {
             let call = format!("{method} {path}?a=b&dry_run=true");
-            called.refused(&call, Value::Null, 400, "dry_run: not supported by this call;");
+            called.refused(&call, Value::Null, 400, "this call does not support `dry_run`;");
         }
     }
     called.done("PUT /v1/hosts/h1?a=b&dry_run=false", host(1, "10.0.0.1"));

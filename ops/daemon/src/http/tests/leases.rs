@@ -73,5 +73,5 @@ fn a_released_lease_is_reset_once() {
     assert_eq!(called.addresses("/v1/leases?state=reset").0, ["10.0.0.10"]);
     let (status, body) = called.call("DELETE", "/v1/leases/10.0.0.50", "text/plain", "");
     assert_eq!(status, 404);
-    assert!(body.contains("there is no active lease of 10.0.0.50"), "{body}");
+    assert!(body.contains("there is no active lease for 10.0.0.50"), "{body}");
 }

@@ -152,7 +152,7 @@ fn ipv6_leases_are_found_by_each_key_and_listed_page_by_page() {
         json!(fields.map(|key| &lease[key])),
         json!(["prefix", 7, 1_000_600, 1_000_300, "2001:db8:1::/64", "homes"])
     );
-    called.refused("GET /v1/leases6/2001:db8:1::99", Value::Null, 404, "lease of 2001:db8:1::99");
+    called.refused("GET /v1/leases6/2001:db8:1::99", Value::Null, 404, "lease for 2001:db8:1::99");
     called.refused("GET /v1/leases6?ip=10.0.0.10", Value::Null, 400, "ip: `10.0.0.10` is not");
     called.refused("GET /v1/leases6?after=x", Value::Null, 400, "after: `x` is not");
 }
@@ -250,7 +250,7 @@ fn each_key_leads_to_both_families_of_one_subscriber() {
         let lists = lists.map(|(list, key)| column(&found[list], key));
         assert_eq!(lists, ["anna", "10.0.0.11", "100:1100::/56 1::11", "1::11"], "{query}");
     }
-    called.refused("GET /v1/subscribers", Value::Null, 400, "specify one of ip, mac, duid");
+    called.refused("GET /v1/subscribers", Value::Null, 400, "specify exactly one of ip, mac, duid");
 }
 
 #[test]

@@ -148,7 +148,7 @@ fn the_brake_stops_a_change_that_ends_too_many_leases() {
         &format!("PUT {path}?max_leases_ended=2"),
         narrow.clone(),
         409,
-        "3 leases would be lost",
+        "3 leases would be revoked",
     );
     assert_eq!(called.put_config("?max_leases_ended=4", Some("*"), "").0, 409);
     called.done(&format!("PUT {path}?max-leases-ended=3"), narrow.clone());

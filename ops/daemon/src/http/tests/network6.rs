@@ -96,7 +96,7 @@ fn each_family_has_its_own_objects_and_changes_keep_the_text() {
         422,
         "prefix_pool lab: would delegate",
     );
-    called.refused("PUT /v1/labels/ipam/subnets6", json!([]), 409, "1 leases would be lost");
+    called.refused("PUT /v1/labels/ipam/subnets6", json!([]), 409, "1 leases would be revoked");
     called.done("DELETE /v1/subnets6/fd00::/pools/fd00::100%2F120", Value::Null);
     called.done("PUT /v1/labels/ipam/subnets6", json!([]));
     called.done("DELETE /v1/pools6/lab", Value::Null);
@@ -121,7 +121,7 @@ fn another_length_ends_leases_and_its_prefixes_wait_for_them() {
         "PUT /v1/pools6/homes?max_leases_ended=0",
         pool.clone(),
         409,
-        "1 leases would be lost",
+        "1 leases would be revoked",
     );
     let effect = &called.done("PUT /v1/pools6/homes", pool)["effect"];
     assert_eq!(json!([effect["pools"], effect["pools6"][0]["pool"]]), json!([[], "homes"]));
@@ -159,7 +159,7 @@ fn a_change_without_ipv6_keeps_that_part_of_a_host() {
     assert_eq!(called.done(sync, json!([old]))["changed"], json!([]));
     assert_eq!(read(&called, "/v1/hosts?duid=00:02:01")["items"][0]["ipv6"], ipv6);
     lease(&called, "2001:db8:800::/48");
-    called.refused(sync, json!([with(&Value::Null)]), 409, "1 leases would be lost");
+    called.refused(sync, json!([with(&Value::Null)]), 409, "1 leases would be revoked");
     called.done("POST /v1/hosts/a/rollback", json!({"revision": first}));
     assert_eq!(read(&called, "/v1/hosts/a").get("ipv6"), None);
 }
@@ -181,7 +181,10 @@ fn a_refusal_names_what_a_reservation_overlaps() {
     called.refused("POST /v1/pools6?dry_run=true", pool, 409, "host a: 2001:db8:800::/48 overlaps");
     let (status, body) =
         called.put_config("?dry_run=true", None, &BOTH.replace("900::/48", "800::/56"));
-    assert!(status == 422 && body.contains("host a has 2001:db8:800::/48"), "{body}");
+    assert!(
+        status == 422 && body.contains("2001:db8:800::/48 is already reserved for host a"),
+        "{body}"
+    );
 }
 
 #[test]
@@ -241,7 +244,12 @@ fn a_host_may_name_a_subnet_of_each_family() {
     called.done("PUT /v1/hosts/a", old);
     let found = &read(&called, "/v1/hosts?circuit-id=port")["items"];
     assert_eq!((&found[0]["ipv6"], found.get(1)), (&ipv6, None));
-    called.refused("PUT /v1/hosts/b", line.clone(), 409, "host a has one of the same identifiers");
+    called.refused(
+        "PUT /v1/hosts/b",
+        line.clone(),
+        409,
+        "host a already uses one of this host's identifiers",
+    );
     called.done("PUT /v1/hosts/a", json!({"mac": MAC, "ipv6": null}));
     called.done("PUT /v1/hosts/b", line);
     let check = |ipv6, words| {

@@ -141,7 +141,7 @@ fn the_map_counts_each_address_by_its_use() {
 fn wrong_searches_name_their_parameter() {
     let called = Called::configured();
     for (path, status, text) in [
-        ("/v1/address-map?prefix=10.0.0.0/16", 404, "there is no subnet with 10.0.0.0/16"),
+        ("/v1/address-map?prefix=10.0.0.0/16", 404, "there is no subnet that contains 10.0.0.0/16"),
         ("/v1/address-map?prefix=ten", 400, "prefix: `ten`"),
         ("/v1/search/leases?after=x", 400, "after: use the `next` value"),
         ("/v1/search/hosts?vpn=blue", 404, "blue"),

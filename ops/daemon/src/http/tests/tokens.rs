@@ -79,7 +79,7 @@ fn tokens_are_made_listed_and_removed() {
         assert!(status == 400 && detail.contains(said), "{status} {detail}");
     };
     refused(r#"{"name":"anna","role":"read"}"#, "token `anna` already exists; remove it first");
-    refused(r#"{"name":"local","role":"read"}"#, "the file `authorization`");
+    refused(r#"{"name":"local","role":"read"}"#, "the `authorization` file");
     refused(r#"{"name":"a\nb","role":"read"}"#, "`a\\nb` is not a valid name");
     refused(r#"{"name":"ben","role":"read","lifetime_seconds":0}"#, "at least one second");
     let [listed] = &called.token_list()[..] else { panic!("there is one token") };

@@ -140,7 +140,7 @@ fn a_lease_is_shown_and_released_in_its_vpn_only() {
         let problem: ProblemDocument = serde_json::from_str(&body).expect("a problem");
         assert_eq!((status, problem.detail.as_str()), (404, expected), "{path}");
     };
-    refused("/v1/leases/10.0.0.50?vpn=red", "there is no active lease of 10.0.0.50 in VPN red");
+    refused("/v1/leases/10.0.0.50?vpn=red", "there is no active lease for 10.0.0.50 in VPN red");
     let unknown = "there is no VPN blue in this or any former configuration";
     refused("/v1/leases/10.0.0.11?vpn=blue", unknown);
     let (status, body) = called.get("/v1/leases?vpn=blue");

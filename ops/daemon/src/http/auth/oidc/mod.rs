@@ -114,8 +114,8 @@ impl SingleSignOn {
     ) -> Result<T, ApiError> {
         let unusable = |reason: &str| ApiError::ProviderUnusable { reason: reason.to_owned() };
         let place = self.places.take(caller.ip());
-        let place =
-            place.ok_or_else(|| unusable("too many sign-ins are waiting for the provider"))?;
+        let place = place
+            .ok_or_else(|| unusable("too many sign-ins are waiting for the identity provider"))?;
         let this = Arc::clone(self);
         let result = blocking(move || {
             // The thread goes on if the caller closes its connection, so it holds the place.
@@ -152,7 +152,7 @@ pub(super) fn routes() -> Vec<Route> {
             .public_route(begin),
         Operation::put(
             SIGN_IN_OIDC_PATH,
-            "Signs a browser in with the provider's authorization code",
+            "Completes single sign-on using the identity provider's authorization code",
         )
         .body::<ProviderReply>()
         .returns::<SignedInUser>()
@@ -224,8 +224,8 @@ fn session_of(sso: &SingleSignOn, person: Person, caller: SocketAddr) -> Result<
         );
         return Err(ApiError::SignInRefused {
             reason: format!(
-                "{name} is not in any group that has a role; the provider's claim `{}` contains \
-                 {groups}. Ask an administrator of this cluster",
+                "{name} is not in any group that has a role; the identity provider's `{}` claim \
+                 contains {groups}. Ask a cluster administrator for access",
                 config.groups_claim
             ),
         });

@@ -20,14 +20,14 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             AUTHORITY_PATH,
-            "Returns the CA certificate that signed this port's certificate",
+            "Returns the CA certificate that signed the admin port's certificate",
         )
         .returns_text(200, "text/plain", "A certificate in PEM format")
         .refuses(&[404])
         .route(Read, authority),
         Operation::get(
             AUTHORITY_NAMES_PATH,
-            "Lists the DNS names that were added to the cluster's CA",
+            "Lists the DNS names that were added to the name constraints of the cluster's CA",
         )
         .returns::<AuthorityNames>()
         .route(Read, names),
@@ -64,17 +64,21 @@ async fn add_names(
     let checked: Result<_, _> = request.names.iter().map(|it| ops_config::ca_name(it)).collect();
     let CaNames { domains, networks } = CaNames::of(checked.map_err(bad)?);
     if let Some(network) = networks.first() {
-        return Err(bad(format!("{network} is not a DNS name; addresses cannot be added later")));
+        return Err(bad(format!(
+            "{network} is not a DNS name; IP addresses cannot be added to an existing CA"
+        )));
     }
     let mut all = api.backend.authority_names();
     all.extend(domains.iter().cloned());
     if all.len() > Globals::AUTHORITY_NAMES_MAX {
         let most = Globals::AUTHORITY_NAMES_MAX;
-        return Err(bad(format!("at most {most} names can be added; add their common domain")));
+        return Err(bad(format!(
+            "at most {most} names can be added; add their parent domain instead"
+        )));
     }
     let has_cluster = api.backend.status().cluster.is_some();
     if has_cluster && version_in_force(&api).await < Globals::AUTHORITY_NAMES_SINCE {
-        let reason = "adding names needs release 0.3.0 on all members".to_owned();
+        let reason = "adding DNS names to the CA requires release 0.3.0 on all members".to_owned();
         return Err(ApiError::NotNow { reason });
     }
     let added = domains.join(" ");

@@ -33,10 +33,10 @@ const CHUNKS_AHEAD: usize = 4;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct BackupQuery {
-    /// Include the cluster's keys. Encrypt the file if you do.
+    /// Include the cluster's secret keys in the backup. Store such a backup encrypted.
     #[serde(default)]
     keys: bool,
-    /// False to omit the lease history.
+    /// Set to false to omit the lease history from the backup.
     history: Option<bool>,
 }
 
@@ -44,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(BACKUP_PATH, "Downloads a backup of the lease database")
             .query::<BackupQuery>()
-            .returns_text(200, "application/octet-stream", "The file")
+            .returns_text(200, "application/octet-stream", "The backup file")
             .refuses(CHANGE)
             .route(Admin, send),
         Operation::post(BACKUP_REPORT_PATH, "Records a successful backup in the metrics")

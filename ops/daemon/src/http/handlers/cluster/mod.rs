@@ -41,19 +41,25 @@ struct InitQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 struct TokenQuery {
-    /// The name of a removed member that `[bootstrap]` may admit once, without the token.
+    /// The name of a removed member. That member is allowed to join once more through
+    /// `[bootstrap]`, without presenting the join token.
     invite: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::get(CLUSTER_PATH, "Shows the members").returns::<Cluster>().route(Read, show),
-        Operation::post(ADDRESS_PATH, "Sets the new address of another member")
-            .body::<NewAddress>()
+        Operation::get(CLUSTER_PATH, "Shows the status of the cluster and its members")
             .returns::<Cluster>()
-            .refuses(MEMBERSHIP)
-            .route(Admin, address),
-        Operation::post(INIT_PATH, "Creates a new cluster with this member as its only member")
+            .route(Read, show),
+        Operation::post(
+            ADDRESS_PATH,
+            "Updates the address at which this member contacts another member",
+        )
+        .body::<NewAddress>()
+        .returns::<Cluster>()
+        .refuses(MEMBERSHIP)
+        .route(Admin, address),
+        Operation::post(INIT_PATH, "Creates a new single-member cluster on this server")
             .added_query::<InitQuery>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
@@ -68,7 +74,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Joined>()
             .refuses(MEMBERSHIP)
             .route(Admin, join),
-        Operation::post(TRANSFER_PATH, "Transfers the leadership to another member")
+        Operation::post(TRANSFER_PATH, "Transfers leadership to another member")
             .body::<TargetMember>()
             .returns::<Transferred>()
             .refuses(MEMBERSHIP)
@@ -78,7 +84,7 @@ pub(super) fn routes() -> Vec<Route> {
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
             .route(Operate, drain),
-        Operation::post(UNDRAIN_PATH, "Ends a drain")
+        Operation::post(UNDRAIN_PATH, "Returns a drained server to service")
             .body::<TargetMember>()
             .returns::<Cluster>()
             .refuses(MEMBERSHIP)
@@ -132,9 +138,9 @@ async fn address(
 ) -> Result<Json<Cluster>, ApiError> {
     if api.backend.status().me == MemberId(member) {
         let reason = format!(
-            "member {member} is the member that you called; to change its own address, edit \
-             `peer.advertise` in its member.toml. `cluster address` sets the address of another \
-             member"
+            "`cluster address` sets the address of another member, but this request was sent to \
+             member {member} itself; to change its address, edit `peer.advertise` in its \
+             member.toml"
         );
         return Err(ApiError::BadRequest { reason });
     }
@@ -156,8 +162,8 @@ async fn init(
         return Err(ApiError::ClusterExists { caller });
     }
     if !force && api.bootstrap.is_some() && api.backend.member.cluster_id().is_none() {
-        let reason = "this member creates or joins its cluster by itself, because member.toml has \
-                      `[bootstrap]`; `leasehold status` says what it waits for";
+        let reason = "this member creates or joins its cluster automatically, because member.toml \
+                      has a `[bootstrap]` section; `leasehold status` shows what it is waiting for";
         return Err(ApiError::NotNow { reason: reason.to_owned() });
     }
     api.backend.init().await?;
@@ -210,7 +216,8 @@ async fn transfer(
     let status = api.backend.status();
     let has_others = status.members.iter().any(|member| member.voter && member.id != status.me);
     if target.member.is_none() && status.cluster.is_some() && !has_others {
-        let reason = "this member is the only voter, and no other one can lead; add a member first";
+        let reason = "this member is the only voter, so no other member can become the leader; add \
+                      a member first";
         return Err(ApiError::BadRequest { reason: reason.to_owned() });
     }
     let leader = api.backend.transfer(target.member.map(MemberId)).await?;
@@ -229,8 +236,8 @@ async fn drain(
 ) -> Result<Json<Cluster>, ApiError> {
     let member = target_or_me(&api, &TargetMember { member: request.member })?;
     if request.until_restart && version_in_force(&api).await < DrainPlan::SINCE {
-        let reason = "a drain until the restart needs release 0.3.0 on all members; drain without \
-                      it, and undrain after the restart";
+        let reason = "draining a server until its next restart requires release 0.3.0 on all \
+                      members; use a normal drain, and undrain the server after the restart";
         return Err(ApiError::NotNow { reason: reason.to_owned() });
     }
     if !request.force {
@@ -275,7 +282,7 @@ async fn remove(
     Body(target): Body<TargetMember>,
 ) -> Result<Json<Cluster>, ApiError> {
     let member = target.member.map(MemberId).ok_or_else(|| ApiError::BadRequest {
-        reason: "member: missing; specify the member to remove".to_owned(),
+        reason: "the `member` field is missing; specify the member to remove".to_owned(),
     })?;
     api.backend.remove(member).await?;
     let what = "cluster remove";

@@ -14,15 +14,18 @@ use ops_api::tokens::Permission::{Admin, Read};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(PARTNER_DOWN_PATH, "Shows the consequences of a partner-down")
+        Operation::get(PARTNER_DOWN_PATH, "Shows what would happen if partner-down were declared")
             .returns::<PartnerDownCase>()
             .refuses(CHANGE)
             .route(Read, show),
-        Operation::post(PARTNER_DOWN_PATH, "Declares the other members down")
-            .body::<PartnerDown>()
-            .returns::<PartnerDownCase>()
-            .refuses(MEMBERSHIP)
-            .route(Admin, assert),
+        Operation::post(
+            PARTNER_DOWN_PATH,
+            "Declares partner-down, so that this server continues without the other members",
+        )
+        .body::<PartnerDown>()
+        .returns::<PartnerDownCase>()
+        .refuses(MEMBERSHIP)
+        .route(Admin, assert),
     ]
 }
 

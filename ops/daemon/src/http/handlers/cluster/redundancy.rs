@@ -17,9 +17,12 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::get(REDUNDANCY_PATH, "Checks whether each member can be stopped safely")
             .returns::<Redundancy>()
             .route(Read, show),
-        Operation::get(RELAYS_PATH, "Lists the relay agents, and the servers that they reach")
-            .returns::<RelayAgents>()
-            .route(Read, relays),
+        Operation::get(
+            RELAYS_PATH,
+            "Lists the relay agents and the servers that each one forwards to",
+        )
+        .returns::<RelayAgents>()
+        .route(Read, relays),
     ]
 }
 
@@ -55,7 +58,8 @@ pub(super) async fn check_drain(api: &Api, member: MemberId) -> Result<(), ApiEr
         None => Ok(()),
         Some(obstacle) => Err(ApiError::NotNow {
             reason: format!(
-                "clients would lose service without {}. {}. {} To drain it anyway, add --force",
+                "clients would lose service without {}. {}. {} To drain the server anyway, add \
+                 --force",
                 check.name, obstacle.title, obstacle.advice
             ),
         }),

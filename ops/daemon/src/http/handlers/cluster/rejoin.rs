@@ -19,7 +19,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::post(
             REJOIN_PATH,
-            "Performs the next step of rejoining a cluster under a new id",
+            "Performs the next step in rejoining this member to a cluster under a new member ID",
         )
         .body::<Rejoin>()
         .returns::<RejoinStep>()

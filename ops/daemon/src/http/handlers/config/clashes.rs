@@ -30,7 +30,7 @@ pub(crate) fn check_reservations(
                 let same_key = reservation.rival(subnet, view.hosts()).map(|host| (host, "key"));
                 let same_address = || Some((view.hosts().with_address(address)?, "address"));
                 if let Some((host, what)) = same_key.or_else(same_address) {
-                    let advice = "remove the reservation, or change the host first";
+                    let advice = "remove this reservation, or change that host first";
                     let reason = format!("host {} has the same {what}; {advice}", host.name);
                     reasons.ipv4.insert(address, reason);
                 }
@@ -61,7 +61,8 @@ fn check_ipv6(
     let found = find_reserved(api, |host, lease| {
         for (other, ()) in reserved.overlapping(host.vpn, lease) {
             let reason = format!(
-                "host {} has {lease}; remove the reservation, or change the host first",
+                "{lease} is already reserved for host {}; remove this reservation, or change that \
+                 host first",
                 host.name
             );
             reasons.ipv6.insert((host.vpn, other), reason);

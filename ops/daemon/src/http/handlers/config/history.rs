@@ -27,9 +27,9 @@ const PAGE_LEN_MAX: usize = 10_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<u64>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
@@ -43,13 +43,10 @@ struct RollbackQuery {
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(
-            CONFIG_HISTORY_PATH,
-            "Lists the revisions of the configuration, newest first",
-        )
-        .query::<HistoryQuery>()
-        .returns::<ConfigHistory>()
-        .route(Read, list),
+        Operation::get(CONFIG_HISTORY_PATH, "Lists the configuration revisions, newest first")
+            .query::<HistoryQuery>()
+            .returns::<ConfigHistory>()
+            .route(Read, list),
         Operation::post(
             CONFIG_ROLLBACK_PATH,
             "Rolls the configuration back to an earlier revision",

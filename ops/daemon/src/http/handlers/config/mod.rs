@@ -47,10 +47,10 @@ const MESSAGE_LEN_MAX: usize = 1000;
 struct PutQuery {
     /// Validate the configuration without applying it.
     dry_run: bool,
-    /// The reason for the change, for the history.
+    /// A description of the change, which is recorded in the configuration history.
     message: String,
-    /// Refuse the change if more leases than this would be lost or not renewed. The default is no
-    /// limit.
+    /// The maximum number of leases that the change may revoke or prevent from renewing. A change
+    /// that exceeds this limit is refused. By default, there is no limit.
     #[serde(alias = "max-leases-ended")]
     max_leases_ended: Option<u64>,
 }
@@ -59,9 +59,9 @@ struct PutQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct ShowQuery {
-    /// Includes secrets, if the caller is permitted to change the configuration.
+    /// Include secrets in the response. Requires the `admin` role.
     secrets: bool,
-    /// An earlier revision. The default is the active one.
+    /// The configuration revision to return. The default is the active revision.
     revision: Option<u64>,
 }
 
@@ -243,7 +243,8 @@ pub(crate) async fn change(api: &Api, new: NewConfig) -> Result<Changed, ApiErro
 /// Checks the reason for a change, which the history will show.
 pub(crate) fn check_message(message: &str) -> Result<(), ApiError> {
     if message.chars().count() > MESSAGE_LEN_MAX || message.contains(char::is_control) {
-        let reason = format!("message: must be one line of at most {MESSAGE_LEN_MAX} characters");
+        let reason =
+            format!("`message` must be a single line of at most {MESSAGE_LEN_MAX} characters");
         return Err(ApiError::BadRequest { reason });
     }
     Ok(())
@@ -310,8 +311,8 @@ pub(crate) fn stored_text(source: &Octets) -> Result<String, ApiError> {
 pub(crate) fn readable_text(api: &Api, source: &Octets) -> Result<String, ApiError> {
     let text = stored_text(source)?;
     with_secrets(&text, &api.backend.cluster_key()?).ok_or_else(|| {
-        let reason = "the secrets cannot be decrypted: the cluster was restored from a backup \
-                      without its keys; apply network.toml again";
+        let reason = "the secrets cannot be decrypted: the cluster was restored from a backup that \
+                      did not include the cluster's keys; apply network.toml again";
         ApiError::BadRequest { reason: reason.to_owned() }
     })
 }

@@ -58,9 +58,10 @@ impl SideEffects {
             self.relay_sources::<4, _>(api, ServerQuestion::RelaySources).await.into_iter();
         let source = newly_in_pool(api, new, sources).into_iter().next()?;
         Some(format!(
-            "a relay agent sends from {source}; messages from a pool address are treated as \
-             coming from a client, so the clients behind this relay agent would get no reply; \
-             exclude the address, or set clients.permitted_relays"
+            "a relay agent sends from {source}, which would become a pool address; messages from \
+             pool addresses are treated as client messages, so the clients behind this relay agent \
+             would get no reply; exclude the address from the pool, or set \
+             clients.permitted_relays"
         ))
     }
 
@@ -72,8 +73,9 @@ impl SideEffects {
         let sources = self.relay_sources::<16, _>(api, ServerQuestion::RelaySources6).await;
         let source = sources.into_iter().find(|source| is_newly_in_pool6(api, new, *source))?;
         Some(format!(
-            "a relay agent sends from {source}; if that address is leased, the clients behind it \
-             get no reply; exclude it, or set clients6.permitted_relays"
+            "a relay agent sends from {source}, which would become a pool address; if that address \
+             were leased, the clients behind this relay agent would get no reply; exclude the \
+             address from the pool, or set clients6.permitted_relays"
         ))
     }
 
@@ -108,7 +110,9 @@ fn covered_members6(api: &Api, new: &Settings6) -> Vec<String> {
     let addresses = members.filter_map(|it| Some(*it.address.parse::<SocketAddrV6>().ok()?.ip()));
     let covered = addresses.filter(|address| is_newly_in_pool6(api, new, *address));
     covered
-        .map(|address| format!("a pool includes {address}, the address of a member; exclude it"))
+        .map(|address| {
+            format!("a pool includes {address}, the address of a member; exclude it from the pool")
+        })
         .collect()
 }
 
@@ -133,8 +137,8 @@ fn covered_members(api: &Api, new: &Settings) -> Vec<String> {
     });
     let warning = |address| {
         format!(
-            "a pool includes {address}, the address of a member, which is never assigned to \
-             clients; exclude it"
+            "a pool includes {address}, the address of a member; this address will never be \
+             assigned to a client, so exclude it from the pool"
         )
     };
     newly_in_pool(api, new, addresses.into_iter()).into_iter().map(warning).collect()
@@ -157,8 +161,8 @@ fn left_host(api: &Api, new: &Settings) -> Option<String> {
         for host in portion {
             if let Some(prefix) = host.scopes().find(|it| gone.contains(&(host.vpn, *it))) {
                 return Some(format!(
-                    "the host reservations of {prefix} would apply to any future subnet with that \
-                     prefix; remove them first (for example, {})",
+                    "the host reservations in {prefix} would remain, and would apply to any future \
+                     subnet with that prefix; remove them first (for example, {})",
                     host.name
                 ));
             }

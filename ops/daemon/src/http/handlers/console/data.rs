@@ -28,9 +28,10 @@ const POOLS_MAX: usize = 10_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PoolQuery {
-    /// Only pools with this text in their addresses, subnet, name, network or VPN.
+    /// Return only pools whose address range, subnet, name, shared network or VPN contains this
+    /// text.
     search: String,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
@@ -39,7 +40,7 @@ pub(super) fn routes() -> Vec<Route> {
         Operation::get(CLUSTER_EVENTS_PATH, "Lists recent cluster events, newest first")
             .returns::<ClusterEventPage>()
             .route(Read, events),
-        Operation::get(CONSOLES_PATH, "Lists the console URLs of the members")
+        Operation::get(CONSOLES_PATH, "Lists each member's console URL")
             .returns::<ConsolePage>()
             .route(Read, consoles),
         Operation::get(
@@ -51,7 +52,7 @@ pub(super) fn routes() -> Vec<Route> {
         .route(Read, pools),
         Operation::get(
             SERIES_PATH,
-            "Returns reply counts for the last day, in five-minute intervals",
+            "Returns DHCP reply counts for the last 24 hours, in five-minute intervals",
         )
         .returns::<ReplySeriesPage>()
         .route(Read, series),

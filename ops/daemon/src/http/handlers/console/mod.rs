@@ -17,10 +17,10 @@ use ops_console::files::{self, CONTENT_POLICY, File, PAGE};
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::get(CONSOLE_PATH, "The web console")
-            .returns_text(200, "text/html", "The page")
+        Operation::get(CONSOLE_PATH, "Returns the web console")
+            .returns_text(200, "text/html", "The console's HTML page")
             .public_route(show),
-        Operation::get(CONSOLE_FILE_PATH, "A static file of the console")
+        Operation::get(CONSOLE_FILE_PATH, "Returns one of the web console's static files")
             .returns_text(200, "text/plain", "The file")
             .refuses(&[404])
             .public_route(file),
@@ -38,7 +38,7 @@ async fn file(Path(name): Path<String>, headers: HeaderMap) -> Result<Response, 
 
 /// Sends a file, unless the browser has it already.
 fn send(name: &str, headers: &HeaderMap) -> Result<Response, ApiError> {
-    let not_found = || ApiError::NotFound { what: format!("file `{name}` of the console") };
+    let not_found = || ApiError::NotFound { what: format!("console file `{name}`") };
     let File { content_type, text, tag } = files::find(name).ok_or_else(not_found)?;
     let known = headers.get(header::IF_NONE_MATCH).and_then(|value| value.to_str().ok());
     let is_known = known.is_some_and(|known| known.split(',').any(|one| one.trim() == tag));

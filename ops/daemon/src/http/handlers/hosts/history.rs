@@ -31,7 +31,7 @@ const PAGE_LEN_MAX: usize = 1000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HistoryQuery {
-    /// The last revision of the previous page.
+    /// To get the next page, pass the last revision number on the previous page.
     after: Option<u64>,
     limit: Option<usize>,
 }
@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
             .query::<HistoryQuery>()
             .returns::<HostHistory>()
             .route(Read, list),
-        Operation::post(HOST_ROLLBACK_PATH, "Rolls a host back to an earlier revision")
+        Operation::post(HOST_ROLLBACK_PATH, "Rolls a host reservation back to an earlier revision")
             .body::<HostRollback>()
             .returns::<HostOutcome>()
             .refuses(&[404, 412])

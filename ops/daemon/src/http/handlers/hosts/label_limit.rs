@@ -69,7 +69,7 @@ pub(super) fn confine(
         let mut new_labels =
             host.labels.iter().filter(|it| known.is_none_or(|known| !known.has_label(it)));
         if let Some(other) = new_labels.find(|it| foreign_labels.contains(&***it)) {
-            return refuse(format!("other subnets have the label `{other}`"));
+            return refuse(format!("the label `{other}` is used by other subnets"));
         }
         let is_joined = |class: &&Class| {
             let has = |host: &Host| host.classes.iter().any(|own| **own == class.name);
@@ -78,7 +78,10 @@ pub(super) fn confine(
                 && !known.is_some_and(|known| has(known))
         };
         if let Some(class) = settings.classes.iter().find(is_joined) {
-            return refuse(format!("all subnets share the `addresses` of class {}", class.name));
+            return refuse(format!(
+                "the `addresses` limit of class {} is shared by all subnets",
+                class.name
+            ));
         }
         let is_new = known.is_none_or(|known| known.host_name != host.host_name);
         let Some(name) = host.host_name.as_ref().filter(|_| is_new) else { continue };
@@ -89,16 +92,21 @@ pub(super) fn confine(
         }
         if RESERVED_LABELS.iter().any(|it| it.eq_ignore_ascii_case(name.as_bytes())) {
             return refuse(format!(
-                "the name {name} has a special meaning to clients in all subnets"
+                "the host name {name} has a special meaning to clients in all subnets"
             ));
         }
         let hash = label_hash(name.as_bytes());
         if foreign_names.contains(&hash) {
-            return refuse(format!("a reservation of another subnet has the name {name}"));
+            return refuse(format!(
+                "a reservation in another subnet already uses the host name {name}"
+            ));
         }
         let mut namesakes = hosts.with_label(hash);
         if let Some(other) = namesakes.find(|other| limit.outside(other).is_some()) {
-            return refuse(format!("host {} of another subnet has the name {name}", other.name));
+            return refuse(format!(
+                "host {} in another subnet already uses the host name {name}",
+                other.name
+            ));
         }
     }
     Ok(())
@@ -129,7 +137,8 @@ impl Limit<'_> {
         host.scopes().find_map(|scope| self.scope_outside(host, scope)).or_else(|| {
             let lease = host.leases6().find(|lease| !self.may_reserve(host, *lease))?;
             Some(format!(
-                "{lease} of host {} is not in a subnet or prefix pool with that label",
+                "{lease}, which is reserved for host {}, is not in a subnet or prefix pool with \
+                 that label",
                 host.name
             ))
         })
@@ -139,7 +148,9 @@ impl Limit<'_> {
         let (name, vpn) = (&host.name, host.vpn);
         let subnet = match scope {
             HostScope::Vpn => {
-                return Some(format!("host {name} has no `subnet`, so it applies to all subnets"));
+                return Some(format!(
+                    "host {name} has no `subnet`, so the reservation applies to all subnets"
+                ));
             }
             HostScope::Subnet(prefix) => {
                 let around = self.settings.subnet_of(VpnAddress { vpn, ip: prefix.range().first });
@@ -155,7 +166,8 @@ impl Limit<'_> {
         };
         let link = network.as_deref().filter(|link| self.foreign_links.contains(link))?;
         Some(format!(
-            "host {name} applies to the link {link}, where some subnets do not have that label"
+            "the reservation for host {name} applies to the whole shared network {link}, where \
+             some subnets do not have that label"
         ))
     }
 }

@@ -27,42 +27,42 @@ const PORTION_LEN: usize = 1_000;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct HostQuery {
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
-    /// The name, or the beginning of the name.
+    /// Return only hosts whose name starts with this text.
     name: Option<String>,
     /// The MAC address, in any common notation.
     mac: Option<String>,
     /// The client identifier in hexadecimal.
     #[serde(alias = "client_id")]
     client_id: Option<String>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit_id")]
     circuit_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote_id")]
     remote_id: Option<String>,
-    /// The subscriber-id: text, or hexadecimal after `0x`.
+    /// The subscriber-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber_id")]
     subscriber_id: Option<String>,
-    /// The relay-id: text, or hexadecimal after `0x`.
+    /// The relay-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay_id")]
     relay_id: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// Only hosts with this text in their name, keys, addresses, host name, boot file, classes or
-    /// note, ignoring case.
+    /// Return only hosts whose name, identifiers, addresses, host name, boot file, classes or note
+    /// contain this text. The match is case-insensitive.
     search: String,
-    /// Only hosts with this label.
+    /// Return only hosts with this label.
     label: Option<String>,
-    /// Only hosts of this kind.
+    /// Return only host reservations of this type.
     #[param(inline)]
     kind: Option<HostKind>,
 }
 
-/// A kind of host.
+/// The type of a host reservation.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum HostKind {
@@ -72,13 +72,13 @@ pub(crate) enum HostKind {
     BootFile,
     /// The host is denied an address.
     Blocked,
-    /// The host has an `ipv6` field.
+    /// The host has DHCPv6 settings (an `ipv6` field).
     Ipv6,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(HOSTS_PATH, "Lists the hosts by name")
+        Operation::get(HOSTS_PATH, "Lists the host reservations, sorted by name")
             .query::<HostQuery>()
             .returns::<HostPage>()
             .route(Read, list),

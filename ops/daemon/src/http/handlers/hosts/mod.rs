@@ -39,9 +39,9 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PostQuery {
-    /// Replaces hosts that exist already.
+    /// Replace existing hosts that have the same names.
     replace: bool,
-    /// Remove these hosts instead. Only their names and versions are used.
+    /// Remove the listed hosts instead of adding them. Only their names and versions are used.
     remove: bool,
 }
 
@@ -49,7 +49,7 @@ struct PostQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct ShowQuery {
-    /// An earlier revision. The default is the current revision.
+    /// The revision of the host reservation to return. The default is the current revision.
     revision: Option<u64>,
 }
 
@@ -57,38 +57,41 @@ struct ShowQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct RemoveQuery {
-    /// Removes the object only if its current version matches.
+    /// Remove the host reservation only if its current version matches this value.
     version: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::post(HOSTS_PATH, "Adds, changes or removes several hosts atomically")
-            .query::<PostQuery>()
-            .body_records::<HostEntry>()
-            .returns::<HostOutcome>()
-            .refuses(&[412])
-            .refuses(CHANGE)
-            .route(Operate, post)
-            .with_body_len_max(CHANGES_BODY_LEN_MAX),
-        Operation::post(HOST_FILE_PATH, "Parses a file of hosts without applying it")
+        Operation::post(
+            HOSTS_PATH,
+            "Adds, changes or removes several host reservations atomically",
+        )
+        .query::<PostQuery>()
+        .body_records::<HostEntry>()
+        .returns::<HostOutcome>()
+        .refuses(&[412])
+        .refuses(CHANGE)
+        .route(Operate, post)
+        .with_body_len_max(CHANGES_BODY_LEN_MAX),
+        Operation::post(HOST_FILE_PATH, "Parses a host reservation file without applying it")
             .body_records::<HostEntry>()
             .returns::<HostFile>()
             .route(Operate, async |file: Records<HostEntry>| {
                 Json(HostFile { items: file.records, warnings: file.warnings })
             })
             .with_body_len_max(CHANGES_BODY_LEN_MAX),
-        Operation::get(HOST_PATH, "Shows a host")
+        Operation::get(HOST_PATH, "Shows a host reservation")
             .returns::<HostEntry>()
             .refuses(&[404])
             .route(Read, show),
-        Operation::put(HOST_PATH, "Adds or changes a host")
+        Operation::put(HOST_PATH, "Adds or changes a host reservation")
             .body::<HostEntry>()
             .returns::<HostOutcome>()
             .refuses(&[412])
             .refuses(CHANGE)
             .route(Operate, put),
-        Operation::delete(HOST_PATH, "Removes a host")
+        Operation::delete(HOST_PATH, "Removes a host reservation")
             .query::<RemoveQuery>()
             .returns::<HostOutcome>()
             .refuses(&[404, 412])
@@ -228,8 +231,7 @@ pub(crate) async fn change(
             match ops_config::changed_host(entry, globals, |name| view.hosts().get(name).cloned()) {
                 Err(_) if wrong.len() == PROBLEMS_LEN_MAX => {
                     wrong.push(format!(
-                        "further invalid hosts are omitted; only the first {PROBLEMS_LEN_MAX} are \
-                         listed"
+                        "more hosts are invalid; only the first {PROBLEMS_LEN_MAX} are listed"
                     ));
                     break;
                 }
@@ -278,7 +280,7 @@ fn check_count(entries: &[HostEntry]) -> Result<(), ApiError> {
     match entries.len() {
         0..=CHANGES_LEN_MAX => Ok(()),
         count => Err(bad_request(format!(
-            "the request has {count} hosts; the limit is {CHANGES_LEN_MAX}"
+            "the request contains {count} hosts; the limit is {CHANGES_LEN_MAX}"
         ))),
     }
 }

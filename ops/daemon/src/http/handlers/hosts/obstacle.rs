@@ -120,14 +120,15 @@ fn reason(
             let host = change.host.as_deref()?;
             if let Some(rival) = earlier.rival(host).or_else(|| hosts.rival(host).filter(stays)) {
                 return said(&format!(
-                    "host {} has one of the same identifiers; change that host first",
+                    "host {} already uses one of this host's identifiers; change that host first",
                     rival.name
                 ));
             }
             let mut alone = HostTable::default();
             alone.set(&host.name, Some(Arc::new(host.clone())));
             let (address, reservation) = rival_of_hosts(settings, &alone)?;
-            let reason = format!("network.toml reserves {address} for its {}", reservation.key);
+            let reason =
+                format!("network.toml reserves {address} for this host's {}", reservation.key);
             Some(Obstacle::Reservation(address, reason))
         }
         Refusal::HostAddressTaken => change.host.as_deref()?.vpn_addresses().find_map(|address| {
@@ -148,7 +149,8 @@ fn reason(
             };
             if earlier.get(&change.name).is_some_and(|known| is_other(known)) {
                 return said(
-                    "the host appears twice in the request with different contents; remove one",
+                    "the host appears twice in the request with different contents; remove one of \
+                     the entries",
                 );
             }
             hosts.get(&change.name).filter(|known| is_other(known))?;
@@ -160,7 +162,8 @@ fn reason(
         Refusal::HostChanged => {
             let ReplacedHost::Version(version) = change.replaces else { return None };
             let is_same = hosts.get(&change.name).is_some_and(|h| h.changed_index == version);
-            let reason = "another administrator has changed or removed it meanwhile; read it again";
+            let reason = "another administrator has changed or removed this host in the meantime; \
+                          read it again and repeat your change";
             said(reason).filter(|_| !is_same)
         }
         _ => None,
@@ -189,7 +192,7 @@ mod tests {
         check(
             host("b", 1, 2),
             Refusal::HostKeyTaken,
-            "host a has one of the same identifiers; change that host first",
+            "host a already uses one of this host's identifiers; change that host first",
         );
         check(host("b", 2, 1), Refusal::HostAddressTaken, "10.0.0.1 is reserved for host a");
         check(

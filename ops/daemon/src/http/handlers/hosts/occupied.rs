@@ -82,7 +82,7 @@ fn detail(ip: impl Display, client: &str, vpn: Option<&str>, seconds_left: Optio
     let end = match seconds_left {
         Some(left) => {
             format!(
-                "the reservation takes effect when that lease expires, in {}",
+                "the reservation will take effect when that lease expires, in {}",
                 display_duration(left)
             )
         }

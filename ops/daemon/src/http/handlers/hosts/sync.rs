@@ -31,7 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::put(
             LABELLED_HOSTS_PATH,
-            "Replaces all hosts that have a label with the given list",
+            "Replaces all host reservations that have the given label with those in the request",
         )
         .query::<ChangeQuery>()
         .body_list::<HostEntry>()
@@ -128,8 +128,9 @@ fn plan(
     outcome.leases_ended = leases_ended(api, &differing, &old);
     let parts = sync_order::parts(&differing, &old, CHANGES_LEN_MAX).ok_or_else(|| {
         let reason = format!(
-            "more than {CHANGES_LEN_MAX} hosts swap identifiers or addresses in a cycle; \
-             synchronize once without one of them, then again with all"
+            "more than {CHANGES_LEN_MAX} hosts exchange identifiers or addresses with one another, \
+             which is too many for one change; synchronize once with one of these hosts omitted, \
+             and then again with the full list"
         );
         ApiError::NotNow { reason }
     })?;
@@ -163,7 +164,7 @@ fn wanted(api: &Api, label: &str, entries: Vec<HostEntry>) -> Result<Vec<HostCha
         let host = ops_config::changed_host(&entry, &globals, known).and_then(|host| {
             match names.insert(host.name.clone()) {
                 true => Ok(host),
-                false => Err("is listed twice; remove one".to_owned()),
+                false => Err("the host is listed twice; remove one of the entries".to_owned()),
             }
         });
         match host {

@@ -72,7 +72,7 @@ async fn post(
 }
 
 pub(super) fn check_len(len: usize) -> Result<(), ApiError> {
-    let reason = format!("the request has {len} leases; the limit is {CHANGES_LEN_MAX}");
+    let reason = format!("the request contains {len} leases; the limit is {CHANGES_LEN_MAX}");
     if len > CHANGES_LEN_MAX { Err(ApiError::BadRequest { reason }) } else { Ok(()) }
 }
 
@@ -163,6 +163,6 @@ fn why_left_out(
     Some(match (Reserved::of(view, address), view.globals().settings.in_pool(address)) {
         (Some(_), _) => "the address is reserved for another client",
         (None, true) => "the address is leased to another client, or was until recently",
-        (None, false) => "the address is not in any pool of network.toml",
+        (None, false) => "the address is not in any pool in network.toml",
     })
 }

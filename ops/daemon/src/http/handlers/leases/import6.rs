@@ -21,7 +21,8 @@ use replication_ledger::{
 
 /// The lifetime of a lease without an end. No IPv6 promise is infinite.
 const LONGEST_SECONDS: u32 = u32::MAX - 1 - REPLY_SECONDS;
-const NO_POOL: &str = "the lease is not in any pool of network.toml with this prefix length";
+const NO_POOL: &str = "the lease is not in any pool in network.toml that has a matching prefix \
+                       length";
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -117,8 +118,8 @@ fn why_left_out(view: &impl LedgerView, bind: &Bind) -> Option<&'static str> {
         }
         _ if !view.globals().settings.ipv6.in_pool(lease.vpn(), lease.prefix) => NO_POOL,
         Some(other) if other != lease.prefix => {
-            "the address collides in the lease database with another address in the same /64; the \
-             client will get a new address"
+            "the address cannot be stored, because its database key collides with that of another \
+             address in the same /64; the client will get a new address"
         }
         _ => "the address or prefix is leased to another client, or was until recently",
     })

@@ -34,7 +34,7 @@ pub(super) async fn import(api: &Api, leases: Vec<ImportedLease>) -> Result<u64,
     loop {
         match first_step(api, Command::AnnounceImport(ranges.clone())).await {
             Err(ApiError::Refused(Refusal::NotSettled)) => {
-                let reason = "too many imports are under way; repeat this one in a minute";
+                let reason = "too many imports are in progress; try again in a minute";
                 return Err(ApiError::ImportWaits { reason: reason.to_owned() });
             }
             announced => announced?,
@@ -66,8 +66,9 @@ async fn import_unannounced(api: &Api, leases: Vec<ImportedLease>) -> Result<u64
     // With this entry, the merges of all journals are applied here.
     step(api, nothing()).await?;
     if globals(api, |globals| globals.conflicts) > conflicts {
-        let reason = "a server lost contact during the import, and gave some of its addresses to \
-                      other clients; `leasehold lease conflicts` shows them";
+        let reason = "a server became unreachable during the import and assigned some of the \
+                      imported addresses to other clients; `leasehold lease conflicts` lists these \
+                      addresses";
         return Err(ApiError::ImportWaits { reason: reason.to_owned() });
     }
     Ok(count)

@@ -22,7 +22,7 @@ fn left(globals: &Globals, end: Timestamp) -> String {
 pub(super) fn explain_unseen(globals: &Globals, is_ipv6: bool) -> Option<String> {
     Some(format!(
         "after the partner-down or restore, clients may have leases unknown to this cluster; \
-         repeat the import in {}, when they have expired",
+         repeat the import in {}, when those leases have expired",
         left(globals, unseen_until(globals, is_ipv6)?)
     ))
 }
@@ -53,9 +53,10 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
     if !absent.is_empty() {
         return format!(
             "an import needs all servers, but cannot reach {absent}, which could assign the same \
-             addresses to other clients. Start it or restore its connection, then repeat the \
-             import. If it is permanently lost, use `leasehold cluster replace`, or in a pair \
-             `leasehold cluster partner-down`, and import one MCLT later"
+             addresses to other clients. Start or reconnect that server, then repeat the import. \
+             If the server is permanently lost, run `leasehold cluster replace` (in a pair, \
+             `leasehold cluster partner-down`), wait for the MCLT to pass, and then repeat the \
+             import"
         );
     }
     let behind = named(&|id, server| {
@@ -64,8 +65,8 @@ pub(super) fn explain(globals: &Globals, reports: &[ServerReport], index: u64) -
         !server.serves() || !report(id).is_some_and(is_level)
     });
     format!(
-        "an import needs all servers, but has no confirmation from {}. Repeat the import when \
-         `leasehold cluster status` shows that all servers have a quorum",
+        "all servers must acknowledge an import, but no acknowledgment was received from {}. \
+         Repeat the import when `leasehold cluster status` shows that all servers have a quorum",
         if behind.is_empty() { "the leader" } else { &behind }
     )
 }

@@ -34,9 +34,10 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct LeaseQuery {
-    /// Only addresses of this VPN; empty for the global address space. The default is all VPNs.
+    /// Return only leases in this VPN. An empty value selects the global address space. By default,
+    /// all VPNs are included.
     vpn: Option<String>,
-    /// Only this address.
+    /// Return only the lease for this address.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The MAC address, in any common notation.
@@ -44,27 +45,28 @@ struct LeaseQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The subscriber-id: text, or hexadecimal after `0x`.
+    /// The subscriber-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The relay-id: text, or hexadecimal after `0x`.
+    /// The relay-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
-    /// The name that the client sent, or the beginning of the name, ignoring case.
+    /// Return only leases whose client host name starts with this text. The match is
+    /// case-insensitive.
     hostname: Option<String>,
-    /// Addresses in this prefix, such as `10.20.0.0/16`.
+    /// Return only addresses in this prefix, such as `10.20.0.0/16`.
     subnet: Option<String>,
     /// The lease state: active, expired, released, declined, reset or free.
     state: Option<String>,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
@@ -80,17 +82,20 @@ struct Filter {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct VpnQuery {
-    /// The VPN of the address. The default is the global address space.
+    /// The VPN that the address belongs to. The default is the global address space.
     vpn: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     let own = vec![
-        Operation::get(LEASES_PATH, "Lists the leases that match all parameters, by address")
-            .query::<LeaseQuery>()
-            .returns::<LeasePage>()
-            .refuses(&[404])
-            .route(Read, list),
+        Operation::get(
+            LEASES_PATH,
+            "Lists the leases that match all given filters, sorted by address",
+        )
+        .query::<LeaseQuery>()
+        .returns::<LeasePage>()
+        .refuses(&[404])
+        .route(Read, list),
         Operation::get(LEASE_PATH, "Shows a lease")
             .query::<VpnQuery>()
             .returns::<Lease>()
@@ -161,7 +166,7 @@ fn no_lease(api: &Api, key: LeaseKey) -> ApiError {
     let (ip, vpn) = name6(api, key).unwrap_or_else(|| (key.ip.to_string(), key.vpn));
     let vpn = api.backend.read(|view| vpn_of_number(view.globals(), vpn));
     let vpn = vpn.map(|vpn| format!(" in VPN {vpn}")).unwrap_or_default();
-    ApiError::NotFound { what: format!("active lease of {ip}{vpn}") }
+    ApiError::NotFound { what: format!("active lease for {ip}{vpn}") }
 }
 
 impl FamilyFilter for Filter {

@@ -36,7 +36,10 @@ async fn reconfigure(
     let (binding, lease) = meant(&api, &ip, query, label)?;
     let address = lease.assignment.prefix;
     api.reconfigurer.start(binding.address).map_err(|refusal| ApiError::NotNow {
-        reason: format!("cannot send Reconfigure to the client of {address}: {}", explain(refusal)),
+        reason: format!(
+            "cannot send Reconfigure to the client that holds {address}: {}",
+            explain(refusal)
+        ),
     })?;
     tracing::info!(
         target: targets::API_LEASES, event = events::ADMIN_CHANGE, caller = caller.0,
@@ -47,15 +50,15 @@ async fn reconfigure(
 
 fn explain(refusal: NoReconfigure) -> &'static str {
     match refusal {
-        NoReconfigure::NoLease => "its lease has expired or was released",
+        NoReconfigure::NoLease => "the lease has expired or has been released",
         NoReconfigure::NoKey => {
             "the client has no reconfigure key. With `clients6.reconfigure = true`, a client that \
-             sends Reconfigure Accept gets one with its next Reply"
+             sends Reconfigure Accept receives a key in the next Reply"
         }
         NoReconfigure::NoQuorum => "this member has no quorum; see `leasehold cluster status`",
         NoReconfigure::NoPath => {
             "this member has no DHCPv6 socket that can reach the client; use a server whose \
-             `[dhcp6]` has the client's link or a `listen` address"
+             `[dhcp6]` section specifies an interface on the client's link or a `listen` address"
         }
         NoReconfigure::TooMany => {
             "too many Reconfigure messages are still unanswered; try again in 5 minutes"

@@ -33,7 +33,8 @@ pub(super) fn routes() -> Vec<Route> {
         .checking_label(),
         Operation::post(
             VACATE_PATH,
-            "Frees the address of a device that has left the network, without a hold-down",
+            "Immediately frees the address of a device that has left the network, skipping the \
+             hold-down",
         )
         .query::<VpnQuery>()
         .body::<Vacate>()
@@ -96,7 +97,7 @@ fn check_label(api: &Api, address: VpnAddress, label: Option<String>) -> Result<
         true => Ok(()),
         false => Err(ApiError::OutsideLabel {
             label,
-            reason: format!("{address} is not in any of those subnets"),
+            reason: format!("{address} is not in a subnet with that label"),
         }),
     }
 }
@@ -120,7 +121,7 @@ pub(super) async fn end_lease(
 ) -> Result<StatusCode, ApiError> {
     match commit(api, command).await? {
         Outcome::Refused(Refusal::NoSuchBinding) => Err(no_lease(api, address)),
-        Outcome::Refused(Refusal::PromisedSince) => Err(is_in_use("its client")),
+        Outcome::Refused(Refusal::PromisedSince) => Err(is_in_use("the client")),
         Outcome::Refused(refusal) => Err(ApiError::Refused(refusal)),
         Outcome::Bound { .. } | Outcome::Done { .. } | Outcome::Merged(_) => {
             let address = match name6(api, address) {

@@ -33,36 +33,38 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct Lease6Query {
-    /// Only leases of this VPN; empty for the global address space. The default is all VPNs.
+    /// Return only leases in this VPN. An empty value selects the global address space. By default,
+    /// all VPNs are included.
     vpn: Option<String>,
-    /// This address or prefix, and the delegated prefix that contains it.
+    /// Return only the lease for this address or prefix, and any delegated prefix that contains it.
     #[serde(alias = "address")]
     ip: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
     /// The MAC address, in any common notation.
     mac: Option<String>,
-    /// The Interface-Id: text, or hexadecimal after `0x`.
+    /// The Interface-Id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
+    /// The Remote-ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The Subscriber-ID: text, or hexadecimal after `0x`.
+    /// The Subscriber-ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The Relay-ID: text, or hexadecimal after `0x`.
+    /// The Relay-ID, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "relay-id")]
     relay_id: Option<String>,
-    /// The name that the client sent, or the beginning of the name, ignoring case.
+    /// Return only leases whose client host name starts with this text. The match is
+    /// case-insensitive.
     hostname: Option<String>,
-    /// Leases inside this prefix, and prefixes that are delegated to clients in it.
+    /// Return only leases within this subnet, and prefixes delegated to clients in this subnet.
     subnet: Option<String>,
     /// The lease state: active, expired, released, declined, reset or free.
     state: Option<String>,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
@@ -79,14 +81,15 @@ pub(super) fn routes() -> Vec<Route> {
         operation.query::<VpnQuery>().returns_nothing().refuses(&[404]).refuses(CHANGE)
     };
     vec![
-        Operation::get(LEASES6_PATH, "Lists the IPv6 leases that match all parameters")
+        Operation::get(LEASES6_PATH, "Lists the IPv6 leases that match all given filters")
             .query::<Lease6Query>()
             .returns::<Lease6Page>()
             .refuses(&[404])
             .route(Read, list),
         Operation::get(
             LEASE6_PATH,
-            "Shows the lease of an IPv6 address, or of the prefix that contains it",
+            "Shows the lease for an IPv6 address, or for the delegated prefix that contains the \
+             address",
         )
         .query::<VpnQuery>()
         .returns::<Lease6>()
@@ -100,7 +103,7 @@ pub(super) fn routes() -> Vec<Route> {
         .checking_label(),
         ending(Operation::post(
             VACATE6_PATH,
-            "Frees an IPv6 address or prefix without a hold-down",
+            "Immediately frees an IPv6 address or prefix, skipping the hold-down",
         ))
         .body::<Vacate6>()
         .route(Operate, vacate)
@@ -196,11 +199,13 @@ pub(super) fn meant(
             .and_then(|it| Some((it, it.ipv6()?, Lease6::from_binding(it, view, api.now())?)));
         let Some((binding, details, lease)) = found else {
             let place = if name.is_empty() { name } else { format!(" in VPN {name}") };
-            return Err(ApiError::NotFound { what: format!("active lease of {ip}{place}") });
+            return Err(ApiError::NotFound { what: format!("active lease for {ip}{place}") });
         };
         if let Some(label) = label.filter(|label| !has_label(details, label, view.globals())) {
-            let reason =
-                format!("the client of {} is not in any of those subnets", lease.assignment.prefix);
+            let reason = format!(
+                "the client that holds {} is not in a subnet with that label",
+                lease.assignment.prefix
+            );
             return Err(ApiError::OutsideLabel { label, reason });
         }
         Ok((binding.clone(), lease))

@@ -30,13 +30,15 @@ const NAME_LEN_MAX: usize = 200;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(default)]
 pub(crate) struct ChangeQuery {
-    /// Only check the change, and return its effect.
+    /// Validate the change and report its effect without applying it.
     #[serde(alias = "dry-run")]
     dry_run: bool,
-    /// The reason for the change, for the history. The default says what was changed.
+    /// A description of the change, which is recorded in the history. By default, a summary is
+    /// generated.
     message: String,
-    /// Refuse the change if more leases than this would be lost or not renewed. The default is 0
-    /// for a synchronization, and no limit for other changes.
+    /// The maximum number of leases that the change may revoke or prevent from renewing. A change
+    /// that exceeds this limit is refused. The default is 0 for calls that replace all subnets or
+    /// hosts with a given label; other calls have no limit by default.
     #[serde(alias = "max-leases-ended")]
     max_leases_ended: Option<u64>,
 }
@@ -87,7 +89,7 @@ fn own_query<T: serde::de::DeserializeOwned>(query: &str) -> Result<T, ApiError>
     let own: Vec<&str> = query.split('&').filter(is_own).collect();
     let bad_request = |reason: String| ApiError::BadRequest { reason };
     let uri = format!("/?{}", own.join("&")).parse();
-    let uri = uri.map_err(|_| bad_request("the query is malformed".to_owned()))?;
+    let uri = uri.map_err(|_| bad_request("the query string is malformed".to_owned()))?;
     let query = axum::extract::Query::try_from_uri(&uri).map(|query| query.0);
     query.map_err(|error| {
         let reason = error.body_text().replace(", there are no fields", "");
@@ -189,7 +191,8 @@ impl<T> Changer<T> {
                 removed.contains(&name.to_string()).then(|| {
                     format!(
                         "host reservations with addresses in {name} are kept (for example, {}); \
-                         their addresses apply again when a subnet contains them",
+                         they will take effect again if a subnet that contains their addresses is \
+                         added",
                         host.name
                     )
                 })
@@ -227,7 +230,9 @@ pub(super) fn refusal(error: EditError, family: Family, label: Option<String>) -
                 "prefix" => ("prefix-pool", ""),
                 _ => (command, family.pick("", " --family ipv6")),
             };
-            ApiError::NotFound { what: format!("{what}; `leasehold {command} list{of}` shows all") }
+            ApiError::NotFound {
+                what: format!("{what}; `leasehold {command} list{of}` lists the existing ones"),
+            }
         }
         EditError::Wrong(reason) => ApiError::BadRequest { reason },
         EditError::Taken(reason) => ApiError::NotNow { reason },

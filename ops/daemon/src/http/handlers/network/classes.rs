@@ -19,10 +19,10 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct PlaceQuery {
-    /// Insert the class before the named class. Otherwise an existing class keeps its position, and
-    /// a new one comes last.
+    /// Insert the class before the named class. If this parameter is omitted, an existing class
+    /// keeps its position, and a new class is added at the end.
     before: Option<String>,
-    /// Replaces the object only if its current version matches.
+    /// Replace the class only if its current version matches this value.
     version: Option<String>,
 }
 
@@ -30,26 +30,28 @@ struct PlaceQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct RemoveQuery {
-    /// Removes the object only if its current version matches.
+    /// Remove the object only if its current version matches this value.
     pub(super) version: Option<String>,
 }
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Operation::get(CLASSES_PATH, "Lists the classes").returns::<ClassPage>().route(Read, list),
-        Operation::get(CLASS_PATH, "Shows a class")
+        Operation::get(CLASSES_PATH, "Lists the client classes")
+            .returns::<ClassPage>()
+            .route(Read, list),
+        Operation::get(CLASS_PATH, "Shows a client class")
             .returns::<ClassEntry>()
             .refuses(&[404])
             .route(Read, show),
-        changing(Operation::post(CLASSES_PATH, "Adds a class"))
+        changing(Operation::post(CLASSES_PATH, "Adds a client class"))
             .query::<PlaceQuery>()
             .body::<ClassEntry>()
             .route(Network, add),
-        changing(Operation::put(CLASS_PATH, "Adds or replaces a class"))
+        changing(Operation::put(CLASS_PATH, "Adds or replaces a client class"))
             .query::<PlaceQuery>()
             .body::<ClassEntry>()
             .route(Network, put),
-        changing(Operation::delete(CLASS_PATH, "Removes a class"))
+        changing(Operation::delete(CLASS_PATH, "Removes a client class"))
             .query::<RemoveQuery>()
             .route(Network, remove),
     ]

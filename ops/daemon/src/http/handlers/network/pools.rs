@@ -21,7 +21,7 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
     let reading = |operation: Operation| operation.query::<VpnQuery>().refuses(&[404]);
     let changing = |operation| changing(operation).query::<VpnQuery>();
     vec![
-        reading(Operation::get(all, "Lists the pools of a subnet"))
+        reading(Operation::get(all, "Lists the pools in a subnet"))
             .returns::<PoolPage>()
             .route(Read, list),
         reading(Operation::get(one, "Shows a pool")).returns::<PoolEntry>().route(Read, show),
@@ -29,10 +29,13 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
             .body::<PoolEntry>()
             .route(Network, add)
             .checking_label(),
-        changing(Operation::put(one, "Adds or replaces a pool; its range may change"))
-            .body::<PoolEntry>()
-            .route(Network, put)
-            .checking_label(),
+        changing(Operation::put(
+            one,
+            "Adds a pool, or replaces an existing pool's range and settings",
+        ))
+        .body::<PoolEntry>()
+        .route(Network, put)
+        .checking_label(),
         changing(Operation::delete(one, "Removes a pool")).route(Network, remove).checking_label(),
     ]
 }

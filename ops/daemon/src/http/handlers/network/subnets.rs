@@ -23,7 +23,7 @@ use utoipa::IntoParams;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct VpnQuery {
-    /// The VPN of the subnet. The default is the global address space.
+    /// The VPN that the subnet belongs to. The default is the global address space.
     pub(super) vpn: Option<String>,
 }
 
@@ -31,9 +31,9 @@ pub(super) struct VpnQuery {
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct VersionQuery {
-    /// The VPN of the subnet. The default is the global address space.
+    /// The VPN that the subnet belongs to. The default is the global address space.
     vpn: Option<String>,
-    /// Changes the object only if its current version matches.
+    /// Change or remove the subnet only if its current version matches this value.
     version: Option<String>,
 }
 
@@ -41,11 +41,12 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
     let all = family.pick(SUBNETS_PATH, SUBNETS6_PATH);
     let one = family.pick(SUBNET_PATH, SUBNET6_PATH);
     let labelled = family.pick(LABELLED_SUBNETS_PATH, LABELLED_SUBNETS6_PATH);
-    let show = Operation::get(one, "Shows a subnet, by its name, prefix or first address")
-        .query::<VpnQuery>()
-        .returns::<SubnetEntry>()
-        .refuses(&[404])
-        .route(Read, show);
+    let show =
+        Operation::get(one, "Shows a subnet, identified by its name, prefix or first address")
+            .query::<VpnQuery>()
+            .returns::<SubnetEntry>()
+            .refuses(&[404])
+            .route(Read, show);
     let changes = [
         changing(Operation::post(all, "Adds a subnet"))
             .body::<SubnetEntry>()
@@ -61,7 +62,7 @@ pub(super) fn routes(family: Family) -> Vec<Route> {
             .route(Network, remove),
         changing(Operation::put(
             labelled,
-            "Replaces all subnets that have a label with the given list",
+            "Replaces all subnets that have the given label with those in the request",
         ))
         .body_list::<SubnetEntry>()
         .route(Network, synchronise)

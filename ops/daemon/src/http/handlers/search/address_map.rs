@@ -25,16 +25,16 @@ use utoipa::IntoParams;
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 struct MapQuery {
-    /// The prefix of a subnet, or of a part of it.
+    /// The prefix to map: a whole subnet, or a smaller block within a subnet.
     prefix: String,
-    /// The VPN of the subnet. The default is the global address space.
+    /// The VPN that the subnet belongs to. The default is the global address space.
     vpn: Option<String>,
 }
 
 pub(super) fn route() -> Route {
     Operation::get(
         ADDRESS_MAP_PATH,
-        "Returns the address map of a subnet: counts by state for each cell",
+        "Divides a subnet into blocks, and returns the number of addresses in each state per block",
     )
     .query::<MapQuery>()
     .returns::<AddressCellPage>()
@@ -58,8 +58,8 @@ fn count(api: &Api, query: &MapQuery) -> Result<AddressCellPage, ApiError> {
         let subnet = subnet.filter(|subnet| subnet.prefix.len <= prefix.len)?;
         Some(subnet.pools.iter().copied().map(bits).collect())
     });
-    let pools =
-        pools.ok_or_else(|| ApiError::NotFound { what: format!("subnet with {prefix}") })?;
+    let pools = pools
+        .ok_or_else(|| ApiError::NotFound { what: format!("subnet that contains {prefix}") })?;
     let mut map = AddressMap::new(bits(prefix.range()), &pools);
     for first in bits(prefix.range()).step_by(SCAN_LEN) {
         let last = Ipv4Addr::from(first.saturating_add(SCAN_LEN as u32 - 1)).min(range.last);

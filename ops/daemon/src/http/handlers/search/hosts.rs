@@ -24,28 +24,31 @@ use utoipa::{IntoParams, ToSchema};
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct HostSearch {
-    /// Search terms, each of which must occur in the name, keys, vendor, addresses, host name, boot
-    /// file, classes, labels or note.
+    /// Search terms, each of which must occur in the host's name, identifiers, vendor, addresses,
+    /// host name, boot file, classes, labels or note.
     text: String,
-    /// Only hosts with an address in this prefix, or that are restricted to a subnet inside it.
+    /// Return only hosts that have an address within this prefix or are restricted to a subnet
+    /// within it.
     subnet: Option<String>,
-    /// Only hosts of this VPN; empty for the global address space. The default is all VPNs.
+    /// Return only hosts in this VPN. An empty value selects the global address space. By default,
+    /// all VPNs are included.
     vpn: Option<String>,
-    /// Only hosts of this kind.
+    /// Return only host reservations of this type.
     #[param(inline)]
     kind: Option<HostKind>,
-    /// The sort order. The default is by name.
+    /// The field to sort by. By default, hosts are sorted by name.
     #[param(inline)]
     sort: Option<HostOrder>,
-    /// Reverses the order.
+    /// Sort in descending order.
     descending: bool,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 
-/// The field by which hosts are sorted. If it has several values, the first is used.
+/// The field by which hosts are sorted. If a host has several values in that field, the first value
+/// is used.
 #[derive(Clone, Copy, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 enum HostOrder {
@@ -58,7 +61,7 @@ enum HostOrder {
 }
 
 pub(super) fn route() -> Route {
-    Operation::get(SEARCH_HOSTS_PATH, "Searches and sorts the hosts")
+    Operation::get(SEARCH_HOSTS_PATH, "Searches and sorts host reservations")
         .query::<HostSearch>()
         .returns::<FoundHostPage>()
         .refuses(&[404])

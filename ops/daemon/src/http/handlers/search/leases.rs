@@ -30,23 +30,24 @@ const SUB_OPTIONS: [u8; 3] = [1, 2, 6];
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct LeaseSearch {
-    /// Search terms, each of which must occur in the address, MAC address, vendor, name, vendor
-    /// class, client identifier, Circuit ID, Remote ID or Subscriber-ID.
+    /// Search terms, each of which must occur in the lease's address, MAC address, vendor, host
+    /// name, vendor class, client identifier, Circuit ID, Remote ID or Subscriber-ID.
     text: String,
-    /// Only addresses in this prefix.
+    /// Return only addresses in this prefix.
     subnet: Option<String>,
-    /// Only addresses of this VPN; empty for the global address space. The default is all VPNs.
+    /// Return only leases in this VPN. An empty value selects the global address space. By default,
+    /// all VPNs are included.
     vpn: Option<String>,
-    /// Only active leases.
+    /// Return only active leases.
     active: bool,
-    /// The sort order. The default is by address.
+    /// The field to sort by. By default, leases are sorted by address.
     #[param(inline)]
     sort: Option<LeaseOrder>,
-    /// Reverses the order.
+    /// Sort in descending order.
     descending: bool,
-    /// The `next` value of the previous page.
+    /// To get the next page, pass the `next` value from the previous response.
     after: Option<String>,
-    /// The page size: 100 by default, at most 10 000.
+    /// The number of items per page. The default is 100, and the maximum is 10,000.
     limit: Option<usize>,
 }
 

@@ -28,7 +28,7 @@ const PAGE_LEN: usize = 100;
 const PAGE_LEN_MAX: usize = 10_000;
 
 pub(super) fn routes() -> Vec<Route> {
-    let names = Operation::get(OPTION_NAMES_PATH, "Lists the options that can be set by name")
+    let names = Operation::get(OPTION_NAMES_PATH, "Lists the DHCP options that can be set by name")
         .returns::<OptionNamePage>()
         .route(Read, names);
     vec![address_map::route(), hosts::route(), leases::route(), subnets::route(), names]
@@ -65,7 +65,7 @@ fn ranking<T>(
 ) -> Result<Ranking<T>, ApiError> {
     let after = after.map(|text| value::hex(text).map(|key| key.to_vec())).transpose();
     let after =
-        after.map_err(|_| bad_parameter("after", "use the `next` value of the previous page"))?;
+        after.map_err(|_| bad_parameter("after", "use the `next` value from the previous page"))?;
     Ok(Ranking::new(after, is_descending, limit.unwrap_or(PAGE_LEN).clamp(1, PAGE_LEN_MAX)))
 }
 

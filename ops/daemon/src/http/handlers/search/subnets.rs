@@ -23,23 +23,27 @@ const PORTION_LEN: usize = 256;
 #[derive(Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]
 struct SubnetSearch {
-    /// Search terms, each of which must occur in the prefix, name, note, VLAN, labels, network or
-    /// VPN.
+    /// Search terms, each of which must occur in the subnet's prefix, name, note, VLAN, labels,
+    /// shared network or VPN.
     text: String,
-    /// Only subnets that overlap this prefix.
+    /// Return only subnets that overlap this prefix.
     prefix: Option<String>,
-    /// Only subnets of this VPN; empty for the global address space. The default is all VPNs.
+    /// Return only subnets in this VPN. An empty value selects the global address space. By
+    /// default, all VPNs are included.
     vpn: Option<String>,
 }
 
 pub(super) fn route() -> Route {
-    Operation::get(SEARCH_SUBNETS_PATH, "Searches the subnets, with totals for their pools")
-        .query::<SubnetSearch>()
-        .returns::<FoundSubnetPage>()
-        .refuses(&[404])
-        .route(Read, async |State(api): State<Api>, Query(query): Query<SubnetSearch>| {
-            blocking(move || search(&api, &query)).await.map(Json)
-        })
+    Operation::get(
+        SEARCH_SUBNETS_PATH,
+        "Searches the subnets, and returns the pool usage totals for each match",
+    )
+    .query::<SubnetSearch>()
+    .returns::<FoundSubnetPage>()
+    .refuses(&[404])
+    .route(Read, async |State(api): State<Api>, Query(query): Query<SubnetSearch>| {
+        blocking(move || search(&api, &query)).await.map(Json)
+    })
 }
 
 fn search(api: &Api, query: &SubnetSearch) -> Result<FoundSubnetPage, ApiError> {

@@ -50,19 +50,20 @@ struct WhyQuery {
     /// The client identifier in hexadecimal.
     #[serde(alias = "client-id")]
     client_id: Option<String>,
-    /// The circuit-id: text, or hexadecimal after `0x`.
+    /// The circuit-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "circuit-id")]
     circuit_id: Option<String>,
-    /// The remote-id: text, or hexadecimal after `0x`.
+    /// The remote-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "remote-id")]
     remote_id: Option<String>,
-    /// The subscriber-id: text, or hexadecimal after `0x`.
+    /// The subscriber-id, as text or as hexadecimal with a `0x` prefix.
     #[serde(alias = "subscriber-id")]
     subscriber_id: Option<String>,
-    /// The address that the client has or requested.
+    /// An address that the client holds or has requested.
     #[serde(alias = "address")]
     ip: Option<String>,
-    /// `true`: all clients that got no address for their newest message.
+    /// If true, return all clients that did not receive an address in response to their most recent
+    /// message.
     unserved: Option<bool>,
 }
 
@@ -77,7 +78,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Operation::get(
             WHY_PATH,
-            "Shows the recent messages of a client, and the reasons for the replies",
+            "Shows a client's recent messages, and explains how each was handled",
         )
         .query::<WhyQuery>()
         .returns::<Why>()
@@ -112,8 +113,8 @@ async fn ask<E: DeserializeOwned>(
     let (mut items, mut servers) = (Vec::new(), Vec::new());
     for (id, answer) in api.backend.ask_all(&question).await {
         let answer = answer.and_then(|answer| {
-            let read: Result<ServerAnswer<E>, String> =
-                serde_json::from_slice(&answer).map_err(|_| "its response cannot be decoded")?;
+            let read: Result<ServerAnswer<E>, String> = serde_json::from_slice(&answer)
+                .map_err(|_| "the server's response cannot be decoded")?;
             read
         });
         let name = names.iter().find(|(known, _)| *known == id);

@@ -27,21 +27,23 @@ struct Why6Query {
     mac: Option<String>,
     /// The DUID in hexadecimal.
     duid: Option<String>,
-    /// The Interface-Id: text, or hexadecimal after `0x`.
+    /// The Interface-Id, as text or as hexadecimal with a `0x` prefix.
     circuit_id: Option<String>,
-    /// The Remote-ID without its enterprise number: text, or hexadecimal after `0x`.
+    /// The Remote-ID without its enterprise number, as text or as hexadecimal with a `0x` prefix.
     remote_id: Option<String>,
-    /// The Subscriber-ID: text, or hexadecimal after `0x`.
+    /// The Subscriber-ID, as text or as hexadecimal with a `0x` prefix.
     subscriber_id: Option<String>,
-    /// An address that the client has or requested, or one inside its prefix.
+    /// An address that the client holds or has requested, or an address within its delegated
+    /// prefix.
     #[serde(alias = "address")]
     ip: Option<String>,
-    /// `true`: all clients that were refused a lease for their newest message.
+    /// If true, return all clients that were refused a lease in response to their most recent
+    /// message.
     unserved: Option<bool>,
 }
 
 pub(super) fn route() -> Route {
-    let summary = "Shows the recent messages of a DHCPv6 client, and the reasons for the replies";
+    let summary = "Shows a DHCPv6 client's recent messages, and explains how each was handled";
     Operation::get(WHY6_PATH, summary).query::<Why6Query>().returns::<Why6>().route(Read, show)
 }
 
@@ -67,7 +69,7 @@ pub(crate) fn answer(
     backend: &RunningMember,
 ) -> Vec<u8> {
     let search = || {
-        let recent = recent.ok_or("its member.toml has no [dhcp6] section")?;
+        let recent = recent.ok_or("the server's member.toml has no [dhcp6] section")?;
         let query = serde_json::from_slice(question).map_err(|error| error.to_string())?;
         Ok((backend.read(|view| search(&query, view))?, recent))
     };
